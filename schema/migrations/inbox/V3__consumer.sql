@@ -53,6 +53,7 @@ CREATE TABLE inbox_parked (
   error         text,
   attempts      integer     NOT NULL,
   parked_at     timestamptz NOT NULL DEFAULT now(),
+  key_hash      bigint      GENERATED ALWAYS AS (hashtextextended(message_key, 0)) STORED,
 
   CONSTRAINT inbox_parked_pkey PRIMARY KEY (consumer, topic, partition, record_offset),
   CONSTRAINT inbox_parked_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]'),
@@ -60,12 +61,15 @@ CREATE TABLE inbox_parked (
   CONSTRAINT inbox_parked_attempts CHECK (attempts >= 0)
 );
 
--- Hash: a key may be longer than an entry of a B-tree.
-CREATE INDEX inbox_parked_message_key ON inbox_parked USING hash (message_key);
+-- Finds the first record of a key at once, however many wait behind it. Partial, so that a planner
+-- without statistics never takes it in place of the primary key.
+CREATE INDEX inbox_parked_key ON inbox_parked (key_hash, consumer, topic, partition, record_offset)
+  WHERE key_hash IS NOT NULL;
 
 COMMENT ON TABLE inbox_parked IS
   'Records in the dead-letter topic that have not been applied yet. Redriving one applies it and deletes its row; deleting a row gives the record up.';
 COMMENT ON COLUMN inbox_parked.message_key IS 'Its key, if it has one and that is text. Later records of the key wait, if the consumer is set so.';
+COMMENT ON COLUMN inbox_parked.key_hash IS 'Stands for the key in the index, whose entries have no room for a long one.';
 COMMENT ON COLUMN inbox_parked.message_id IS 'Its id, if it has a valid one.';
 COMMENT ON COLUMN inbox_parked.reason IS
   'failed: every attempt failed. process_ended: the last attempt took the process with it. unreadable: no valid id, or no text. waits: an earlier record of its key is here.';

@@ -1,7 +1,7 @@
 -- Pruning up to a fixed moment, which goes on where it was, and inboxes in partitions: one per day of the
 -- ids, so that a day is removed by emptying a table and not by deleting rows.
 --
--- Needs V1, V2 and the rights of the table's owner. Everything is created in the first schema of the
+-- Needs V1 to V3 and the rights of the table's owner. Everything is created in the first schema of the
 -- search_path. What the functions do is written for operators in schema/README.md#the-inbox-by-day.
 
 -- ---------------------------------------------------------------------------------------------------
@@ -95,6 +95,19 @@ BEGIN
 END
 $function$;
 
+-- A message can be set aside at one offset and applied at another. Its dead letter outlives every
+-- retention of the source topic, and a redrive would apply it again once the inbox has forgotten it.
+CREATE FUNCTION inbox_unpark_applied(until timestamptz) RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $function$
+BEGIN
+  IF EXISTS (SELECT FROM inbox_parked) THEN -- or all partitions of the inbox would be locked for nothing
+    DELETE FROM inbox_parked AS parked WHERE until > (
+      SELECT received_at FROM inbox WHERE inbox.consumer = parked.consumer AND inbox.message_id = parked.message_id);
+  END IF;
+END
+$function$;
+
 CREATE FUNCTION inbox_prune_until(
   until timestamptz, after timestamptz DEFAULT '-infinity', batch integer DEFAULT 10000,
   OUT deleted integer, OUT reached timestamptz
@@ -117,6 +130,8 @@ BEGIN
       MESSAGE = format('inbox_prune: expected a batch of at least 1 row, found %s.', coalesce(batch::text, 'NULL')),
       HINT = 'The batch is the largest number of rows of one call; leave it out for the default.';
   END IF;
+
+  PERFORM inbox_unpark_applied(until);
 
   IF (SELECT relkind <> 'p' FROM pg_class WHERE oid = 'inbox'::regclass) THEN
     SELECT * INTO deleted, reached FROM inbox_delete_rows('inbox', until, after, batch);
@@ -339,6 +354,7 @@ COMMENT ON PROCEDURE inbox_drop_partitions(integer) IS
   'Drops the empty partitions of days that have ended. Run it each day, outside a transaction: CALL inbox_drop_partitions().';
 COMMENT ON FUNCTION inbox_delete_rows(regclass, timestamptz, timestamptz, integer) IS 'Part of inbox_prune.';
 COMMENT ON FUNCTION inbox_empty_partition(timestamptz) IS 'Part of inbox_prune.';
+COMMENT ON FUNCTION inbox_unpark_applied(timestamptz) IS 'Part of inbox_prune.';
 COMMENT ON FUNCTION inbox_drop_partition(regclass) IS 'Part of inbox_drop_partitions.';
 
 -- What is called by inbox_prune runs with the rights of its caller and can do no more than they can.
@@ -349,7 +365,7 @@ BEGIN
   FOREACH part IN ARRAY ARRAY[
     'inbox_first_id(timestamptz)', 'inbox_id_time(uuid)', 'inbox_partitions()',
     'inbox_delete_rows(regclass, timestamptz, timestamptz, integer)', 'inbox_empty_partition(timestamptz)',
-    'inbox_prune_until(timestamptz, timestamptz, integer)', 'inbox_prune(interval, integer)',
+    'inbox_unpark_applied(timestamptz)', 'inbox_prune_until(timestamptz, timestamptz, integer)', 'inbox_prune(interval, integer)',
     'inbox_create_partitions(integer, date)', 'inbox_create_partitioned(integer)', 'inbox_drop_partition(regclass)']
   LOOP
     EXECUTE pg_catalog.format(

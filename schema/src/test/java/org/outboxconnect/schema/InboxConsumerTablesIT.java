@@ -66,20 +66,4 @@ class InboxConsumerTablesIT extends OldestAndNewest {
         .as("the control")
         .hasMessageContaining("index row");
   }
-
-  @Test
-  void should_find_a_key_by_its_index_when_many_are_parked() throws SQLException {
-    database.run(
-        "INSERT INTO inbox_parked SELECT 'c', 't', 0, n, 'key ' || n, NULL, 'failed', '', 1"
-            + " FROM generate_series(1, 20000) AS n",
-        "ANALYZE inbox_parked");
-
-    assertThat(
-            database.texts(
-                "EXPLAIN (COSTS OFF) SELECT parked.topic"
-                    + " FROM unnest(ARRAY['key 1', 'key 2']) AS wanted (message_key)"
-                    + " JOIN inbox_parked AS parked ON parked.message_key = wanted.message_key"
-                    + " WHERE parked.consumer = 'c'"))
-        .anyMatch(line -> line.contains("inbox_parked_message_key"));
-  }
 }

@@ -121,7 +121,7 @@ class InboxPruneIT extends OldestAndNewest {
     database.run(
         "DROP ROLE IF EXISTS stranger",
         "CREATE ROLE stranger LOGIN",
-        "GRANT SELECT, UPDATE, DELETE ON inbox TO stranger");
+        "GRANT SELECT, UPDATE, DELETE ON inbox, inbox_parked TO stranger");
     try (Connection stranger = database.connectAs("stranger")) {
       assertThatThrownBy(() -> Sql.run(stranger, "SELECT inbox_prune('1 day')"))
           .hasMessageContaining("permission denied for function");

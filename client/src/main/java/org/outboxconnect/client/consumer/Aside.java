@@ -1,6 +1,11 @@
 package org.outboxconnect.client.consumer;
 
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -9,7 +14,7 @@ final class Aside {
 
   private final KeyPolicy policy;
   private final Set<RecordPosition> positions = new HashSet<>();
-  private final Set<Key> keys = new HashSet<>();
+  private final Map<Key, List<RecordPosition>> ofKey = new HashMap<>();
 
   Aside(KeyPolicy policy) {
     this.policy = policy;
@@ -18,14 +23,14 @@ final class Aside {
   Aside copy() {
     Aside copy = new Aside(policy);
     copy.positions.addAll(positions);
-    copy.keys.addAll(keys);
+    ofKey.forEach((key, aside) -> copy.ofKey.put(key, new ArrayList<>(aside)));
     return copy;
   }
 
   void add(RecordPosition position, @Nullable String key) {
     positions.add(position);
     if (key != null && policy == KeyPolicy.WAIT) {
-      keys.add(new Key(position.topic(), key));
+      ofKey.computeIfAbsent(new Key(position.topic(), key), any -> new ArrayList<>()).add(position);
     }
   }
 
@@ -34,11 +39,25 @@ final class Aside {
     return positions.contains(record.position());
   }
 
-  /** Whether it has to wait for an earlier one. */
+  /**
+   * Whether it has to wait for an earlier one; what is aside in another partition counts as that.
+   */
   boolean blocks(Received record) {
-    String key = record.key();
-    return key != null && keys.contains(new Key(record.position().topic(), key));
+    RecordPosition own = record.position();
+    for (RecordPosition other : Key.of(record).map(ofKey::get).orElse(List.of())) {
+      if (other.partition() != own.partition() || other.offset() < own.offset()) {
+        return true;
+      }
+    }
+    return false;
   }
 
-  private record Key(String topic, String key) {}
+  /** What records must share to wait for each other. */
+  record Key(String topic, String text) {
+
+    /** Empty for a record without a key. */
+    static Optional<Key> of(Received record) {
+      return Optional.ofNullable(record.key()).map(text -> new Key(record.raw().topic(), text));
+    }
+  }
 }

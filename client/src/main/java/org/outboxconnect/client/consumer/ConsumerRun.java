@@ -45,6 +45,7 @@ final class ConsumerRun {
     boolean interrupted = false;
     try {
       requireDeadLetterTopic(consumer);
+      LOG.log(Level.INFO, "Inbox consumer [{0}] reads {1}", settings.name(), settings.topics());
       loop.run();
     } catch (Stopped asked) {
       LOG.log(Level.DEBUG, "Asked to end while waiting");
@@ -56,6 +57,7 @@ final class ConsumerRun {
     }
     interrupted |= Thread.interrupted();
     loop.end();
+    LOG.log(Level.INFO, "Inbox consumer [{0}] ends", settings.name());
     return interrupted;
   }
 

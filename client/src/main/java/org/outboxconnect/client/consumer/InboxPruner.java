@@ -190,8 +190,8 @@ public final class InboxPruner {
     }
 
     /**
-     * The database of the inbox. Its role needs SELECT, UPDATE and DELETE on the inbox; an inbox in
-     * partitions is pruned by its owner. Required.
+     * The database of the inbox. Its role needs SELECT, UPDATE and DELETE on {@code inbox} and
+     * {@code inbox_parked}; an inbox in partitions is pruned by its owner. Required.
      */
     public Builder dataSource(DataSource inboxDatabase) {
       this.dataSource = requireNonNull(inboxDatabase, "dataSource");
@@ -265,7 +265,7 @@ public final class InboxPruner {
     /**
      * Builds it; nothing is connected yet.
      *
-     * @throws IllegalArgumentException if something required is missing
+     * @throws IllegalStateException if something required is missing
      */
     public InboxPruner build() {
       require("dataSource", dataSource != null);
@@ -277,7 +277,8 @@ public final class InboxPruner {
 
     private static void require(String what, boolean there) {
       if (!there) {
-        throw new IllegalArgumentException("Inbox pruner: [%s] is missing".formatted(what));
+        throw new IllegalStateException(
+            "Inbox pruner without %s. [Hint: call %s(…) before build()]".formatted(what, what));
       }
     }
 

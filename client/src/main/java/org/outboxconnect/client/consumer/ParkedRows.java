@@ -19,15 +19,13 @@ final class ParkedRows {
           + WHERE_IT
           + " AND message_id IS NOT DISTINCT FROM ?::uuid FOR UPDATE";
 
+  /** A key lies in two partitions when the topic was given more of them. */
   private static final String EARLIER =
-      """
-      SELECT 1 FROM inbox_parked AS it
-      JOIN inbox_parked AS earlier USING (consumer, topic, message_key)
-      WHERE consumer = ? AND topic = ? AND it.partition = ? AND it.record_offset = ?
-        AND CASE WHEN earlier.partition = it.partition
-          THEN earlier.record_offset < it.record_offset
-          ELSE earlier.parked_at < it.parked_at END -- the topic was given more partitions
-      LIMIT 1""";
+      ParkedTable.WITH_FIRSTS
+          + """
+      SELECT 1 FROM firsts AS own
+      WHERE own.partition = ? AND (own.record_offset < ?
+        OR own.parked_at > (SELECT min(parked_at) FROM firsts))""";
 
   private static final String DELETE = "DELETE FROM inbox_parked" + WHERE_IT;
 
@@ -53,9 +51,11 @@ final class ParkedRows {
   }
 
   /** Whether an earlier record of the same key is set aside. */
-  boolean hasEarlier(Connection connection, RecordPosition position) throws SQLException {
+  boolean hasEarlier(Connection connection, Received record) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(EARLIER)) {
-      bind(statement, 1, position);
+      ParkedTable.bindKeys(statement, consumer, Aside.Key.of(record).stream().toList());
+      statement.setInt(4, record.position().partition());
+      statement.setLong(5, record.position().offset());
       return hasRow(statement);
     }
   }

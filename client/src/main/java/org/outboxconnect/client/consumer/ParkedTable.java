@@ -6,26 +6,47 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
 
 /** Table {@code inbox_parked}, as the consumer uses it: which records are set aside. */
 final class ParkedTable {
 
-  private static final String LOOK =
+  /**
+   * For each topic and key of two arrays, its first row in each partition: one step in the index
+   * each. Ranges and their order stand where equality would do, so that no other plan fits;
+   * statistics of a table that is full of one key would promise a match in the next row of any
+   * scan.
+   */
+  static final String WITH_FIRSTS =
       """
-      SELECT parked.topic, parked.message_key, parked.partition, parked.record_offset
-      FROM unnest(?::text[]) AS wanted (message_key)
-      JOIN inbox_parked AS parked ON parked.message_key = wanted.message_key
-      WHERE parked.consumer = ?
-      UNION ALL
-      SELECT parked.topic, NULL, parked.partition, parked.record_offset
-      FROM unnest(?::text[], ?::int4[], ?::int8[], ?::int8[])
-        AS batch (topic, partition, first, after)
-      JOIN inbox_parked AS parked ON parked.topic = batch.topic
-        AND parked.partition = batch.partition AND parked.record_offset >= batch.first
-        AND parked.record_offset < batch.after
-      WHERE parked.consumer = ?""";
+      WITH RECURSIVE steps (consumer, topic, message_key, partition, record_offset, parked_at) AS (
+        SELECT ?::text, *, -1, NULL::int8, NULL::timestamptz FROM unnest(?::text[], ?::text[])
+        WHERE EXISTS (SELECT FROM inbox_parked)
+        UNION ALL
+        SELECT next.* FROM steps, LATERAL (
+          SELECT consumer, topic, message_key, partition, record_offset, parked_at FROM inbox_parked
+          WHERE (key_hash, consumer, topic, partition)
+              > (hashtextextended(steps.message_key, 0), steps.consumer, steps.topic, steps.partition)
+            AND key_hash <= hashtextextended(steps.message_key, 0) AND message_key = steps.message_key
+          ORDER BY key_hash, consumer, topic, partition, record_offset LIMIT 1) AS next
+        WHERE next.consumer = steps.consumer AND next.topic = steps.topic),
+      firsts AS (SELECT * FROM steps WHERE partition >= 0)
+      """;
+
+  /** OFFSET has each range looked up by the primary key: a join would read whole partitions. */
+  private static final String LOOK =
+      WITH_FIRSTS
+          + """
+          SELECT topic, message_key, partition, record_offset FROM firsts
+          UNION ALL
+          SELECT parked.topic, NULL, parked.partition, parked.record_offset
+          FROM unnest(?::text[], ?::int4[], ?::int8[], ?::int8[])
+            AS batch (topic, partition, first, after), LATERAL (
+            SELECT * FROM inbox_parked
+            WHERE consumer = ? AND topic = batch.topic AND partition = batch.partition
+              AND record_offset >= batch.first AND record_offset < batch.after
+            OFFSET 0) AS parked""";
 
   private static final String INSERT =
       """
@@ -44,22 +65,31 @@ final class ParkedTable {
   /** What is set aside of these records and their keys. */
   Aside look(Connection connection, List<Received> records, Map<TopicPartition, Range> ranges)
       throws SQLException {
-    List<String> keys =
+    List<Aside.Key> keys =
         policy == KeyPolicy.PASS
             ? List.of()
-            : records.stream().map(Received::key).filter(Objects::nonNull).distinct().toList();
+            : records.stream().map(Aside.Key::of).flatMap(Optional::stream).distinct().toList();
     try (PreparedStatement statement = connection.prepareStatement(LOOK)) {
-      statement.setArray(1, Positions.texts(connection, keys));
-      statement.setString(2, consumer);
-      statement.setArray(3, Positions.topics(connection, ranges.keySet()));
-      statement.setArray(4, Positions.partitions(connection, ranges.keySet()));
+      bindKeys(statement, consumer, keys);
+      statement.setArray(4, Positions.topics(connection, ranges.keySet()));
+      statement.setArray(5, Positions.partitions(connection, ranges.keySet()));
       statement.setArray(
-          5, Positions.longs(connection, ranges.values().stream().map(Range::first).toList()));
+          6, Positions.longs(connection, ranges.values().stream().map(Range::first).toList()));
       statement.setArray(
-          6, Positions.longs(connection, ranges.values().stream().map(Range::end).toList()));
-      statement.setString(7, consumer);
+          7, Positions.longs(connection, ranges.values().stream().map(Range::end).toList()));
+      statement.setString(8, consumer);
       return read(statement);
     }
+  }
+
+  /** Sets the three parameters of {@link #WITH_FIRSTS}. */
+  static void bindKeys(PreparedStatement statement, String consumer, List<Aside.Key> keys)
+      throws SQLException {
+    Connection connection = statement.getConnection();
+    statement.setString(1, consumer);
+    statement.setArray(
+        2, Positions.texts(connection, keys.stream().map(Aside.Key::topic).toList()));
+    statement.setArray(3, Positions.texts(connection, keys.stream().map(Aside.Key::text).toList()));
   }
 
   private Aside read(PreparedStatement statement) throws SQLException {

@@ -165,6 +165,7 @@ final class PollLoop implements ConsumerRebalanceListener {
     if (inWork != null) {
       ifOurs(partitions, each -> consumer.pause(List.of(each)));
     }
+    logChange("was given", partitions);
     settings.listener().tell(told -> told.partitionsAssigned(partitions.size()));
   }
 
@@ -182,6 +183,7 @@ final class PollLoop implements ConsumerRebalanceListener {
     }
     commit();
     forget(partitions);
+    logChange("has given back", partitions);
     settings.listener().tell(told -> told.partitionsRevoked(partitions.size(), false));
   }
 
@@ -191,7 +193,14 @@ final class PollLoop implements ConsumerRebalanceListener {
       worker.stop(); // others have them by now, and count their own attempts
     }
     forget(partitions);
+    logChange("has lost", partitions);
     settings.listener().tell(told -> told.partitionsRevoked(partitions.size(), true));
+  }
+
+  private void logChange(String change, Collection<TopicPartition> partitions) {
+    if (!partitions.isEmpty()) {
+      LOG.log(Level.INFO, "Inbox consumer [{0}] {1} {2}", settings.name(), change, partitions);
+    }
   }
 
   private void forget(Collection<TopicPartition> partitions) {

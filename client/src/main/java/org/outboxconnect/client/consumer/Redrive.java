@@ -84,7 +84,7 @@ final class Redrive {
       failed.add(position);
       return Step.UNREADABLE;
     }
-    if (settings.keyPolicy() == KeyPolicy.WAIT && rows.hasEarlier(connection, position)) {
+    if (settings.keyPolicy() == KeyPolicy.WAIT && rows.hasEarlier(connection, record)) {
       return Step.WAITS;
     }
     List<InboxOutcome> outcomes =

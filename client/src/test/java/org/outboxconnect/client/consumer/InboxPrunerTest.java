@@ -1,5 +1,6 @@
 package org.outboxconnect.client.consumer;
 
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
@@ -16,13 +17,21 @@ class InboxPrunerTest {
   void should_refuse_to_be_built_without_what_it_needs() {
     InboxPruner.Builder builder = InboxPruner.builder();
 
-    assertThatThrownBy(builder::build).hasMessage("Inbox pruner: [dataSource] is missing");
+    assertThatIllegalStateException()
+        .isThrownBy(builder::build)
+        .withMessageContaining("without dataSource");
     builder.dataSource(new PGSimpleDataSource());
-    assertThatThrownBy(builder::build).hasMessage("Inbox pruner: [keep] is missing");
+    assertThatIllegalStateException()
+        .isThrownBy(builder::build)
+        .withMessageContaining("without keep");
     builder.keep(Duration.ofDays(30));
-    assertThatThrownBy(builder::build).hasMessage("Inbox pruner: [kafka] is missing");
+    assertThatIllegalStateException()
+        .isThrownBy(builder::build)
+        .withMessageContaining("without kafka");
     builder.kafka(Map.of("bootstrap.servers", "127.0.0.1:9092"));
-    assertThatThrownBy(builder::build).hasMessage("Inbox pruner: [source] is missing");
+    assertThatIllegalStateException()
+        .isThrownBy(builder::build)
+        .withMessageContaining("without source");
   }
 
   @Test

@@ -241,6 +241,43 @@ class PoisonIT {
     assertThat(scene.deadLetters()).hasSize(1);
   }
 
+  /**
+   * What can't be read is set aside first, and the rest is looked at again when its batch fails.
+   */
+  @Test
+  void should_let_no_record_wait_for_a_later_one_of_its_key() {
+    scene.send(0, "a", "1", Map.of("id", UUID.randomUUID().toString()));
+    scene.send(0, "a", "no id", Map.of());
+    scene.send(0, "b", POISON, Map.of("id", UUID.randomUUID().toString()));
+    scene.flush();
+
+    scene.start(builder(TransactionPer.BATCH));
+    scene.awaitCommitted(3);
+
+    assertThat(scene.effects()).containsExactly("1");
+    assertThat(scene.parked()).hasSize(2);
+  }
+
+  @Test
+  void should_set_aside_a_record_that_exceeds_a_limit_of_its_session_each_time() {
+    scene.send("a", POISON);
+    scene.flush();
+
+    scene.start(
+        builder(TransactionPer.BATCH)
+            .handler(
+                (connection, message) -> {
+                  try (Statement statement = connection.createStatement()) {
+                    statement.execute(
+                        "SET LOCAL temp_file_limit = 0; SET LOCAL work_mem = 64;"
+                            + " SELECT count(*) FROM generate_series(1, 100000)");
+                  }
+                }));
+    scene.awaitParked(1);
+
+    assertThat(scene.parked().get(0)).startsWith("a failed 3 ").endsWith("(SQLSTATE 53400)");
+  }
+
   @Test
   void should_count_a_failure_of_the_commit_as_the_records() throws SQLException {
     stack.execute(

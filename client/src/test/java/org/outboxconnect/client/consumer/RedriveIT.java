@@ -19,6 +19,8 @@ import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The way back from the dead-letter topic. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -140,6 +142,33 @@ class RedriveIT {
 
     assertThat(DeadLetters.redrive(builder())).isEqualTo(new RedriveResult(0, 1, 1, 1));
     assertThat(scene.effects()).isEmpty();
+  }
+
+  /** The control deletes from the inbox alone. */
+  @ParameterizedTest
+  @CsvSource({
+    "SELECT inbox_prune('30 days'), 1",
+    "DELETE FROM inbox WHERE received_at < now() - interval '30 days', 2"
+  })
+  void should_not_apply_again_what_was_applied_as_a_repeat_and_pruned(String pruning, int effects)
+      throws SQLException {
+    InboxConsumer.Builder passing = builder().keyPolicy(KeyPolicy.PASS);
+    poison.addAll(List.of("1", "2"));
+    UUID id = scene.send("a", "1");
+    send("b 2");
+    scene.start(passing);
+    scene.awaitParked(2);
+    poison.clear();
+    scene.send(id, "a", "1");
+    scene.awaitEffects(1);
+    stack.execute(
+        "UPDATE inbox SET received_at = '2020-01-01' WHERE message_id = '%s'".formatted(id));
+
+    stack.execute(pruning);
+
+    assertThat(DeadLetters.redrive(passing).left()).isZero();
+    assertThat(scene.effectsOf("a")).hasSize(effects);
+    assertThat(scene.effectsOf("b")).containsExactly("2");
   }
 
   /** As after a topic was deleted and made again: the dead letter is that of another record. */

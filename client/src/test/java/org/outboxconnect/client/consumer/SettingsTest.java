@@ -131,6 +131,16 @@ class SettingsTest {
     assertThat(kafka.patience()).isEqualTo(Duration.ofMillis(millis));
   }
 
+  @Test
+  void should_compress_dead_letters_and_resolve_their_secrets_as_the_consumer_does() {
+    Map<String, Object> providers =
+        Map.of("config.providers", "env", "config.providers.env.class", "some.Provider");
+
+    assertThat(kafka(providers).producer())
+        .containsAllEntriesOf(providers)
+        .containsEntry("compression.type", "gzip");
+  }
+
   private static KafkaSettings kafka(Map<String, Object> more) {
     Map<String, Object> settings = new HashMap<>(NEEDED);
     settings.putAll(more);

@@ -1,0 +1,96 @@
+package org.outboxconnect.client.consumer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.outboxconnect.schema.SchemaScripts;
+
+/** A busy key has waited for a weekend: each batch and each step of a redrive stays as cheap. */
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class ManyParkedIT {
+
+  @RegisterExtension static final ConsumerStack stack = new ConsumerStack();
+
+  private static final int ROWS = 50_000;
+  private static final int FEW_PAGES = 100;
+
+  @ParameterizedTest
+  @CsvSource({
+    "force_custom_plan, true",
+    "force_custom_plan, false",
+    "force_generic_plan, true",
+    "force_generic_plan, false"
+  })
+  void should_read_few_pages_when_many_records_wait_behind_one(String plans, boolean statistics)
+      throws SQLException {
+    try (Connection connection = stack.dataSource().getConnection();
+        Statement statement = connection.createStatement()) {
+      park(statement, statistics);
+      statement.execute("SET plan_cache_mode = " + plans);
+      connection.setAutoCommit(false);
+      long before = pagesRead(statement);
+
+      askAsConsumerAndRedriveDo(connection);
+
+      assertThat(pagesRead(statement) - before).isLessThan(FEW_PAGES);
+      statement.execute("SELECT max(parked_at) FROM inbox_parked WHERE message_key = 'busy'");
+      assertThat(pagesRead(statement) - before).as("the control").isGreaterThan(5 * FEW_PAGES);
+    }
+  }
+
+  private static void park(Statement statement, boolean statistics) throws SQLException {
+    statement.execute(
+        "DROP SCHEMA IF EXISTS many CASCADE; CREATE SCHEMA many; SET search_path = many");
+    SchemaScripts.INBOX.apply(statement.getConnection());
+    statement.execute(
+        "INSERT INTO inbox_parked SELECT 'c', 't', 0, n, 'busy', NULL, 'waits', NULL, 0"
+            + " FROM generate_series(1, %d) AS n".formatted(ROWS));
+    if (statistics) {
+      statement.execute("ANALYZE inbox_parked");
+    }
+  }
+
+  private static void askAsConsumerAndRedriveDo(Connection connection) throws SQLException {
+    Received busy = record("busy", ROWS + 1);
+    Received other = record("other", ROWS + 2);
+    Aside aside =
+        new ParkedTable("c", KeyPolicy.WAIT)
+            .look(
+                connection,
+                List.of(busy, other),
+                Map.of(busy.partition(), new Range(ROWS + 1, ROWS + 3)));
+    ParkedRows rows = new ParkedRows("c");
+
+    assertThat(aside.blocks(busy)).isTrue();
+    assertThat(aside.blocks(other)).isFalse();
+    assertThat(rows.lock(connection, record("busy", ROWS).position(), null)).isTrue();
+    assertThat(rows.hasEarlier(connection, record("busy", 1))).isFalse();
+    assertThat(rows.hasEarlier(connection, record("busy", ROWS))).isTrue();
+  }
+
+  private static Received record(String key, long offset) {
+    return Received.of(new ConsumerRecord<>("t", 0, offset, key.getBytes(UTF_8), null));
+  }
+
+  private static long pagesRead(Statement statement) throws SQLException {
+    try (ResultSet row =
+        statement.executeQuery(
+            "SELECT sum(pg_stat_get_xact_blocks_fetched(oid)) FROM pg_class"
+                + " WHERE relnamespace = 'many'::regnamespace")) {
+      row.next();
+      return row.getLong(1);
+    }
+  }
+}
