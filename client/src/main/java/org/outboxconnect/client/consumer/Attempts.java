@@ -37,19 +37,19 @@ final class Attempts {
    * @param numberIfFirst number of this attempt if no other one is noted: 2 if the process is known
    *     to have ended with this record in work
    */
-  void make(Received record, int numberIfFirst, Aside aside) {
+  void make(Received.WithMessage record, int numberIfFirst, Aside aside) {
     Attempt attempt = start(record, numberIfFirst);
     while (!isSettled(record, attempt, aside)) {
       attempt = start(record, 1);
     }
   }
 
-  private Attempt start(Received record, int numberIfFirst) {
+  private Attempt start(Received.WithMessage record, int numberIfFirst) {
     return database.own(connection -> table.start(connection, record.position(), numberIfFirst));
   }
 
   /** Makes the attempt; an orderly end takes it back, as that is no failure. */
-  private boolean isSettled(Received record, Attempt attempt, Aside aside) {
+  private boolean isSettled(Received.WithMessage record, Attempt attempt, Aside aside) {
     RecordPosition position = record.position();
     try {
       if (attempt.number() > settings.attempts()) {
@@ -67,7 +67,7 @@ final class Attempts {
   }
 
   /** For a record that had all its attempts before this one. */
-  private static DeadLetter letter(Received record, Attempt attempt) {
+  private static DeadLetter letter(Received.WithMessage record, Attempt attempt) {
     int made = attempt.number() - 1;
     return attempt
         .lastError()
@@ -77,14 +77,14 @@ final class Attempts {
   }
 
   /** Goes on after a failure that is known to be this record's, as it was alone. */
-  void goOn(Received record, HandlerFailure failure, Aside aside) {
+  void goOn(Received.WithMessage record, HandlerFailure failure, Aside aside) {
     if (!isGivenUp(record, failure, aside)) {
       make(record, 1, aside);
     }
   }
 
   /** Counts the failure; sets the record aside if it was the last, and otherwise pauses. */
-  private boolean isGivenUp(Received record, HandlerFailure failure, Aside aside) {
+  private boolean isGivenUp(Received.WithMessage record, HandlerFailure failure, Aside aside) {
     RecordPosition position = record.position();
     String error = Failures.describe(failure.reason());
     int number = database.own(connection -> table.fail(connection, position, error));

@@ -50,7 +50,7 @@ final class BatchWork {
    * @throws InboxConsumerException if the consumer can't go on
    */
   void run(Batch batch) {
-    List<Received> records = batch.records().stream().map(Received::of).toList();
+    List<Received> records = batch.records().stream().map(RecordReader::read).toList();
     Aside aside = database.own(connection -> begin(connection, batch, records));
     if (isSuspect(batch)) {
       oneByOne(batch, records, aside, this::carefully);
@@ -87,7 +87,7 @@ final class BatchWork {
   }
 
   private void together(Batch batch, List<Received> records, Aside aside) {
-    List<Received> able = setUnableAside(records, aside);
+    List<Received.WithMessage> able = setUnableAside(records, aside);
     try {
       effects.apply(able, connection -> progress.finish(connection, ends(batch)));
       batch.finishedAll();
@@ -105,44 +105,40 @@ final class BatchWork {
   }
 
   /** Sets aside what can't be applied now, and returns the rest. */
-  private List<Received> setUnableAside(List<Received> records, Aside aside) {
+  private List<Received.WithMessage> setUnableAside(List<Received> records, Aside aside) {
     Aside next = aside.copy();
     List<DeadLetter> letters = new ArrayList<>();
-    List<Received> able = new ArrayList<>();
+    List<Received.WithMessage> able = new ArrayList<>();
     for (Received record : records) {
       if (next.contains(record)) {
         continue;
       }
-      if (record.message() != null && !next.blocks(record)) {
-        able.add(record);
+      if (record instanceof Received.WithMessage readable && !next.blocks(record)) {
+        able.add(readable);
         continue;
       }
-      letters.add(unable(record));
+      letters.add(DeadLetter.untried(record));
       next.add(record.position(), record.key());
     }
     settingAside.accept(letters, aside);
     return able;
   }
 
-  private static DeadLetter unable(Received record) {
-    return record.message() == null ? DeadLetter.unreadable(record) : DeadLetter.waiting(record);
-  }
-
   private void oneByOne(Batch batch, List<Received> records, Aside aside, Way way) {
     for (Received record : records) {
       stop.check();
       if (!aside.contains(record)) {
-        if (record.message() == null || aside.blocks(record)) {
-          settingAside.accept(List.of(unable(record)), aside);
+        if (record instanceof Received.WithMessage readable && !aside.blocks(record)) {
+          way.handle(readable, aside);
         } else {
-          way.handle(record, aside);
+          settingAside.accept(List.of(DeadLetter.untried(record)), aside);
         }
       }
       batch.finished(record);
     }
   }
 
-  private void carefully(Received record, Aside aside) {
+  private void carefully(Received.WithMessage record, Aside aside) {
     Range left = unfinished.get(record.partition());
     boolean wasAlone = // with a transaction for each record, the others may have been finished
         settings.transactionPer() == TransactionPer.BATCH
@@ -153,7 +149,7 @@ final class BatchWork {
     attempts.make(record, wasAlone ? Math.min(2, settings.attempts()) : 1, aside);
   }
 
-  private void quickly(Received record, Aside aside) {
+  private void quickly(Received.WithMessage record, Aside aside) {
     Map<TopicPartition, Long> end = Map.of(record.partition(), record.raw().offset() + 1);
     try {
       effects.apply(List.of(record), connection -> progress.finish(connection, end));
@@ -171,6 +167,6 @@ final class BatchWork {
   /** How one record is handled that can be. */
   @FunctionalInterface
   private interface Way {
-    void handle(Received record, Aside aside);
+    void handle(Received.WithMessage record, Aside aside);
   }
 }

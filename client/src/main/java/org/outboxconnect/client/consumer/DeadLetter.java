@@ -10,11 +10,10 @@ import org.jspecify.annotations.Nullable;
  */
 record DeadLetter(Received record, DeadLetterReason reason, @Nullable String error, int attempts) {
 
-  static DeadLetter unreadable(Received record) {
-    return new DeadLetter(record, DeadLetterReason.UNREADABLE, record.problem(), 0);
-  }
-
-  static DeadLetter waiting(Received record) {
-    return new DeadLetter(record, DeadLetterReason.WAITS, null, 0);
+  /** For a record that can't be read, or has to wait. */
+  static DeadLetter untried(Received record) {
+    return record instanceof Received.Unreadable unreadable
+        ? new DeadLetter(record, DeadLetterReason.UNREADABLE, unreadable.problem(), 0)
+        : new DeadLetter(record, DeadLetterReason.WAITS, null, 0);
   }
 }

@@ -51,7 +51,7 @@ final class DeadLetterReader {
     Map<TopicPartition, Long> ends = consumer.endOffsets(partitions);
     while (ends.entrySet().stream().anyMatch(this::isBefore)) {
       for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL)) {
-        original(record).map(Received::of).ifPresent(taker);
+        original(record).map(RecordReader::read).ifPresent(taker);
       }
     }
   }

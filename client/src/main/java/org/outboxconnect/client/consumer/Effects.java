@@ -34,8 +34,8 @@ final class Effects {
    *
    * @param alongside what else is to be written in the same transaction
    */
-  void apply(List<Received> records, Alongside alongside) throws HandlerFailure {
-    List<InboxMessage> messages = records.stream().map(Received::requireMessage).toList();
+  void apply(List<Received.WithMessage> records, Alongside alongside) throws HandlerFailure {
+    List<InboxMessage> messages = records.stream().map(Received.WithMessage::message).toList();
     long begin = System.nanoTime();
     List<InboxOutcome> outcomes =
         database.transaction(connection -> write(connection, messages, alongside));

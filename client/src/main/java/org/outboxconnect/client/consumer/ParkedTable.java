@@ -116,13 +116,12 @@ final class ParkedTable {
 
   private void bind(PreparedStatement statement, DeadLetter letter) throws SQLException {
     Received record = letter.record();
-    InboxMessage message = record.message();
     statement.setString(1, consumer);
     statement.setString(2, record.position().topic());
     statement.setInt(3, record.position().partition());
     statement.setLong(4, record.position().offset());
     statement.setString(5, record.key());
-    statement.setObject(6, message == null ? null : message.id());
+    statement.setObject(6, record.messageId());
     statement.setString(7, letter.reason().text());
     statement.setString(8, letter.error());
     statement.setInt(9, letter.attempts());

@@ -76,11 +76,10 @@ final class Redrive {
 
   private Step redrive(Connection connection, Received record) throws SQLException, HandlerFailure {
     RecordPosition position = record.position();
-    InboxMessage message = record.message();
-    if (!rows.lock(connection, position, message == null ? null : message.id())) {
+    if (!rows.lock(connection, position, record.messageId())) {
       return Step.NOT_PARKED;
     }
-    if (message == null) {
+    if (!(record instanceof Received.WithMessage readable)) {
       failed.add(position);
       return Step.UNREADABLE;
     }
@@ -88,7 +87,7 @@ final class Redrive {
       return Step.WAITS;
     }
     List<InboxOutcome> outcomes =
-        effects.write(connection, List.of(message), same -> rows.delete(same, position));
+        effects.write(connection, List.of(readable.message()), same -> rows.delete(same, position));
     return outcomes.contains(InboxOutcome.FIRST_TIME) ? Step.APPLIED : Step.DUPLICATE;
   }
 

@@ -81,7 +81,7 @@ class ManyParkedIT {
   }
 
   private static Received record(String key, long offset) {
-    return Received.of(new ConsumerRecord<>("t", 0, offset, key.getBytes(UTF_8), null));
+    return RecordReader.read(new ConsumerRecord<>("t", 0, offset, key.getBytes(UTF_8), null));
   }
 
   private static long pagesRead(Statement statement) throws SQLException {

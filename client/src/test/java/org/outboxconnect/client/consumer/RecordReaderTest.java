@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /** What is read of a record, and what makes it unreadable. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-class ReceivedTest {
+class RecordReaderTest {
 
   private static final String ID = "0198f1c7-9a3e-7b60-8a52-3f0d2c4b5a69";
   private static final byte[] NO_UTF_8 = {'a', (byte) 0xC3, '('};
@@ -22,7 +22,7 @@ class ReceivedTest {
     record.headers().add("id", "overwritten".getBytes(UTF_8)).add("id", ID.getBytes(UTF_8));
     record.headers().add("empty", null).add("binary", NO_UTF_8);
 
-    InboxMessage message = Received.of(record).requireMessage();
+    InboxMessage message = ((Received.WithMessage) RecordReader.read(record)).message();
 
     assertThat(message.id()).isEqualTo(UUID.fromString(ID));
     assertThat(message.key()).isEqualTo("a");
@@ -40,7 +40,7 @@ class ReceivedTest {
     ConsumerRecord<byte[], byte[]> record = record(null, null);
     record.headers().add("eventId", ID.getBytes(UTF_8));
 
-    InboxMessage message = Received.of(record).requireMessage();
+    InboxMessage message = ((Received.WithMessage) RecordReader.read(record)).message();
 
     assertThat(message.id()).hasToString(ID);
     assertThat(message.key()).isNull();
@@ -55,7 +55,7 @@ class ReceivedTest {
         .isEqualTo("the key holds NUL, which PostgreSQL can't store");
     assertThat(problem(record(null, null), "secret")).isEqualTo("header id is no UUID");
     assertThat(problem(record(null, null), ID.replace('0', 'x'))).isEqualTo("header id is no UUID");
-    assertThat(Received.of(record(null, null)).problem()).isEqualTo("there is no header id");
+    assertThat(problem(record(null, null))).isEqualTo("there is no header id");
   }
 
   @Test
@@ -65,12 +65,18 @@ class ReceivedTest {
 
   @Test
   void should_know_the_key_of_a_record_without_an_id_so_that_later_ones_can_wait() {
-    assertThat(Received.of(record("a".getBytes(UTF_8), null)).key()).isEqualTo("a");
+    assertThat(RecordReader.read(record("a".getBytes(UTF_8), null)).key()).isEqualTo("a");
   }
 
   private static String problem(ConsumerRecord<byte[], byte[]> record, String id) {
     record.headers().add("id", id.getBytes(UTF_8));
-    return Received.of(record).problem();
+    return problem(record);
+  }
+
+  private static String problem(ConsumerRecord<byte[], byte[]> record) {
+    return RecordReader.read(record) instanceof Received.Unreadable unreadable
+        ? unreadable.problem()
+        : null;
   }
 
   private static ConsumerRecord<byte[], byte[]> record(byte[] key, byte[] value) {

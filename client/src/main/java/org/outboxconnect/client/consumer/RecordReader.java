@@ -1,0 +1,100 @@
+package org.outboxconnect.client.consumer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.UUID;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.Headers;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the message in the bytes of a record. */
+final class RecordReader {
+
+  private static final int UUID_LENGTH = 36;
+  private static final char REPLACEMENT = '\uFFFD';
+
+  private RecordReader() {}
+
+  static Received read(ConsumerRecord<byte[], byte[]> raw) {
+    RecordPosition position = new RecordPosition(raw.topic(), raw.partition(), raw.offset());
+    String key = null;
+    try {
+      key = storable(text(raw.key(), "the key is no UTF-8"));
+      String value = text(raw.value(), "the value is no UTF-8");
+      return new Received.WithMessage(
+          raw, new InboxMessage(id(raw.headers()), position, key, value, texts(raw.headers())));
+    } catch (Fault fault) {
+      return new Received.Unreadable(raw, position, key, fault.problem);
+    }
+  }
+
+  private static UUID id(Headers headers) throws Fault {
+    Header header = headers.lastHeader("id");
+    if (header == null) {
+      header = headers.lastHeader("eventId"); // the same, for frameworks that have their own "id"
+    }
+    if (header == null || header.value() == null) {
+      throw new Fault("there is no header id");
+    }
+    String text = new String(header.value(), UTF_8);
+    if (text.length() != UUID_LENGTH) { // shorter ones would be taken as well
+      throw new Fault("header id is no UUID");
+    }
+    try {
+      return UUID.fromString(text);
+    } catch (IllegalArgumentException e) {
+      throw new Fault("header id is no UUID");
+    }
+  }
+
+  private static @Nullable String storable(@Nullable String key) throws Fault {
+    if (key != null && key.indexOf('\0') >= 0) {
+      throw new Fault("the key holds NUL, which PostgreSQL can't store");
+    }
+    return key;
+  }
+
+  private static @Nullable String text(byte @Nullable [] bytes, String problem) throws Fault {
+    if (bytes == null) {
+      return null;
+    }
+    String text = new String(bytes, UTF_8);
+    if (text.indexOf(REPLACEMENT) >= 0) {
+      requireUtf8(bytes, problem); // the character may stand there by right
+    }
+    return text;
+  }
+
+  private static void requireUtf8(byte[] bytes, String problem) throws Fault {
+    try {
+      var unused = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes));
+    } catch (CharacterCodingException e) {
+      throw new Fault(problem);
+    }
+  }
+
+  private static Map<String, String> texts(Headers headers) {
+    Map<String, String> texts = new HashMap<>();
+    for (Header header : headers) {
+      if (header.value() != null) {
+        texts.put(header.key(), new String(header.value(), UTF_8));
+      }
+    }
+    return texts;
+  }
+
+  private static final class Fault extends Exception {
+    private static final long serialVersionUID = 1L;
+    private final String problem;
+
+    Fault(String problem) {
+      super(problem, null, false, false);
+      this.problem = problem;
+    }
+  }
+}
