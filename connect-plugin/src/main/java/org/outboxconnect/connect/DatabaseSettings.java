@@ -9,6 +9,7 @@ import org.apache.kafka.common.config.ConfigDef.Importance;
 import org.apache.kafka.common.config.ConfigDef.Width;
 import org.apache.kafka.common.config.types.Password;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.PeekingSocketFactory;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
@@ -31,9 +32,9 @@ final class DatabaseSettings {
 
   /**
    * What the server shall do for this session. A host that vanished is noticed within 25 seconds,
-   * and its advisory locks are free again. Plans are made for the values at hand: they know how
-   * many positions are left out. The index on position gives the order, and nothing is to be sorted
-   * or read as a whole, whatever the statistics of a table say that was empty a minute ago.
+   * and its advisory locks are free again. Plans are made once: that takes five times as long as
+   * reading a few events. The index on position gives the order, and nothing is to be sorted or
+   * read as a whole, whatever the statistics of a table say that was empty a minute ago.
    */
   private static final String SERVER_OPTIONS =
       String.join(
@@ -43,7 +44,8 @@ final class DatabaseSettings {
           "-c tcp_keepalives_count=3",
           "-c tcp_user_timeout=25000", // while the server waits for an acknowledgement
           "-c synchronous_commit=on",
-          "-c plan_cache_mode=force_custom_plan",
+          "-c plan_cache_mode=force_generic_plan",
+          "-c max_parallel_workers_per_gather=0",
           "-c jit=off",
           "-c enable_seqscan=off",
           "-c enable_bitmapscan=off",
@@ -172,7 +174,7 @@ final class DatabaseSettings {
   }
 
   /** Opens a session in autocommit, whatever this machine's settings are. */
-  static Connection connect(AbstractConfig settings) throws SQLException {
+  static Connection connect(PollingConfig settings) throws SQLException {
     PGSimpleDataSource source = new PGSimpleDataSource();
     source.setServerNames(new String[] {settings.getString(HOST_CONFIG)});
     source.setPortNumbers(new int[] {settings.getInt(PORT_CONFIG)});
@@ -187,6 +189,9 @@ final class DatabaseSettings {
     source.setTcpKeepAlive(true);
     source.setLogServerErrorDetail(false); // it may hold a row
     source.setOptions(SERVER_OPTIONS);
+    if (settings.notifyEnabled()) {
+      source.setSocketFactory(PeekingSocketFactory.class.getName());
+    }
     encrypt(source, settings);
     return source.getConnection();
   }

@@ -1,6 +1,7 @@
 package org.outboxconnect.connect;
 
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -48,8 +49,8 @@ final class Horizon {
 
   /** Looks whether it has moved. */
   void look() throws SQLException {
-    try (Statement statement = connection.createStatement()) {
-      statement.execute(look); // the first query has ended before the second begins
+    try (PreparedStatement statement = connection.prepareStatement(look)) {
+      statement.execute(); // the first query has ended before the second begins
       long last = lastPosition(statement);
       statement.getMoreResults();
       Set<String> now = writers(statement);

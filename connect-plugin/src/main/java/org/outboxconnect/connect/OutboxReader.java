@@ -37,13 +37,14 @@ final class OutboxReader {
       ORDER BY position
       """;
 
-  /** CASE asks for the position only where an aggregate waits, which the server finds by hash. */
+  /**
+   * Each subquery runs once, and is then asked by hash or by halving, however long its array is.
+   */
   private static final String SENDABLE =
       """
-      position > ? AND (position = ANY (?)) IS NOT TRUE
-      AND CASE WHEN concat_ws(' ', aggregate_type, aggregate_id) = ANY (?) THEN position < (
-        SELECT first FROM unnest(?::text[], ?::bigint[]) AS held (aggregate, first)
-        WHERE held.aggregate = concat_ws(' ', aggregate_type, aggregate_id)) ELSE true END
+      position > ? AND position NOT IN (SELECT unnest(?::bigint[]))
+      AND (position >= ((SELECT jsonb_object(?::text[], ?::bigint[]::text[]))
+        ->> concat_ws(' ', aggregate_type, aggregate_id))::bigint) IS NOT TRUE
       AND %s = ANY (?)
       """
           .formatted(Buckets.ofColumn("aggregate_id"));
@@ -91,14 +92,12 @@ final class OutboxReader {
   Batch read(long after, Long[] except, Map<String, Long> waiting, Integer[] buckets, int most)
       throws SQLException {
     int rowsWanted = Math.min(limit, most);
-    Object[] aggregates = waiting.keySet().toArray();
     sendable.setLong(1, after);
     sendable.setArray(2, connection.createArrayOf("bigint", except));
-    sendable.setArray(3, connection.createArrayOf("text", aggregates));
-    sendable.setArray(4, connection.createArrayOf("text", aggregates));
-    sendable.setArray(5, connection.createArrayOf("bigint", waiting.values().toArray()));
-    sendable.setArray(6, connection.createArrayOf("integer", buckets));
-    sendable.setInt(7, rowsWanted);
+    sendable.setArray(3, connection.createArrayOf("text", waiting.keySet().toArray()));
+    sendable.setArray(4, connection.createArrayOf("bigint", waiting.values().toArray()));
+    sendable.setArray(5, connection.createArrayOf("integer", buckets));
+    sendable.setInt(6, rowsWanted);
     List<EventRow> rows = rowsOf(sendable);
     boolean cut = bytesOf(rows) >= MOST_BYTES;
     limit = cut ? Math.max(1, rows.size()) : Math.min(most, 2 * rowsWanted);

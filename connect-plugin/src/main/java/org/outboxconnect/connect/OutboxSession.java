@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import org.apache.kafka.connect.errors.ConnectException;
+import org.outboxconnect.connect.internal.PeekingSocketFactory;
 import org.postgresql.PGConnection;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,11 +16,14 @@ import org.slf4j.LoggerFactory;
  */
 final class OutboxSession implements AutoCloseable {
 
-  /** By the rows' ids as well: after a TRUNCATE another event may have the position. */
+  /**
+   * By the rows' ids as well: after a TRUNCATE another event may have the position. IS TRUE keeps
+   * them from becoming a join, which could begin with all unpublished rows.
+   */
   private static final String MARK =
       """
       UPDATE %s SET published_at = clock_timestamp()
-      WHERE published_at IS NULL AND position = ANY (?) AND id = ANY (?)
+      WHERE published_at IS NULL AND position = ANY (?) AND (id IN (SELECT unnest(?::uuid[]))) IS TRUE
       """;
 
   private static final Logger LOG = LoggerFactory.getLogger(OutboxSession.class);
@@ -97,12 +101,14 @@ final class OutboxSession implements AutoCloseable {
 
   /** Waits until events are committed, or the time is over; true in the first case. */
   boolean awaitNotification(long mostMillis) throws SQLException {
-    // 0 would wait for ever.
-    return connection
-            .unwrap(PGConnection.class)
-            .getNotifications((int) Math.max(1, mostMillis))
-            .length
-        > 0;
+    // 0 would wait for ever, and a peek not at all.
+    int millis = (int) Math.max(PeekingSocketFactory.PEEK_MILLIS + 1, mostMillis);
+    return connection.unwrap(PGConnection.class).getNotifications(millis).length > 0;
+  }
+
+  /** Drops those that have come: the driver keeps them all, also for a relay that never rests. */
+  void forgetNotifications() throws SQLException {
+    connection.unwrap(PGConnection.class).getNotifications();
   }
 
   /** Never fails: a session that is gone has no locks. */

@@ -124,6 +124,9 @@ final class Relay implements AutoCloseable {
    */
   private List<SourceRecord> readAndMark() throws SQLException {
     lookAround();
+    if (config.notifyEnabled()) {
+      session.forgetNotifications(); // the query will see what they tell of
+    }
     List<EventRow> rows = new ArrayList<>(held.beginAttempts(reader.read(held.due(window))));
     OutboxReader.Batch batch = readOn();
     rows.addAll(batch.rows());

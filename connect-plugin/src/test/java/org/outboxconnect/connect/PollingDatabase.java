@@ -89,6 +89,13 @@ final class PollingDatabase implements AutoCloseable {
     return write(admin, aggregateId, payload);
   }
 
+  /** Writes events 1 to {@code count}, each of an aggregate of its own. */
+  void fill(String table, int count) throws SQLException {
+    run(
+        "INSERT INTO %s (id, aggregate_type, aggregate_id, event_type, payload) SELECT gen_random_uuid(), 'Order', 'a' || n, 'Made', to_jsonb(n) FROM generate_series(1, %d) AS n"
+            .formatted(table, count));
+  }
+
   void run(String... statements) throws SQLException {
     run(admin, statements);
   }

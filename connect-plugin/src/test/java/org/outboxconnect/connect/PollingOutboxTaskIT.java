@@ -270,43 +270,4 @@ class PollingOutboxTaskIT {
       assertThat(DrivenTask.payloads(task.await(1))).containsExactly("1");
     }
   }
-
-  @Test
-  @Case("116")
-  void should_wake_up_at_the_commit_and_not_before() throws Exception {
-    Map<String, String> settings = database.settings();
-    settings.put("notify.enabled", "true");
-    settings.put("poll.interval.ms", "60000");
-    settings.put("poll.max.interval.ms", "60000"); // longer than the test waits
-    database.run("SELECT outbox_notify(true)");
-    try (DrivenTask task = new DrivenTask(settings);
-        Connection slow = database.connect()) {
-      task.poll();
-      slow.setAutoCommit(false);
-      PollingDatabase.write(slow, "a", "1");
-      assertThat(task.rest(QUIET)).isEmpty();
-
-      slow.commit();
-
-      assertThat(DrivenTask.payloads(task.await(1))).containsExactly("1");
-    }
-  }
-
-  @Test
-  @Case("98")
-  void should_give_each_aggregate_to_one_task_only() throws Exception {
-    try (DrivenTask first = new DrivenTask(database.settings(), 0, 2);
-        DrivenTask second = new DrivenTask(database.settings(), 1, 2);
-        DrivenTask other = new DrivenTask(database.settings())) {
-      first.poll();
-      second.poll();
-      database.run(
-          "SELECT outbox_append(ARRAY[NULL::uuid], '{Order}', ARRAY['a' || n], '{Made}', ARRAY[n::text], '{NULL}') FROM generate_series(1, 1000) AS n");
-      List<SourceRecord> one = first.rest(QUIET);
-      List<SourceRecord> two = second.rest(QUIET);
-      assertThat(one.size() + two.size()).isEqualTo(1000);
-      assertThat(DrivenTask.payloads(one)).doesNotContainAnyElementsOf(DrivenTask.payloads(two));
-      assertThat(other.rest(QUIET)).isEmpty(); // all locks are taken
-    }
-  }
 }

@@ -1,6 +1,7 @@
 package org.outboxconnect.it.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -58,6 +59,29 @@ class DatabaseTlsIT {
         .isNotEmpty()
         .allMatch(line -> line.matches("true TLSv1\\.[23]"));
     assertThat(ROAD.texts("SELECT pid FROM pg_stat_replication" + OF_THE_RELAY)).hasSize(1);
+
+    pollWhenWoken();
+  }
+
+  /** A relay that listens has sockets of its own below TLS. */
+  private static void pollWhenWoken() throws Exception {
+    ROAD.removeRelay();
+    ROAD.run("GRANT outbox_poller TO " + CdcRoad.RELAY, "SELECT outbox_notify(true)");
+    ROAD.create(
+        ROAD.packagedConnector("outbox-polling.json")
+            .with("database.sslmode", "require")
+            .with("notify.enabled", "true")
+            .with("poll.interval.ms", "60000"));
+    try (TopicReader reader = ROAD.reader("Woken.events")) {
+      assertTimeout(
+          CdcRoad.GENEROUS, // without a wake-up each would take a minute
+          () -> {
+            for (int i = 1; i <= 5; i++) {
+              ROAD.write(List.of(OutboxEvent.of("Woken", "1", "Happened", "{}")));
+              assertThat(reader.await(i)).hasSize(i);
+            }
+          });
+    }
   }
 
   private static void install(ServerCertificate certificate) throws Exception {

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.it.cdc.CdcRoad;
 import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.stack.process.Wait;
+import org.outboxconnect.testing.Case;
 
 /** The packaged file of the polling relay, end to end. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -61,18 +62,20 @@ class PollingPathIT {
   }
 
   @Test
+  @Case("11")
   void should_put_the_same_bytes_on_the_topic_as_the_other_relay() throws Exception {
     ROAD.createConnector();
     ROAD.run(
         """
         SELECT outbox_append(ARRAY['0199f000-0000-7000-8000-000000000001'::uuid], '{Both}', ARRAY['ä "1"'],
-          ARRAY['Größe "geändert"'], ARRAY['{"t":"ä€😀 \\"q\\"","total":1.10,"a":[],"n":null}'],
+          ARRAY['Größe "geändert"'], ARRAY['{"t":"ä€😀 \\"q\\"","total":1.10,"large":9007199254740993,"a":[],"n":null}'],
           ARRAY['{"traceparent":"00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01","tracestate":"v=1","schemaVersion":"007","größe":"€","n":1.50}'])
         """);
 
     try (TopicReader reader = ROAD.reader("Both.events")) {
       List<ConsumerRecord<byte[], byte[]>> records = reader.await(2);
       assertThat(bytes(records.get(0))).hasSizeGreaterThan(15).isEqualTo(bytes(records.get(1)));
+      assertThat(TopicReader.value(records.get(0))).contains("9007199254740993");
       assertThat(records.get(0).partition()).isEqualTo(records.get(1).partition());
     }
   }
