@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -22,16 +23,15 @@ import org.apache.kafka.common.serialization.StringSerializer;
  */
 enum PlainLoop {
   /** Sends a row, waits for its acknowledgement and marks it, then the next one. */
-  ROW_BY_ROW(100) {
+  ROW_BY_ROW(100, 300_000) {
     @Override
     void relay(Connection connection, KafkaProducer<String, String> producer, List<Row> rows)
         throws Exception {
       try (PreparedStatement mark =
-          connection.prepareStatement(
-              "UPDATE outbox SET published_at = now() WHERE position = ?")) {
+          connection.prepareStatement("UPDATE outbox SET published_at = now() WHERE id = ?")) {
         for (Row row : rows) {
           producer.send(row.event()).get();
-          mark.setLong(1, row.position());
+          mark.setObject(1, row.id());
           mark.executeUpdate();
         }
       }
@@ -39,7 +39,7 @@ enum PlainLoop {
   },
 
   /** Sends all rows, waits for all acknowledgements, and marks them with one statement. */
-  IN_BATCHES(1_000) {
+  IN_BATCHES(1_000, 3_000_000) {
     @Override
     void relay(Connection connection, KafkaProducer<String, String> producer, List<Row> rows)
         throws Exception {
@@ -52,29 +52,35 @@ enum PlainLoop {
       }
       try (PreparedStatement mark =
           connection.prepareStatement(
-              "UPDATE outbox SET published_at = now() WHERE position = ANY (?)")) {
-        mark.setArray(
-            1, connection.createArrayOf("bigint", rows.stream().map(Row::position).toArray()));
+              "UPDATE outbox SET published_at = now() WHERE id = ANY (?)")) {
+        mark.setArray(1, connection.createArrayOf("uuid", rows.stream().map(Row::id).toArray()));
         mark.executeUpdate();
       }
     }
   };
 
   /** A row that was read. */
-  record Row(long position, ProducerRecord<String, String> event) {}
+  record Row(UUID id, ProducerRecord<String, String> event) {}
 
   private static final String NEXT =
       """
-      SELECT position, id, aggregate_id, event_type, payload FROM outbox
+      SELECT id, aggregate_id, event_type, payload FROM outbox
       WHERE published_at IS NULL ORDER BY position LIMIT ? FOR UPDATE SKIP LOCKED
       """;
 
   private static final Duration LONGEST = Duration.ofMinutes(1);
 
   private final int batch;
+  private final int enoughRows;
 
-  PlainLoop(int batch) {
+  PlainLoop(int batch, int enoughRows) {
     this.batch = batch;
+    this.enoughRows = enoughRows;
+  }
+
+  /** A minute's work on a quick machine: writing more would only take time. */
+  int enoughRows() {
+    return enoughRows;
   }
 
   abstract void relay(Connection connection, KafkaProducer<String, String> producer, List<Row> rows)
@@ -83,6 +89,7 @@ enum PlainLoop {
   /** Events per second, over all rows or as many as it can do in a minute. */
   double eventsPerSecond(Connection connection, String bootstrapServers, String topic)
       throws Exception {
+    analyze(connection);
     Map<String, Object> settings = Map.of("bootstrap.servers", bootstrapServers, "linger.ms", 0);
     try (KafkaProducer<String, String> producer =
         new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
@@ -101,17 +108,26 @@ enum PlainLoop {
     }
   }
 
+  /** So that no bad plan makes the loop look slow. */
+  private static void analyze(Connection connection) throws SQLException {
+    try (PreparedStatement analyze = connection.prepareStatement("ANALYZE outbox")) {
+      analyze.execute();
+    }
+    connection.commit();
+  }
+
   private List<Row> next(Connection connection, String topic) throws SQLException {
     try (PreparedStatement next = connection.prepareStatement(NEXT)) {
       next.setInt(1, batch);
       try (ResultSet found = next.executeQuery()) {
         List<Row> rows = new ArrayList<>();
         while (found.next()) {
+          UUID id = found.getObject(1, UUID.class);
           ProducerRecord<String, String> event =
-              new ProducerRecord<>(topic, found.getString(3), found.getString(5));
-          event.headers().add("id", found.getString(2).getBytes(UTF_8));
-          event.headers().add("eventType", found.getString(4).getBytes(UTF_8));
-          rows.add(new Row(found.getLong(1), event));
+              new ProducerRecord<>(topic, found.getString(2), found.getString(4));
+          event.headers().add("id", id.toString().getBytes(UTF_8));
+          event.headers().add("eventType", found.getString(3).getBytes(UTF_8));
+          rows.add(new Row(id, event));
         }
         return rows;
       }

@@ -41,6 +41,11 @@ public final class PollingBenchmark implements Benchmark {
   /** Longer than the relay takes to slow down, and than a session keeps its counters to itself. */
   private static final Duration IDLE = Duration.ofSeconds(20);
 
+  /** Broker and worker compile what small requests need only after some ten thousand of them. */
+  private static final int WARM_UP_LATENCY_RUNS = 6;
+
+  private static final int WARM_UP_BACKLOG = 200_000;
+
   private final int backlog;
   private final int latencyEvents;
   private final PollingSide polling;
@@ -84,25 +89,35 @@ public final class PollingBenchmark implements Benchmark {
   @Override
   public Map<String, Double> run(Side side, int round) throws Exception {
     Map<String, Double> values = new LinkedHashMap<>();
+    int events = round == 0 ? Math.min(backlog, WARM_UP_BACKLOG) : backlog;
     switch (side) {
-      case OURS -> runOurs(values);
+      case OURS -> {
+        drains(events, values);
+        steadyRate(round == 0 ? WARM_UP_LATENCY_RUNS : 1, values);
+        notifyCost(values);
+      }
       case STOCK -> {
-        values.put(PollingLines.ROW_LOOP, loop(PlainLoop.ROW_BY_ROW));
-        values.put(PollingLines.BATCH_LOOP, loop(PlainLoop.IN_BATCHES));
+        values.put(PollingLines.ROW_LOOP, loop(PlainLoop.ROW_BY_ROW, events));
+        values.put(PollingLines.BATCH_LOOP, loop(PlainLoop.IN_BATCHES, events));
       }
     }
     return values;
   }
 
-  private void runOurs(Map<String, Double> values) throws Exception {
-    values.put(PollingLines.DRAIN, measure(polling, relay -> relay.drainThroughput(backlog)));
-    values.put(
-        PollingLines.DRAIN_4_TASKS, measure(fourTasks, relay -> relay.drainThroughput(backlog)));
-    values.put(PollingLines.CDC, measure(cdc, relay -> relay.drainThroughput(backlog)));
+  private void drains(int events, Map<String, Double> values) throws Exception {
+    RelayRun.Measurement<Double> drain = relay -> relay.drainThroughput(events);
+    values.put(PollingLines.DRAIN, measure(polling, drain));
+    values.put(PollingLines.DRAIN_4_TASKS, measure(fourTasks, drain));
+    values.put(PollingLines.CDC, measure(cdc, drain));
+  }
+
+  private void steadyRate(int times, Map<String, Double> values) throws Exception {
     measure(
         notified,
         relay -> {
-          latency(relay, PollingLines.P50, PollingLines.P99, values);
+          for (int i = 0; i < times; i++) {
+            latency(relay, PollingLines.P50, PollingLines.P99, values);
+          }
           return values.put(PollingLines.IDLE, idleQueriesPerSecond());
         });
     measure(
@@ -111,6 +126,9 @@ public final class PollingBenchmark implements Benchmark {
           latency(relay, PollingLines.P50_WITHOUT_NOTIFY, PollingLines.P99_WITHOUT_NOTIFY, values);
           return values;
         });
+  }
+
+  private void notifyCost(Map<String, Double> values) throws Exception {
     NotifyCost cost = new NotifyCost(stack.postgres());
     for (int writers : PollingLines.WRITERS) {
       values.put(
@@ -142,7 +160,7 @@ public final class PollingBenchmark implements Benchmark {
   }
 
   /** Somebody reads the topic meanwhile, as with the relay. */
-  private double loop(PlainLoop loop) throws Exception {
+  private double loop(PlainLoop loop, int events) throws Exception {
     polling.reset(stack.postgres());
     String topic = "loop-%d".formatted(++runs);
     stack.broker().createTopic(topic, 1);
@@ -154,7 +172,7 @@ public final class PollingBenchmark implements Benchmark {
       for (int i = 0; i < WRITERS; i++) {
         connections.add(polling.connect(stack.postgres()));
       }
-      new EventWriters(polling, topic, connections).backlog(0, backlog);
+      new EventWriters(polling, topic, connections).backlog(0, Math.min(events, loop.enoughRows()));
       Future<?> reading = thread.submit(() -> reader.readWhile(running::get));
       double rate = loop.eventsPerSecond(connections.get(0), bootstrapServers, topic);
       running.set(false);
