@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A TCP proxy on the loopback interface that breaks the network between two parts on request.
@@ -30,6 +31,7 @@ public final class TcpProxy implements AutoCloseable {
   private final Thread acceptor;
   private final Traffic traffic = new Traffic();
   private final Set<Link> links = ConcurrentHashMap.newKeySet();
+  private final AtomicInteger refused = new AtomicInteger();
 
   private TcpProxy(String targetHost, int targetPort, ServerSocket listener) {
     this.targetHost = targetHost;
@@ -71,6 +73,11 @@ public final class TcpProxy implements AutoCloseable {
   /** Returns how many connections are open. */
   public int connections() {
     return links.size();
+  }
+
+  /** Returns how many connections have been tried while it was cut. */
+  public int refused() {
+    return refused.get();
   }
 
   /**
@@ -138,6 +145,7 @@ public final class TcpProxy implements AutoCloseable {
 
   private void connect(Socket client) throws IOException {
     if (traffic.isCut()) {
+      refused.incrementAndGet();
       Sockets.reset(client);
       return;
     }

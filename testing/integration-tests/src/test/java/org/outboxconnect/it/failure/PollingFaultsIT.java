@@ -43,10 +43,9 @@ class PollingFaultsIT {
             .with("tasks.max", Integer.toString(tasks)));
   }
 
-  /** Without those that look for words of Debezium in the worker's log. */
+  /** Of an operator's, those that need neither slot nor settings of Debezium. */
   static List<Fault> faults() {
     List<Fault> faults = new ArrayList<>(List.of(ServerFault.values()));
-    faults.removeAll(List.of(ServerFault.DATABASE_LONG_AWAY, ServerFault.DATABASE_AWAY_AT_START));
     faults.addAll(
         List.of(OperatorFault.PAUSED, OperatorFault.STOPPED, OperatorFault.TASK_RESTARTED));
     faults.addAll(List.of(PollingFault.values()));

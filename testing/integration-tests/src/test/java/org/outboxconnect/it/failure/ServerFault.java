@@ -2,6 +2,7 @@ package org.outboxconnect.it.failure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.function.LongSupplier;
 import org.outboxconnect.it.cdc.CdcRoad;
 import org.outboxconnect.stack.connect.ConnectWorker;
 import org.outboxconnect.stack.kafka.KafkaBroker;
@@ -129,16 +130,19 @@ enum ServerFault implements Fault {
   private static String keepAway(Scenario scenario, Runnable meanwhile) throws Exception {
     TcpProxy proxy = scenario.road().stack().databaseProxy();
     WorkerLog log = new WorkerLog(scenario.road());
-    long before = log.count(RESTARTING);
+    // Debezium opens several connections in an attempt; the polling relay one, and logs the first.
+    boolean polls = scenario.road().rest().config(CdcRoad.CONNECTOR).has("park.policy");
+    LongSupplier attempts = polls ? proxy::refused : () -> log.count(RESTARTING);
+    long before = attempts.getAsLong();
     proxy.cut();
     try {
       meanwhile.run();
-      log.await(RESTARTING, before + 3);
+      Wait.require("three attempts", CdcRoad.GENEROUS, () -> attempts.getAsLong() >= before + 3);
     } finally {
       proxy.restore();
     }
     scenario.awaitArrival();
-    return "the connector has tried again %d times".formatted(log.count(RESTARTING) - before);
+    return "the connector has tried again %d times".formatted(attempts.getAsLong() - before);
   }
 
   private static int cut(Scenario scenario, TcpProxy proxy) {
