@@ -111,7 +111,7 @@ final class ReadmeExamples {
         .kafka(Map.of("bootstrap.servers", bootstrapServers, "group.id", "shipping"))
         .topics("order.events")
         .dataSource(dataSource)
-        .handler(ReadmeExamples::ship);
+        .handler((connection, message) -> ship(connection, message));
   }
 
   static void ship(Connection connection, InboxMessage message) throws SQLException {

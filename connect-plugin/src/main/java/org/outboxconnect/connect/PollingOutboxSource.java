@@ -51,6 +51,16 @@ public final class PollingOutboxSource extends SourceConnector {
       refusal. A topic that Connect can't make fails the task in any case; list the types that have one \
       in `aggregate.types`.
 
+      A failover keeps these promises with synchronous replication, for which the relay waits even \
+      if writers don't. With asynchronous replication, events may have been sent whose \
+      transactions the new primary lacks.
+
+      Old transactions hold no event up, but they keep published rows in the index that the relay \
+      reads. One query in ten seconds steps over all that were published since the oldest one \
+      began, and each query does while one that has written to the outbox stays open. \
+      `query-time-us-total` shows that early, and alert `OutboxOldestUnpublishedTooOld` when \
+      events are late.
+
       The login needs a session of its own with the primary server: no pooler may stand between.
 
       Metrics, in the group `plugins` of the worker, with the tags connector and task: \
