@@ -79,7 +79,10 @@ final class ReadWindow {
     settled = Long.MIN_VALUE;
   }
 
-  /** There are rows that have not been ours before. */
+  /**
+   * Rows that queries have passed over may be sent now: they were another task's, or had to wait.
+   * No held event is next until they have been read.
+   */
   void beginAnew() {
     rewind();
     reached = Long.MIN_VALUE;

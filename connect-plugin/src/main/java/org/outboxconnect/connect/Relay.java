@@ -143,7 +143,7 @@ final class Relay implements AutoCloseable {
    */
   private void mark(boolean seen) throws SQLException {
     if (held.published(published)) {
-      window.rewind();
+      window.beginAnew();
     }
     session.mark(published, seen);
     window.remove(published);
@@ -153,9 +153,9 @@ final class Relay implements AutoCloseable {
   private void lookAround() throws SQLException {
     boolean more = buckets.lockMissing(session.connection(), session.table());
     boolean freed = held.refresh(buckets.owned(), more);
-    if (more) {
+    if (more || freed) {
       window.beginAnew();
-    } else if (freed || System.nanoTime() - nextRewindNanos >= 0) {
+    } else if (System.nanoTime() - nextRewindNanos >= 0) {
       window.rewind();
       nextRewindNanos = System.nanoTime() + REWIND_NANOS;
     }
