@@ -46,6 +46,15 @@ record EventRow(
     return "none";
   }
 
+  /** Of all columns that can be long. */
+  long characters() {
+    return length(payload) + length(headers) + length(eventType) + length(event.aggregateId());
+  }
+
+  private static long length(@Nullable String text) {
+    return text == null ? 0 : text.length();
+  }
+
   /** Without content. */
   @Override
   public String toString() {

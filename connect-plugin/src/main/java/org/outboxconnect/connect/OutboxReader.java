@@ -12,7 +12,7 @@ import java.util.Map;
 /** Reads unpublished rows, in the order of their positions. */
 final class OutboxReader {
 
-  /** Of payloads, in a batch; one event more may come on top. */
+  /** Of payloads, keys and headers, in a batch; one event more may come on top. */
   static final long MOST_BYTES = 16L * 1024 * 1024;
 
   private static final String CREATED_AT =
@@ -25,7 +25,8 @@ final class OutboxReader {
         SELECT *, sum(bytes) OVER (ORDER BY position ROWS UNBOUNDED PRECEDING) AS bytes_so_far
         FROM (
           SELECT position, id, aggregate_type, aggregate_id, event_type, payload, headers, created_at,
-            coalesce(octet_length(payload), 0) AS bytes
+            coalesce(octet_length(payload), 0)
+              + octet_length(concat(aggregate_id, event_type, headers)) AS bytes
           FROM (
             SELECT position, id::text, aggregate_type, aggregate_id, event_type, payload::text,
               headers::text, %s AS created_at
@@ -106,9 +107,7 @@ final class OutboxReader {
 
   /** Never less than PostgreSQL has counted, so that no end is taken for the last. */
   private static long bytesOf(List<EventRow> rows) {
-    return rows.stream()
-        .mapToLong(row -> row.payload() == null ? 0 : 3L * row.payload().length())
-        .sum();
+    return 3 * rows.stream().mapToLong(EventRow::characters).sum();
   }
 
   /** Those of these rows that are unpublished still. */

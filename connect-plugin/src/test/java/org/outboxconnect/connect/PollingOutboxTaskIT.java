@@ -131,6 +131,19 @@ class PollingOutboxTaskIT {
   }
 
   @Test
+  void should_end_a_batch_where_headers_get_too_large() throws Exception {
+    database.fill("outbox", 800);
+    database.run("UPDATE outbox SET headers = jsonb_build_object('h', repeat('x', 60000))");
+    try (DrivenTask task = new DrivenTask(database.settings())) {
+      for (int read = 0; read < 800; ) {
+        int batch = task.await(1).size();
+        assertThat((batch - 1) * 60_000L).isLessThan(OutboxReader.MOST_BYTES);
+        read += batch;
+      }
+    }
+  }
+
+  @Test
   void should_hold_what_breaks_a_rule_and_what_follows_it() throws Exception {
     Map<String, String> settings = database.settings();
     settings.put("payload.max.bytes", "4096");
