@@ -8,6 +8,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The buckets of one task. Each aggregate belongs to one of 64, and who has the advisory lock of a
@@ -27,9 +29,15 @@ final class Buckets {
 
   private static final long RETRY_NANOS = 1_000_000_000;
 
+  /** By then the server has ended the session of a host that vanished. */
+  private static final int USUAL_TRIES = 30;
+
+  private static final Logger LOG = LoggerFactory.getLogger(Buckets.class);
+
   private final Set<Integer> missing;
   private final Set<Integer> owned = new TreeSet<>();
   private long nextTryNanos = System.nanoTime();
+  private int tries;
 
   private Buckets(Set<Integer> wanted) {
     this.missing = new TreeSet<>(wanted);
@@ -70,6 +78,12 @@ final class Buckets {
       }
     }
     missing.removeAll(locked);
+    if (++tries == USUAL_TRIES && !missing.isEmpty()) {
+      LOG.warn(
+          "Another session holds {} buckets of this task in {}, whose events are left to it. [Hint: stop other connectors for this table, also paused ones; pg_stat_activity shows them as outbox-polling]",
+          missing.size(),
+          table.name());
+    }
     return owned.addAll(locked);
   }
 

@@ -25,7 +25,7 @@ final class PollingConfig extends AbstractConfig {
 
   static final String BATCH_CONFIG = "batch.size";
   private static final String BATCH_DOC =
-      "Most events that one query reads. Large payloads make it fewer: a batch ends at 16 MiB of them.";
+      "Most events that one query reads. Large events make it fewer: a batch ends at 16 MiB of them.";
 
   private static final String BATCHES_CONFIG = "batches.in.flight";
   private static final String BATCHES_DOC =

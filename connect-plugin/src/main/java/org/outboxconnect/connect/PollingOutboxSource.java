@@ -51,6 +51,13 @@ public final class PollingOutboxSource extends SourceConnector {
       refusal. A topic that Connect can't make fails the task in any case; list the types that have one \
       in `aggregate.types`.
 
+      A task holds about 10,000 events that can't be sent. So many are no fault of single events: \
+      it then logs an error and reads nothing new, of any aggregate, until some are released or \
+      discarded.
+
+      Positions must never go back under a running task: stop the connector before `TRUNCATE … \
+      RESTART IDENTITY` or `setval`.
+
       A failover keeps these promises with synchronous replication, for which the relay waits even \
       if writers don't. With asynchronous replication, events may have been sent whose \
       transactions the new primary lacks.

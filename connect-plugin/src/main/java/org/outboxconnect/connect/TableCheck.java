@@ -38,6 +38,9 @@ final class TableCheck {
       FROM outbox, missing WHERE CASE WHEN names IS NULL THEN NOT (
         has_table_privilege(outbox.oid, 'SELECT')
         AND has_column_privilege(outbox.oid, 'published_at', 'UPDATE')) END
+      UNION ALL
+      SELECT 'Row-level security applies to the login, and could hide events or marks without an error. [Hint: ALTER ROLE ' || quote_ident(current_user) || ' BYPASSRLS]'
+      FROM outbox WHERE row_security_active(outbox.oid)
       """
           .formatted(RUN_ROLES);
 

@@ -115,6 +115,23 @@ class PollingOutboxSourceIT {
   }
 
   @Test
+  void should_refuse_a_login_from_which_rows_can_be_hidden() throws SQLException {
+    database.run("ALTER TABLE outbox ENABLE ROW LEVEL SECURITY");
+    try {
+      assertThat(faults(settings()))
+          .singleElement()
+          .asString()
+          .contains("ALTER ROLE poller BYPASSRLS");
+
+      database.run("ALTER ROLE poller BYPASSRLS");
+      assertThat(faults(settings())).isEmpty();
+    } finally {
+      database.run(
+          "ALTER TABLE outbox DISABLE ROW LEVEL SECURITY", "ALTER ROLE poller NOBYPASSRLS");
+    }
+  }
+
+  @Test
   void should_name_the_roles_script_when_the_login_has_no_right() {
     Map<String, String> settings = settings();
     settings.put("database.user", "stranger");

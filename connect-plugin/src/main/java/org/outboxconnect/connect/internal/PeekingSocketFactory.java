@@ -10,9 +10,9 @@ import java.net.SocketTimeoutException;
 import javax.net.SocketFactory;
 
 /**
- * Makes sockets that say at once whether something has arrived. pgjdbc asks that by a read with a
- * time-out of one millisecond, after each notification anew; so it hands none over until writers
- * have paused for that long. May go when the control of {@code WakeUpIT} fails. See
+ * Makes sockets that say at once whether something has arrived. pgjdbc 42.7.14 asks that by a read
+ * with a time-out of one millisecond, after each notification anew; so it hands none over until
+ * writers have paused for that long. May go when the control of {@code WakeUpIT} fails. See
  * docs/rationale.md#why-has-a-relay-that-listens-sockets-of-its-own.
  */
 public final class PeekingSocketFactory extends SocketFactory {
