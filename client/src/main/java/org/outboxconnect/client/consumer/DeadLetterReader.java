@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -21,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 final class DeadLetterReader {
 
   private static final Duration POLL = Duration.ofMillis(200);
+  private static final Pattern INT_DIGITS = Pattern.compile("\\d{1,9}");
+  private static final Pattern LONG_DIGITS = Pattern.compile("\\d{1,18}");
 
   private final Settings settings;
   private final Consumer<byte[], byte[]> consumer;
@@ -74,11 +77,11 @@ final class DeadLetterReader {
     return partitions;
   }
 
-  /** The record that was set aside, at its own place; empty if another consumer did that. */
+  /** The record that was set aside, at its own place; empty if somebody else has sent it. */
   private Optional<ConsumerRecord<byte[], byte[]>> original(ConsumerRecord<byte[], byte[]> dead) {
     String topic = header(dead, "topic");
-    String partition = header(dead, "partition");
-    String offset = header(dead, "offset");
+    String partition = digits(header(dead, "partition"), INT_DIGITS);
+    String offset = digits(header(dead, "offset"), LONG_DIGITS);
     if (topic == null
         || partition == null
         || offset == null
@@ -98,6 +101,10 @@ final class DeadLetterReader {
             dead.value(),
             dead.headers(),
             Optional.empty()));
+  }
+
+  private static @Nullable String digits(@Nullable String text, Pattern digits) {
+    return text != null && digits.matcher(text).matches() ? text : null;
   }
 
   private static @Nullable String header(ConsumerRecord<?, ?> dead, String name) {

@@ -22,7 +22,7 @@ final class ParkedTable {
       """
       WITH RECURSIVE steps (consumer, topic, message_key, partition, record_offset, parked_at) AS (
         SELECT ?::text, *, -1, NULL::int8, NULL::timestamptz FROM unnest(?::text[], ?::text[])
-        WHERE EXISTS (SELECT FROM inbox_parked)
+        WHERE EXISTS (SELECT FROM inbox_parked) -- mostly it is empty, and no key need be looked up
         UNION ALL
         SELECT next.* FROM steps, LATERAL (
           SELECT consumer, topic, message_key, partition, record_offset, parked_at FROM inbox_parked

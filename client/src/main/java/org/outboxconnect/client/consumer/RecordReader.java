@@ -88,6 +88,7 @@ final class RecordReader {
     return texts;
   }
 
+  /** Without a cause, which would quote the record. */
   private static final class Fault extends Exception {
     private static final long serialVersionUID = 1L;
     private final String problem;

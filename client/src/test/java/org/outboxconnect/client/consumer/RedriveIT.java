@@ -185,6 +185,27 @@ class RedriveIT {
     assertThat(scene.effects()).isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource({"first, 0", "0, 99999999999999999999"})
+  void should_pass_over_a_dead_letter_that_names_no_place(String partition, String offset) {
+    Map<String, String> headers =
+        Map.of(
+            "inbox.dead.consumer",
+            scene.name(),
+            "inbox.dead.topic",
+            scene.topic(),
+            "inbox.dead.partition",
+            partition,
+            "inbox.dead.offset",
+            offset);
+    scene.send(scene.deadLetterTopic(), null, "a", "foreign", headers);
+    poison.add("1");
+    sendAndSetAside(1, "a 1");
+    poison.clear();
+
+    assertThat(DeadLetters.redrive(builder())).isEqualTo(new RedriveResult(1, 0, 0, 0));
+  }
+
   @Test
   void should_say_what_is_missing_when_the_topic_does_not_exist() {
     poison.add("1");

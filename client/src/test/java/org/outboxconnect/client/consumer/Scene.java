@@ -77,10 +77,15 @@ final class Scene implements AutoCloseable {
   }
 
   void send(Integer partition, String key, String value, Map<String, String> headers) {
+    send(topic(), partition, key, value, headers);
+  }
+
+  void send(
+      String topic, Integer partition, String key, String value, Map<String, String> headers) {
     byte[] keyBytes = key == null ? null : key.getBytes(UTF_8);
     byte[] valueBytes = value == null ? null : value.getBytes(UTF_8);
     ProducerRecord<byte[], byte[]> record =
-        new ProducerRecord<>(topic(), partition, keyBytes, valueBytes);
+        new ProducerRecord<>(topic, partition, keyBytes, valueBytes);
     headers.forEach((header, text) -> record.headers().add(header, text.getBytes(UTF_8)));
     Future<RecordMetadata> unused = producer.send(record, this::sent);
   }
