@@ -2,6 +2,18 @@
 -- it has set aside. Needs V1. All rows are about a record's place in Kafka, as a record that can't be
 -- handled may have no id.
 
+-- The keys of all records are looked up here: one that the encoding lacks would end each consumer.
+DO $block$
+BEGIN
+  IF pg_catalog.getdatabaseencoding() <> 'UTF8' THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'feature_not_supported',
+      MESSAGE = pg_catalog.format('Tables of the consumer: expected a database in UTF8, found %s.', pg_catalog.getdatabaseencoding()),
+      HINT = 'Inbox alone needs V1 and V2 only.';
+  END IF;
+END
+$block$;
+
 CREATE TABLE inbox_progress (
   consumer    text        NOT NULL,
   topic       text        NOT NULL,

@@ -3,6 +3,7 @@ package org.outboxconnect.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.sql.Connection;
 import java.sql.SQLException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
@@ -51,6 +52,17 @@ class InboxConsumerTablesIT extends OldestAndNewest {
 
     assertThatThrownBy(() -> database.run(row.formatted(0)))
         .hasMessageContaining("inbox_parked_pkey");
+  }
+
+  @Test
+  void should_not_be_made_where_some_keys_can_not_be_stored() throws SQLException {
+    database.run("CREATE DATABASE win1252 ENCODING 'WIN1252' LOCALE 'C' TEMPLATE template0");
+    try (Connection connection = database.server().dataSource("win1252").getConnection()) {
+      assertThatThrownBy(() -> SchemaScripts.INBOX.apply(connection))
+          .hasMessageContaining("expected a database in UTF8, found WIN1252");
+    } finally {
+      database.run("DROP DATABASE win1252 WITH (FORCE)");
+    }
   }
 
   /** A B-tree would refuse the key, and the record could not be set aside. */
