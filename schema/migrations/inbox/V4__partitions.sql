@@ -131,7 +131,9 @@ BEGIN
       HINT = 'The batch is the largest number of rows of one call; leave it out for the default.';
   END IF;
 
-  PERFORM inbox_unpark_applied(until);
+  IF after = '-infinity' THEN -- once for a run: it reads all that is set aside
+    PERFORM inbox_unpark_applied(until);
+  END IF;
 
   IF (SELECT relkind <> 'p' FROM pg_class WHERE oid = 'inbox'::regclass) THEN
     SELECT * INTO deleted, reached FROM inbox_delete_rows('inbox', until, after, batch);
