@@ -126,6 +126,8 @@ public final class KafkaBroker implements AutoCloseable {
         new NewTopic(name, Optional.of(partitions), Optional.of((short) 1)).configs(topicSettings);
     try (Admin admin = admin()) {
       admin.createTopics(List.of(topic)).all().get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+      // The controller answers before the broker knows.
+      Wait.require("the topic", PATIENCE, () -> admin.listTopics().names().get().contains(name));
     } catch (Exception failure) {
       keepInterrupt(failure);
       throw new StackException("Cannot make topic [%s]".formatted(name), failure);
