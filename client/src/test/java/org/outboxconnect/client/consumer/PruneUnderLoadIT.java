@@ -31,7 +31,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /**
  * A large inbox is pruned while consumers are at work, and none of them waits for it. The large one
- * takes about half an hour and 10 GB of disk: {@code mvn verify -Psoak -pl client -am
+ * takes about half an hour and 40 GB of disk: {@code mvn verify -Psoak -pl client -am
  * -Dit.test=PruneUnderLoadIT -Dfailsafe.failIfNoSpecifiedTests=false}
  */
 @DisplayNameGeneration(ReplaceUnderscores.class)
