@@ -174,7 +174,7 @@ final class DatabaseSettings {
   }
 
   /** Opens a session in autocommit, whatever this machine's settings are. */
-  static Connection connect(PollingConfig settings) throws SQLException {
+  static Connection connect(AbstractConfig settings, boolean listens) throws SQLException {
     PGSimpleDataSource source = new PGSimpleDataSource();
     source.setServerNames(new String[] {settings.getString(HOST_CONFIG)});
     source.setPortNumbers(new int[] {settings.getInt(PORT_CONFIG)});
@@ -189,7 +189,7 @@ final class DatabaseSettings {
     source.setTcpKeepAlive(true);
     source.setLogServerErrorDetail(false); // it may hold a row
     source.setOptions(SERVER_OPTIONS);
-    if (settings.notifyEnabled()) {
+    if (listens) {
       source.setSocketFactory(PeekingSocketFactory.class.getName());
     }
     encrypt(source, settings);

@@ -45,7 +45,7 @@ final class OutboxSession implements AutoCloseable {
    * @throws ConnectException if there's a pooler between, or no outbox
    */
   static OutboxSession open(PollingConfig config) throws SQLException {
-    Connection connection = DatabaseSettings.connect(config);
+    Connection connection = DatabaseSettings.connect(config, config.notifyEnabled());
     try {
       List<Problem> problems = TableCheck.problems(connection, config);
       if (!problems.isEmpty()) {

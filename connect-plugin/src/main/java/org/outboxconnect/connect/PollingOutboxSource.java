@@ -126,7 +126,7 @@ public final class PollingOutboxSource extends SourceConnector {
     } catch (ConfigException e) {
       return List.of(new Problem("aggregate.types", String.valueOf(e.getMessage())));
     }
-    try (Connection connection = DatabaseSettings.connect(config)) {
+    try (Connection connection = DatabaseSettings.connect(config, config.notifyEnabled())) {
       return TableCheck.problems(connection, config);
     } catch (SQLException e) {
       return List.of(Problem.of(e));

@@ -49,9 +49,7 @@ class WakeUpIT {
   /** As long as the driver waits for silence, busy writers keep the relay from its work. */
   @Test
   void should_not_wait_for_further_notifications() throws SQLException {
-    Map<String, String> settings = database.settings();
-    settings.put("notify.enabled", "true");
-    try (Connection ours = DatabaseSettings.connect(new PollingConfig(settings));
+    try (Connection ours = DatabaseSettings.connect(new PollingConfig(database.settings()), true);
         Connection plain = database.connect()) {
       assertThat(everAnswersBeforeItsTimeout(ours)).isTrue();
       assertThat(everAnswersBeforeItsTimeout(plain)).as("the control").isFalse();
