@@ -2,16 +2,14 @@ package org.outboxconnect.client;
 
 import static java.util.Objects.requireNonNull;
 
-import java.sql.Array;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
@@ -36,10 +34,7 @@ public final class Inbox {
   private static final int MAX_NAME_LENGTH = 200;
   private static final String SQL =
       "INSERT INTO inbox (consumer, message_id) VALUES (?, ?) ON CONFLICT DO NOTHING";
-  // In one order for all, or two lists that overlap could wait for each other.
-  private static final String LIST_SQL =
-      "INSERT INTO inbox (consumer, message_id) SELECT ?, id FROM unnest(?::uuid[]) AS id ORDER BY id"
-          + " ON CONFLICT DO NOTHING RETURNING message_id";
+  private static final String LIST_SQL = "SELECT * FROM inbox_record(?::text, ?::uuid[])";
 
   private final String consumer;
 
@@ -107,7 +102,7 @@ public final class Inbox {
       statement.setObject(2, messageId);
       return statement.executeUpdate() == 1 ? InboxOutcome.FIRST_TIME : InboxOutcome.DUPLICATE;
     } catch (SQLException e) {
-      throw explained(e, what);
+      throw explained(e, what, "table inbox");
     }
   }
 
@@ -140,27 +135,21 @@ public final class Inbox {
     if (ids.isEmpty()) {
       return List.of();
     }
+    Set<UUID> fresh = new LinkedHashSet<>(ids); // mostly sorted already, which the server likes
     try (PreparedStatement statement = connection.prepareStatement(LIST_SQL)) {
-      Array distinct = connection.createArrayOf("uuid", new TreeSet<>(ids).toArray());
       statement.setString(1, consumer);
-      statement.setArray(2, distinct);
-      Set<UUID> inserted = inserted(statement);
-      return ids.stream()
-          .map(id -> inserted.remove(id) ? InboxOutcome.FIRST_TIME : InboxOutcome.DUPLICATE)
-          .toList();
-    } catch (SQLException e) {
-      throw explained(e, what);
-    }
-  }
-
-  private static Set<UUID> inserted(PreparedStatement statement) throws SQLException {
-    Set<UUID> inserted = new HashSet<>();
-    try (ResultSet rows = statement.executeQuery()) {
-      while (rows.next()) {
-        inserted.add(rows.getObject(1, UUID.class));
+      statement.setArray(2, connection.createArrayOf("uuid", fresh.toArray()));
+      try (ResultSet known = statement.executeQuery()) {
+        while (known.next()) {
+          fresh.remove(known.getObject(1, UUID.class));
+        }
       }
+    } catch (SQLException e) {
+      throw explained(e, what, "function inbox_record or table inbox");
     }
-    return inserted;
+    return ids.stream()
+        .map(id -> fresh.remove(id) ? InboxOutcome.FIRST_TIME : InboxOutcome.DUPLICATE)
+        .toList();
   }
 
   /**
@@ -285,7 +274,8 @@ public final class Inbox {
     return "%d messages for consumer [%s]".formatted(ids.size(), consumer);
   }
 
-  private static OutboxException explained(SQLException e, String what) throws SQLException {
-    return ServerRefusal.explain(e, new Call(what, "table inbox", MIGRATIONS, GRANT, List.of()));
+  private static OutboxException explained(SQLException e, String what, String uses)
+      throws SQLException {
+    return ServerRefusal.explain(e, new Call(what, uses, MIGRATIONS, GRANT, List.of()));
   }
 }

@@ -21,7 +21,9 @@ import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.client.internal.Transactions;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.testing.Case;
@@ -129,12 +131,43 @@ class InboxRaceIT {
     try (Connection first = source(isolation).getConnection()) {
       first.setAutoCommit(false);
       inbox.record(first, message);
-      var second = CompletableFuture.supplyAsync(() -> recordOnce(isolation));
+      var second =
+          CompletableFuture.supplyAsync(() -> once(isolation, own -> inbox.record(own, message)));
       awaitWaitingInsert();
       first.commit();
 
       assertThat(second.get(30, TimeUnit.SECONDS)).isEqualTo("40001");
     }
+  }
+
+  /** The list has inserted its first id when it meets the other transaction. */
+  @ParameterizedTest
+  @Case("125")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          read committed  | COMMIT   | [FIRST_TIME, DUPLICATE, FIRST_TIME]  | 3
+          repeatable read | COMMIT   | 40001                                | 1
+          serializable    | COMMIT   | 40001                                | 1
+          read committed  | ROLLBACK | [FIRST_TIME, FIRST_TIME, FIRST_TIME] | 3
+          repeatable read | ROLLBACK | [FIRST_TIME, FIRST_TIME, FIRST_TIME] | 3
+          serializable    | ROLLBACK | [FIRST_TIME, FIRST_TIME, FIRST_TIME] | 3
+          """)
+  void should_end_a_race_in_the_middle_of_a_list_as_that_of_one_message(
+      String isolation, String end, String outcomes, String rows) throws Exception {
+    List<UUID> ids = List.of(new UUID(0, 1), new UUID(0, 2), new UUID(0, 3));
+    try (Connection first = source(isolation).getConnection()) {
+      first.setAutoCommit(false);
+      inbox.record(first, ids.get(1));
+      var second =
+          CompletableFuture.supplyAsync(() -> once(isolation, own -> inbox.recordAll(own, ids)));
+      awaitWaitingInsert();
+      execute(first, end);
+
+      assertThat(second.get(30, TimeUnit.SECONDS)).isEqualTo(outcomes);
+    }
+    assertThat(database.query("SELECT count(*) FROM inbox")).containsExactly(rows);
   }
 
   private InboxOutcome apply(String isolation, UUID id, CyclicBarrier barrier) {
@@ -182,11 +215,10 @@ class InboxRaceIT {
     }
   }
 
-  private String recordOnce(String isolation) {
-    try (Connection connection = source(isolation).getConnection()) {
-      connection.setAutoCommit(false);
-      inbox.record(connection, message);
-      return "no error";
+  /** The outcome of a transaction that is not repeated, or the SQLSTATE of its failure. */
+  private static String once(String isolation, Transactions.Body<Object, SQLException> body) {
+    try {
+      return Transactions.once(source(isolation), body).toString();
     } catch (SQLException e) {
       return e.getSQLState();
     }
@@ -204,7 +236,7 @@ class InboxRaceIT {
             !database
                 .query(
                     "SELECT 1 FROM pg_stat_activity WHERE datname = 'inbox_race'"
-                        + " AND wait_event = 'transactionid' AND query LIKE '%INTO inbox%'")
+                        + " AND wait_event = 'transactionid' AND query ~ 'INTO inbox|inbox_record'")
                 .isEmpty());
   }
 

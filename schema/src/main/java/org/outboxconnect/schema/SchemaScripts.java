@@ -31,7 +31,8 @@ public enum SchemaScripts {
       "V1__inbox.sql",
       "V2__prune.sql",
       "V3__consumer.sql",
-      "V4__partitions.sql"),
+      "V4__partitions.sql",
+      "V5__record.sql"),
 
   /**
    * Roles, publication and replication slot; needs the rights of a database administrator and runs

@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.sql.SQLException;
+import java.util.UUID;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class InboxIT {
@@ -24,6 +27,25 @@ class InboxIT {
       assertThat(database.texts(RECORD.formatted("shipping", ID))).containsExactly("shipping");
       assertThat(database.texts(RECORD.formatted("shipping", ID))).isEmpty();
       assertThat(database.texts(RECORD.formatted("billing", ID))).containsExactly("billing");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"14, false", "14, true", "18, false", "18, true"})
+  void should_return_of_a_batch_what_was_recorded_before(int version, boolean byDay)
+      throws SQLException {
+    String batch = "SELECT inbox_record('shipping', '{%s}')";
+    String lower = new UUID(0, 1).toString();
+    String twice = UUID.randomUUID().toString();
+    try (TestDatabase database = TestDatabase.empty(version)) {
+      SchemaScripts.INBOX.apply(database.admin());
+      database.run("SELECT inbox_create_partitioned() WHERE " + byDay);
+
+      assertThat(database.texts(batch.formatted(ID))).isEmpty();
+      assertThat(database.texts(batch.formatted(String.join(",", twice, ID, lower, twice, ID))))
+          .containsExactly(ID);
+      assertThat(database.texts("SELECT message_id FROM inbox"))
+          .containsExactlyInAnyOrder(lower, ID, twice);
     }
   }
 
