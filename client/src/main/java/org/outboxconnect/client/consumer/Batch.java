@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -30,6 +31,7 @@ final class Batch {
   private final Set<TopicPartition> fresh;
   private final Set<TopicPartition> gone = new HashSet<>();
   private final Map<TopicPartition, Long> finishedTo = new ConcurrentHashMap<>();
+  private final Semaphore turn = new Semaphore(0);
   private final CountDownLatch ended = new CountDownLatch(1);
   private volatile @Nullable Throwable failure;
 
@@ -64,6 +66,19 @@ final class Batch {
 
   Set<TopicPartition> fresh() {
     return fresh;
+  }
+
+  /** Says that the commit of earlier offsets has ended, well or not. */
+  void giveTurn() {
+    turn.release();
+  }
+
+  /**
+   * Waits for {@link #giveTurn}. If a handler ended the process before that, the next one would
+   * begin with the batch before, and write over the note that this one is suspect.
+   */
+  void awaitTurn() {
+    turn.acquireUninterruptibly();
   }
 
   /** Notes that this record, and all before it in its partition, need nothing more. */

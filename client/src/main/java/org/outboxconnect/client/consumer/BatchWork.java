@@ -52,6 +52,7 @@ final class BatchWork {
   void run(Batch batch) {
     List<Received> records = batch.records().stream().map(RecordReader::read).toList();
     Aside aside = database.own(connection -> begin(connection, batch, records));
+    batch.awaitTurn();
     if (isSuspect(batch)) {
       oneByOne(batch, records, aside, this::carefully);
     } else if (settings.transactionPer() == TransactionPer.RECORD) {

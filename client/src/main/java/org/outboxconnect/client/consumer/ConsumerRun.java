@@ -65,7 +65,9 @@ final class ConsumerRun {
     try {
       loop.end();
     } catch (RuntimeException e) {
-      failure.addSuppressed(e);
+      if (!e.equals(failure)) { // Kafka throws one instance for all errors of a kind
+        failure.addSuppressed(e);
+      }
     }
   }
 

@@ -22,7 +22,6 @@ final class ParkedTable {
       """
       WITH RECURSIVE steps (consumer, topic, message_key, partition, record_offset, parked_at) AS (
         SELECT ?::text, *, -1, NULL::int8, NULL::timestamptz FROM unnest(?::text[], ?::text[])
-        WHERE EXISTS (SELECT FROM inbox_parked) -- mostly it is empty, and no key need be looked up
         UNION ALL
         SELECT next.* FROM steps, LATERAL (
           SELECT consumer, topic, message_key, partition, record_offset, parked_at FROM inbox_parked
@@ -48,6 +47,8 @@ final class ParkedTable {
               AND record_offset >= batch.first AND record_offset < batch.after
             OFFSET 0) AS parked""";
 
+  private static final String ANY = "SELECT 1 FROM inbox_parked LIMIT 1";
+
   private static final String INSERT =
       """
       INSERT INTO inbox_parked (consumer, topic, partition, record_offset, message_key, message_id,
@@ -65,6 +66,9 @@ final class ParkedTable {
   /** What is set aside of these records and their keys. */
   Aside look(Connection connection, List<Received> records, Map<TopicPartition, Range> ranges)
       throws SQLException {
+    if (isEmpty(connection)) {
+      return new Aside(policy);
+    }
     List<Aside.Key> keys =
         policy == KeyPolicy.PASS
             ? List.of()
@@ -79,6 +83,14 @@ final class ParkedTable {
           7, Positions.longs(connection, ranges.values().stream().map(Range::end).toList()));
       statement.setString(8, consumer);
       return read(statement);
+    }
+  }
+
+  /** Mostly it is, and asking that costs less than sending the keys of a batch. */
+  private static boolean isEmpty(Connection connection) throws SQLException {
+    try (PreparedStatement statement = connection.prepareStatement(ANY);
+        ResultSet row = statement.executeQuery()) {
+      return !row.next();
     }
   }
 

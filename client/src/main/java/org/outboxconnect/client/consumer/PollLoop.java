@@ -58,6 +58,9 @@ final class PollLoop implements ConsumerRebalanceListener {
         begin(poll(IDLE_POLL));
       } else if (inWork.awaitEnd(BUSY_WAIT)) {
         settle(inWork);
+        if (!closing.isRequested()) {
+          begin(poll(Duration.ZERO)); // of a backlog, the next records are there already
+        }
       } else {
         putBack(poll(BUSY_POLL));
       }
@@ -85,8 +88,18 @@ final class PollLoop implements ConsumerRebalanceListener {
     Set<TopicPartition> fresh = new HashSet<>(records.partitions());
     fresh.removeAll(known);
     known.addAll(fresh);
-    inWork = new Batch(records, ends, fresh);
-    worker.start(inWork);
+    start(new Batch(records, ends, fresh));
+  }
+
+  /** The worker prepares the batch while the offsets of the one before are committed. */
+  private void start(Batch batch) {
+    inWork = batch;
+    worker.start(batch);
+    try {
+      commit();
+    } finally {
+      batch.giveTurn();
+    }
   }
 
   /** All partitions are paused, so there should be none; but none may be lost either. */
@@ -117,7 +130,6 @@ final class PollLoop implements ConsumerRebalanceListener {
   private void settle(Batch ended) {
     inWork = null;
     noteFinished(ended);
-    commit();
     ended.failure().ifPresent(PollLoop::fail);
     Map<TopicPartition, Long> next = ended.next();
     next.keySet().removeIf(ended::isWhole);
@@ -213,15 +225,14 @@ final class PollLoop implements ConsumerRebalanceListener {
 
   /** Lets the transaction in work end, or breaks it, and commits what is finished. */
   void end() {
-    if (inWork == null) {
-      return;
+    if (inWork != null) {
+      worker.stop();
+      if (!inWork.awaitEnd(settings.kafka().patience())) {
+        breakOff(inWork);
+      }
+      noteFinished(inWork);
+      inWork = null;
     }
-    worker.stop();
-    if (!inWork.awaitEnd(settings.kafka().patience())) {
-      breakOff(inWork);
-    }
-    noteFinished(inWork);
-    inWork = null;
     commit();
   }
 

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayNameGeneration;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.stack.process.Wait;
 import org.postgresql.ds.PGSimpleDataSource;
 import org.postgresql.jdbc.PreferQueryMode;
@@ -74,6 +76,30 @@ class InboxConsumerIT {
     goOn.countDown();
     scene.awaitCommitted(1);
     assertThat(scene.effects()).containsExactly("1");
+  }
+
+  /** Or a record that ends the process could go uncounted: see {@link Batch#awaitTurn}. */
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "consumer"})
+  void should_handle_a_batch_only_when_the_offsets_before_it_are_committed(String protocol) {
+    IntStream.range(0, 200).forEach(number -> scene.send("a", "1"));
+    scene.flush();
+    AtomicLong committed = new AtomicLong();
+    Map<String, Object> kafka = scene.kafka();
+    kafka.put("group.protocol", protocol);
+    kafka.put("max.poll.records", 1);
+    kafka.put("interceptor.classes", LastCommit.class.getName());
+    kafka.put(LastCommit.TARGET, committed);
+    List<Long> ahead = new CopyOnWriteArrayList<>();
+
+    scene.start(
+        scene
+            .builder()
+            .kafka(kafka)
+            .handler((connection, message) -> ahead.add(message.offset() - committed.get())));
+
+    scene.awaitCommitted(200);
+    assertThat(ahead).hasSize(200).containsOnly(0L);
   }
 
   /** The control: under another name the same records have their effects again. */

@@ -1,0 +1,35 @@
+package org.outboxconnect.client.consumer;
+
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.kafka.clients.consumer.ConsumerInterceptor;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+
+/** Tells a test the offset that was committed last, sooner than the broker could be asked. */
+public final class LastCommit implements ConsumerInterceptor<byte[], byte[]> {
+
+  /** The setting that holds the {@link AtomicLong} to write to. */
+  static final String TARGET = "last.commit";
+
+  private AtomicLong target;
+
+  @Override
+  public void configure(Map<String, ?> settings) {
+    target = (AtomicLong) settings.get(TARGET);
+  }
+
+  @Override
+  public ConsumerRecords<byte[], byte[]> onConsume(ConsumerRecords<byte[], byte[]> records) {
+    return records;
+  }
+
+  @Override
+  public void onCommit(Map<TopicPartition, OffsetAndMetadata> offsets) {
+    offsets.values().forEach(committed -> target.set(committed.offset()));
+  }
+
+  @Override
+  public void close() {}
+}
