@@ -62,6 +62,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
                       Stream.of(
                           "org.apache.kafka.clients.producer..",
                           "org.postgresql..",
+                          "javax.net", // of java.base: the driver takes a socket factory
                           "org.outboxconnect.smt.."))
                   .toList()),
           // Reads connector files; the tools that talk to servers come later and add their clients.
