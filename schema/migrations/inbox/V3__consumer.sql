@@ -9,7 +9,7 @@ BEGIN
     RAISE EXCEPTION USING
       ERRCODE = 'feature_not_supported',
       MESSAGE = pg_catalog.format('Tables of the consumer: expected a database in UTF8, found %s.', pg_catalog.getdatabaseencoding()),
-      HINT = 'Inbox alone needs V1, V2 and V5 only.';
+      HINT = 'Inbox alone needs V1 and V2 only; for lists, run V5 by hand.';
   END IF;
 END
 $block$;

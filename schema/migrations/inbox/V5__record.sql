@@ -11,6 +11,7 @@ CREATE FUNCTION inbox_record(consumer text, message_ids uuid[]) RETURNS SETOF uu
 LANGUAGE plpgsql VOLATILE
 AS $function$
 BEGIN
+  PERFORM message_id FROM inbox WHERE false; -- a role that can't read fails now, and not at the first repeat
   INSERT INTO inbox (consumer, message_id)
   SELECT inbox_record.consumer, id FROM pg_catalog.unnest(message_ids) AS id ORDER BY id;
 EXCEPTION

@@ -50,6 +50,17 @@ class InboxIT {
   }
 
   @Test
+  void should_refuse_the_first_batch_of_a_role_that_could_not_tell_repeats() throws SQLException {
+    String batch = "SELECT inbox_record('shipping', '{%s}')".formatted(ID);
+    try (TestDatabase database = TestDatabase.empty(18)) {
+      SchemaScripts.INBOX.apply(database.admin());
+
+      assertThatThrownBy(() -> database.run("SET LOCAL ROLE pg_write_all_data; " + batch))
+          .hasMessageContaining("permission denied for table inbox");
+    }
+  }
+
+  @Test
   void should_refuse_a_consumer_without_a_name() throws SQLException {
     try (TestDatabase database = TestDatabase.empty(18)) {
       SchemaScripts.INBOX.apply(database.admin());
