@@ -90,6 +90,7 @@ final class BatchWork {
   private void together(Batch batch, List<Received> records, Aside aside) {
     List<Received.WithMessage> able = setUnableAside(records, aside);
     try {
+      stop.check();
       effects.apply(able, connection -> progress.finish(connection, ends(batch)));
       batch.finishedAll();
     } catch (Stopped asked) {

@@ -95,9 +95,13 @@ final class PollLoop implements ConsumerRebalanceListener {
   private void start(Batch batch) {
     inWork = batch;
     worker.start(batch);
+    boolean isWanted = false;
     try {
-      commit();
+      isWanted = commit() && !closing.isRequested();
     } finally {
+      if (!isWanted) {
+        worker.stop();
+      }
       batch.giveTurn();
     }
   }
@@ -154,10 +158,14 @@ final class PollLoop implements ConsumerRebalanceListener {
     return new OffsetAndMetadata(next);
   }
 
-  /** What can't be committed now is tried again; until then it would come again after a restart. */
-  private void commit() {
+  /**
+   * What can't be committed now is tried again; until then it would come again after a restart.
+   *
+   * @return false if it turns out that the partitions belong to others
+   */
+  private boolean commit() {
     if (uncommitted.isEmpty()) {
-      return;
+      return true;
     }
     try {
       consumer.commitSync(uncommitted, COMMIT_TIMEOUT);
@@ -167,9 +175,11 @@ final class PollLoop implements ConsumerRebalanceListener {
           Level.WARNING,
           "The group has given the partitions to others before offsets were committed");
       uncommitted.clear();
+      return false;
     } catch (RetriableException | RebalanceInProgressException e) {
       LOG.log(Level.INFO, "Offsets were not committed, trying again: {0}", Failures.describe(e));
     }
+    return true;
   }
 
   @Override

@@ -9,9 +9,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayNameGeneration;
@@ -85,11 +87,8 @@ class InboxConsumerIT {
     IntStream.range(0, 200).forEach(number -> scene.send("a", "1"));
     scene.flush();
     AtomicLong committed = new AtomicLong();
-    Map<String, Object> kafka = scene.kafka();
+    Map<String, Object> kafka = batchesOfOne(committed::set);
     kafka.put("group.protocol", protocol);
-    kafka.put("max.poll.records", 1);
-    kafka.put("interceptor.classes", LastCommit.class.getName());
-    kafka.put(LastCommit.TARGET, committed);
     List<Long> ahead = new CopyOnWriteArrayList<>();
 
     scene.start(
@@ -100,6 +99,43 @@ class InboxConsumerIT {
 
     scene.awaitCommitted(200);
     assertThat(ahead).hasSize(200).containsOnly(0L);
+  }
+
+  @Test
+  void should_handle_no_further_batch_when_closed_while_offsets_are_committed() {
+    scene.send("a", "1");
+    scene.send("a", "2");
+    scene.flush();
+    CompletableFuture<Long> committing = new CompletableFuture<>();
+    CompletableFuture<Boolean> goOn = new CompletableFuture<>();
+    Map<String, Object> kafka =
+        batchesOfOne(
+            offset -> {
+              committing.complete(offset);
+              goOn.join();
+            });
+    InboxConsumer consumer = scene.builder().kafka(kafka).build();
+    CompletableFuture<Void> run = CompletableFuture.runAsync(consumer::run);
+    assertThat(committing).succeedsWithin(Scene.PATIENCE).isEqualTo(1L);
+
+    Thread closer = new Thread(consumer::close);
+    closer.start();
+    Wait.require(
+        "close to wait", Scene.PATIENCE, () -> closer.getState() == Thread.State.TIMED_WAITING);
+    goOn.complete(true);
+
+    assertThat(run).succeedsWithin(Scene.PATIENCE);
+    assertThat(scene.effects()).containsExactly("1");
+    String begun = "SELECT started_to - finished_to FROM inbox_progress WHERE consumer = '%s'";
+    assertThat(stack.query(begun.formatted(scene.name()))).as("no crash").containsExactly("0");
+  }
+
+  private Map<String, Object> batchesOfOne(LongConsumer onCommit) {
+    Map<String, Object> kafka = scene.kafka();
+    kafka.put("max.poll.records", 1);
+    kafka.put("interceptor.classes", LastCommit.class.getName());
+    kafka.put(LastCommit.TARGET, onCommit);
+    return kafka;
   }
 
   /** The control: under another name the same records have their effects again. */

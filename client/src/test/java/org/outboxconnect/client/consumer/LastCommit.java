@@ -1,7 +1,7 @@
 package org.outboxconnect.client.consumer;
 
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
 import org.apache.kafka.clients.consumer.ConsumerInterceptor;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -10,14 +10,14 @@ import org.apache.kafka.common.TopicPartition;
 /** Tells a test the offset that was committed last, sooner than the broker could be asked. */
 public final class LastCommit implements ConsumerInterceptor<byte[], byte[]> {
 
-  /** The setting that holds the {@link AtomicLong} to write to. */
+  /** The setting that holds the {@link LongConsumer} to call, on the thread that polls. */
   static final String TARGET = "last.commit";
 
-  private AtomicLong target;
+  private LongConsumer target;
 
   @Override
   public void configure(Map<String, ?> settings) {
-    target = (AtomicLong) settings.get(TARGET);
+    target = (LongConsumer) settings.get(TARGET);
   }
 
   @Override
@@ -27,7 +27,7 @@ public final class LastCommit implements ConsumerInterceptor<byte[], byte[]> {
 
   @Override
   public void onCommit(Map<TopicPartition, OffsetAndMetadata> offsets) {
-    offsets.values().forEach(committed -> target.set(committed.offset()));
+    offsets.values().forEach(committed -> target.accept(committed.offset()));
   }
 
   @Override
