@@ -70,6 +70,7 @@
         <includes>
           <include>migrations/**/*.sql</include>
           <include>admin/*.sql</include>
+          <include>recovery/*.sql</include>
         </includes>
       </resource>
     </resources>

@@ -87,7 +87,7 @@ BEGIN
       RAISE EXCEPTION USING
         ERRCODE = 'object_not_in_prerequisite_state',
         MESSAGE = format('Publication "%s" exists, but does not publish inserts, and only inserts, of %s.', name, outbox),
-        HINT = 'Stop the connector and correct it with ALTER PUBLICATION, or drop it and run this file again.';
+        HINT = format('Stop the connector, then ALTER PUBLICATION %I SET (publish = ''insert''). Do not drop it: that can make its slot undecodable.', name);
     ELSIF is_partitioned AND NOT publication.pubviaroot THEN
       RAISE EXCEPTION USING
         ERRCODE = 'object_not_in_prerequisite_state',
@@ -102,7 +102,7 @@ BEGIN
       RAISE EXCEPTION USING
         ERRCODE = 'object_not_in_prerequisite_state',
         MESSAGE = format('Publication "%s" exists, but does not publish exactly the rows of %s with %s.', name, outbox, filter),
-        HINT = 'Each event has to belong to one shard. Drop that publication if nobody reads it, and run this file again.';
+        HINT = 'Each event has to belong to one shard. Correct the filter with ALTER PUBLICATION … SET TABLE. Drop the publication only if it has no slot yet.';
     ELSIF NOT publication.puballtables
           AND NOT EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = publication.oid AND prrelid = outbox) THEN
       EXECUTE format('ALTER PUBLICATION %I ADD TABLE %s %s%s', name, outbox, columns, ' WHERE ' || filter);

@@ -53,12 +53,12 @@ BEGIN
         ERRCODE = 'duplicate_object',
         MESSAGE = format('Slot "%s" exists, but is a %s slot with plugin %s in database %s; expected pgoutput in %s.',
                          name, slot.slot_type, coalesce(slot.plugin, 'none'), coalesce(slot.database, 'none'), current_database()),
-        HINT = 'Slot names are unique in a server. Drop that slot if nobody reads it, or choose another name: setting outbox.slot_name, and outbox_create.';
+        HINT = 'Slot names are unique in a server. That slot may hold the events of another outbox, so choose another name: setting outbox.slot_name, and outbox_create.';
     ELSIF slot.wal_status = 'lost' THEN
       RAISE EXCEPTION USING
         ERRCODE = 'object_not_in_prerequisite_state',
         MESSAGE = format('Slot "%s" is lost (%s). outbox_write keeps its rows meanwhile.', name, coalesce(to_jsonb(slot) ->> 'invalidation_reason', 'WAL that it needed has been removed')),
-        HINT = format('Stop the connector, SELECT pg_drop_replication_slot(%L), run this file again, delete the connector''s offsets, resume it, then SELECT outbox_resend(…). See schema/README.md#when-the-slot-was-lost.', name);
+        HINT = 'Follow docs/operations/slot-recovery.md, which replaces the slot and resends those rows.';
     ELSIF slot.temporary THEN
       RAISE EXCEPTION USING
         ERRCODE = 'duplicate_object',
@@ -66,7 +66,7 @@ BEGIN
         HINT = 'End that session and run this file again.';
     ELSIF to_jsonb(slot) ->> 'failover' = 'false' THEN
       RAISE WARNING 'Slot "%" was made without the failover flag: after a failover it is missing.', name
-        USING HINT = 'Make it again when the connector has read all, or set the flag with ALTER_REPLICATION_SLOT.';
+        USING HINT = 'Stop the connector and set the flag with ALTER_REPLICATION_SLOT on a replication connection. Do not drop the slot: it may hold undelivered events.';
     END IF;
   END LOOP;
 

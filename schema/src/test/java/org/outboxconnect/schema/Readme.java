@@ -20,8 +20,13 @@ final class Readme {
   record Block(String language, String code) {}
 
   static String text() {
+    return text("schema/README.md");
+  }
+
+  /** Another page, by its path from the root of the repository. */
+  static String text(String page) {
     try {
-      return Files.readString(ROOT.resolve("schema/README.md"));
+      return Files.readString(ROOT.resolve(page));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

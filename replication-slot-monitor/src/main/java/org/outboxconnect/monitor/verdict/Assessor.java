@@ -123,8 +123,8 @@ public record Assessor(Expectations expectations, Limits limits, Thresholds thre
         .because("The slot is not there: it was dropped, or a failover or restore left it behind")
         .doing(
             "Stop the connector before it makes a slot at the present end of WAL",
-            "Make the slot as schema/admin/3_slot.sql does, with failover on 17 and later",
-            "Re-emit what was written since: a new slot knows nothing of the past");
+            "Follow docs/operations/slot-recovery.md to create the slot and resend fallback rows",
+            "Re-emit the transient events that the old slot had not delivered");
   }
 
   private static Judgement onStandby() {

@@ -42,8 +42,8 @@ final class GapRule implements Rule {
             "The slot was dropped and made anew between two looks: its statistics began anew, and"
                 + " the server did not. This is said for an hour, or until the monitor restarts")
         .doing(
-            "Find out who made the slot anew, and why",
-            "Re-emit what was written between the old slot's place and the new one's",
+            "Do not drop the slot: follow docs/operations/slot-recovery.md",
+            "Find out who recreated the slot, and re-emit the transient events that the old one had not delivered",
             "Set offset.mismatch.strategy so that the connector stops in place of skipping");
   }
 
@@ -54,8 +54,8 @@ final class GapRule implements Rule {
             "The slot is confirmed further than connector [%s] has stored: slot or offsets were made anew"
                 .formatted(connector.connector()))
         .doing(
-            "Find out whether slot or offsets were re-created, and when",
-            "Re-emit what was written in between from the outbox or its source",
+            "Do not drop the slot: follow docs/operations/slot-recovery.md",
+            "Find out when the slot or the offsets changed, and re-emit the transient events in the gap",
             "Set offset.mismatch.strategy so that the connector stops in place of skipping");
   }
 }

@@ -26,7 +26,7 @@ final class HorizonRule implements Rule {
         .because("The slot keeps row versions from vacuum: tables grow and plans go bad")
         .doing(
             "Let its consumer catch up, or end what pins it",
-            "If nobody needs the slot, drop it",
+            "An outbox slot holds undelivered events: read docs/operations/slot-recovery.md before you drop it",
             "Watch autovacuum: the freeze limit forces it into long runs");
   }
 }

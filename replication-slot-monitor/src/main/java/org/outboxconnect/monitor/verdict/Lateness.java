@@ -63,7 +63,7 @@ public record Lateness(Severity severity, String cause, List<String> actions) {
         waits(oldest) + ": it was kept because no slot was usable, and no relay takes it by itself",
         List.of(
             "See that slot and publication are usable: until then further rows stay",
-            "Send the kept rows with outbox_resend, as schema/README.md says for a lost slot",
+            "Follow docs/operations/slot-recovery.md, which checks the slot and then calls outbox_resend",
             "If others insert rows that stay, and they are relayed, call the outbox retained"));
   }
 

@@ -86,6 +86,6 @@ final class NoConsumerRule implements Rule {
         .doing(
             "See whether the connector exists and where its task runs",
             "Start it, or repair what keeps it away: address, password, certificate",
-            "If nobody will come back, drop the slot: it fills the disk");
+            "The slot holds undelivered events: if it fills the disk, see docs/operations/slot-recovery.md");
   }
 }

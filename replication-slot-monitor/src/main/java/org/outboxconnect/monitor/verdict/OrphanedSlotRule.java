@@ -27,7 +27,7 @@ final class OrphanedSlotRule implements Rule {
             "A logical slot on a standby that is no copy of the primary's, and that nobody uses: left from another time")
         .doing(
             "See whether this server was the primary before, and whether anybody reads from it now",
-            "If not, drop the slot on this standby; it keeps WAL and row versions",
+            "If not, and its events were delivered, drop the slot on this standby; it keeps WAL and row versions",
             "See that the primary's slot of this name is copied then (synced)");
   }
 }

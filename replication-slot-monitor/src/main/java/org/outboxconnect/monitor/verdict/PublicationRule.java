@@ -42,8 +42,8 @@ final class PublicationRule implements Rule {
                     outbox.watch().schema(),
                     outbox.watch().table()))
         .doing(
-            "Create it or add the table, as schema/admin/2_publication.sql does",
-            "Re-emit what was written meanwhile: the slot will not give it",
-            "If the slot was made before the publication, make it anew: it stays stuck at that place");
+            "Do not recreate the publication or drop the slot by hand",
+            "Follow docs/operations/slot-recovery.md to repair both and resend fallback rows",
+            "Find out who changed the publication, and re-emit the transient events of the second after that");
   }
 }

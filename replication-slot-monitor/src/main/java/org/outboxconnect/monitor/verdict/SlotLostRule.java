@@ -23,7 +23,7 @@ final class SlotLostRule implements Rule {
                         .formatted(reason))
             .doing(
                 "Stop the connector: it retries for half an hour and its task stays RUNNING",
-                "Make the slot anew and re-emit what was written since, as the recovery page says",
+                "Follow docs/operations/slot-recovery.md, then re-emit the transient events that were lost",
                 "Find out what kept its consumer away, and give the slot more room"));
   }
 }

@@ -21,6 +21,6 @@ final class UnknownSlotRule implements Rule {
         .doing(
             "Find out who made it and whether somebody still reads from it",
             "If somebody does, name it in slots.expected, or leave it out by slots.exclude",
-            "If nobody does, drop it before it fills the disk");
+            "If nobody does and no outbox writes to it, drop it before it fills the disk");
   }
 }

@@ -13,7 +13,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
@@ -53,13 +52,6 @@ abstract class RunbooksIT {
     server = PostgresServer.builder().major(major).start(work);
     try (Connection admin = server.connect()) {
       SchemaScripts.OUTBOX.apply(admin);
-    }
-  }
-
-  /** What an earlier page has dropped is there again. */
-  @BeforeEach
-  void prepare() throws SQLException {
-    try (Connection admin = server.connect()) {
       SchemaScripts.ADMIN.apply(admin);
     }
   }
@@ -72,10 +64,11 @@ abstract class RunbooksIT {
 
   @ParameterizedTest
   @MethodSource("runbooks")
-  void should_run(Path page) throws SQLException {
+  void should_run_and_keep_the_slot(Path page) throws SQLException {
     for (String statement : statements(Yaml.text(page))) {
       run(statement);
     }
+    assertThat(slots()).isEqualTo("1");
   }
 
   @Test
@@ -84,11 +77,7 @@ abstract class RunbooksIT {
   }
 
   @Test
-  void should_make_room_and_drop_the_slot_when_the_pages_say_so() throws SQLException {
-    assertThat(slots()).isEqualTo("1");
-    acts("OutboxSlotNoConsumer.md", "pg_drop_replication_slot");
-    assertThat(slots()).isEqualTo("0");
-
+  void should_make_room_when_the_page_says_so() throws SQLException {
     acts("OutboxSlotExhaustion.md", "ALTER SYSTEM", "pg_reload_conf");
     assertThat(
             Sql.ask(

@@ -65,7 +65,7 @@ class CatalogueSlotsIT extends CatalogueServer {
     assertThat(afterRestart).matches(LOST);
     assertThat(afterRestart.judgement().actions())
         .hasSize(3)
-        .anyMatch(action -> action.startsWith("Make the slot anew and re-emit"));
+        .anyMatch(action -> action.contains("slot-recovery.md"));
 
     Sql.run(server, "SELECT pg_drop_replication_slot('outbox')");
     assertThat(stage.look(SLOT)).matches(says(Verdict.SLOT_MISSING, Severity.CRITICAL));

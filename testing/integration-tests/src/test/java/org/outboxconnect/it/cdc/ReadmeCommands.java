@@ -12,11 +12,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.outboxconnect.stack.postgres.PostgresServer;
 
-/** The commands for psql in schema/README.md, as readers copy them. */
+/** The commands in the documentation, as readers copy them. */
 public final class ReadmeCommands {
 
   private static final Pattern COMMAND =
       Pattern.compile("^((?:PGOPTIONS|psql|until psql|lsn=).*)$", Pattern.MULTILINE);
+
+  private static final Pattern SHELL_BLOCK = Pattern.compile("(?ms)^```shell\n(.*?)^```$");
+  private static final String DOCUMENTED_WORKER = "http://localhost:8083";
 
   private ReadmeCommands() {}
 
@@ -26,6 +29,17 @@ public final class ReadmeCommands {
     String chapter = text.substring(text.indexOf("\n" + heading + "\n") + 1);
     int end = chapter.indexOf("\n##");
     return COMMAND.matcher(chapter.substring(0, end)).results().map(line -> line.group(1)).toList();
+  }
+
+  /** Runs the procedure of docs/operations/slot-recovery.md against the stack's worker. */
+  public static void recoverSlot(CdcRoad road, boolean keepRows) throws Exception {
+    String page = Files.readString(CdcRoad.root().resolve("docs/operations/slot-recovery.md"));
+    String procedure = SHELL_BLOCK.matcher(page).results().findFirst().orElseThrow().group(1);
+    assertThat(procedure).contains(DOCUMENTED_WORKER);
+    run(
+        road,
+        "export PGOPTIONS='-c outbox.keep_rows=%s'\n".formatted(keepRows)
+            + procedure.replace(DOCUMENTED_WORKER, road.stack().connect().worker(0).restUrl()));
   }
 
   /** Runs a command at the root of the repository, for the database of the shop. */

@@ -1,7 +1,6 @@
 package org.outboxconnect.it.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -11,16 +10,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.schema.SchemaScripts;
-import org.outboxconnect.stack.process.Wait;
 
 /**
- * Events that were written without a usable slot reach Kafka by the recovery of
- * connector-configs/README.md, in order and with the ids that the writer was told.
+ * Events that were written without a usable slot reach Kafka by the procedure of
+ * docs/operations/slot-recovery.md, with the ids that the writer was told.
  */
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class RecoveryIT {
@@ -52,99 +49,32 @@ class RecoveryIT {
   }
 
   @Test
-  void should_deliver_events_that_were_written_after_the_slot_was_dropped() throws Exception {
+  void should_deliver_every_event_when_the_slot_was_recreated() throws Exception {
     makeSlot();
     ROAD.createConnector();
-    try (TopicReader reader = ROAD.reader("Dropped.events")) {
-      List<String> before = write("Dropped", "1");
+    try (TopicReader reader = ROAD.reader("Recreated.events")) {
+      List<String> before = write("Recreated", "before");
       assertThat(deliveredIds(reader, 1)).isEqualTo(before);
       ROAD.stopConnector();
       ROAD.run("SELECT pg_drop_replication_slot('outbox')");
-      List<String> kept = write("Dropped", "2", "3");
-      assertThat(ROAD.texts(KEPT)).isEqualTo(kept);
-
-      // A restart alone doesn't help, and neither does a new slot alone.
+      List<String> fallback = write("Recreated", "without a slot");
       makeSlot();
+      List<String> inSlot = write("Recreated", "1", "2", "3", "4", "5", "6", "7", "8", "9", "10");
+      assertThat(ROAD.texts(KEPT)).isEqualTo(fallback);
       ROAD.rest().resume(CdcRoad.CONNECTOR);
-      Wait.require(
-          "the task to fail",
-          CdcRoad.GENEROUS,
-          () -> ROAD.rest().status(CdcRoad.CONNECTOR).failed());
-      assertThat(ROAD.rest().status(CdcRoad.CONNECTOR).traces())
-          .contains("no longer available on the server");
+      assertThat(ROAD.awaitFailure()).contains("no longer available on the server");
 
-      recover();
-      assertThat(deliveredIds(reader, 3)).isEqualTo(joined(before, kept));
+      ReadmeCommands.recoverSlot(ROAD, false);
+
+      assertThat(deliveredIds(reader, 12)).isEqualTo(joined(joined(before, inSlot), fallback));
+      assertThat(ROAD.texts("SELECT id FROM outbox")).isEmpty();
     }
-  }
-
-  @Test
-  @Tag("ci")
-  void should_deliver_events_that_were_written_after_the_slot_was_lost() throws Exception {
-    makeSlot();
-    ROAD.createConnector();
-    try (TopicReader reader = ROAD.reader("Lost.events")) {
-      List<String> before = write("Lost", "1");
-      assertThat(deliveredIds(reader, 1)).isEqualTo(before);
-      ROAD.stopConnector();
-      write("Lost", "in the lost WAL");
-      assertThat(ROAD.texts(KEPT)).isEmpty();
-      loseSlot();
-      writeByTwoStatements("Lost", "by two statements");
-      List<String> kept = write("Lost", "2", "3");
-      assertThat(ROAD.texts(KEPT)).isEqualTo(kept);
-      assertThatThrownBy(() -> ROAD.run(RESEND)).hasMessageContaining("slot \"outbox\" is lost");
-      assertThatThrownBy(RecoveryIT::makeSlot).hasMessageContaining("Slot \"outbox\" is lost");
-
-      ROAD.run("SELECT pg_drop_replication_slot('outbox')");
-      makeSlot();
-      recover();
-      List<String> after = write("Lost", "4");
-
-      // One aggregate, so one partition: a lost event would have come before the last one.
-      assertThat(deliveredIds(reader, 4)).isEqualTo(joined(joined(before, kept), after));
-    }
-  }
-
-  /** What is left to do once there is a new slot. */
-  private static void recover() throws SQLException {
-    ROAD.stopConnector();
-    ROAD.rest().deleteOffsets(CdcRoad.CONNECTOR);
-    ROAD.rest().resume(CdcRoad.CONNECTOR);
-    ROAD.rest().awaitRunning(CdcRoad.CONNECTOR);
-    ROAD.run(RESEND);
-    assertThat(ROAD.texts("SELECT id FROM outbox")).isEmpty();
   }
 
   private static void makeSlot() throws SQLException {
     try (Connection superuser = ROAD.superuser()) {
       SchemaScripts.ADMIN.apply(superuser);
     }
-  }
-
-  private static void loseSlot() throws SQLException {
-    ROAD.stack().postgres().set("max_slot_wal_keep_size", "1MB");
-    Wait.require(
-        "the slot to be lost",
-        CdcRoad.GENEROUS,
-        () -> {
-          ROAD.run(
-              "SELECT pg_logical_emit_message(false, 'test', 'x')",
-              "SELECT pg_switch_wal()",
-              "CHECKPOINT");
-          return ROAD.texts("SELECT wal_status FROM pg_replication_slots").contains("lost");
-        });
-    ROAD.stack().postgres().set("max_slot_wal_keep_size", "-1");
-  }
-
-  /** The control: what everybody does who has no function that looks at the slot. */
-  private static void writeByTwoStatements(String aggregateType, String payload)
-      throws SQLException {
-    ROAD.run(
-        ("INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload)"
-                + " VALUES (gen_random_uuid(), '%s', 'one', 'Happened', '\"%s\"')")
-            .formatted(aggregateType, payload),
-        "DELETE FROM outbox");
   }
 
   /** Writes one transaction each, all of one aggregate, and returns their ids. */

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.ReadmeCommands;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.EmbeddedStackBuilder;
 import org.outboxconnect.stack.process.Wait;
@@ -32,9 +33,6 @@ import org.outboxconnect.testing.Case;
 @Timeout(600)
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class RecoveryFaultsIT {
-
-  private static final String RESEND =
-      "DO $$ BEGIN WHILE outbox_resend(keep_rows => true) > 0 LOOP COMMIT; END LOOP; END $$";
 
   private static final String NO_VALID_SLOT = "Cannot obtain valid replication slot 'outbox'";
 
@@ -71,8 +69,7 @@ class RecoveryFaultsIT {
       assertThat(ROAD.rest().status(CONNECTOR).running()).isTrue();
       assertThat(writers.arrived()).isEqualTo(arrived);
 
-      runAdminScripts();
-      ROAD.run(RESEND);
+      ReadmeCommands.recoverSlot(ROAD, true);
       writers.write(5);
       writers.verdict();
     }
@@ -94,7 +91,7 @@ class RecoveryFaultsIT {
           .contains("no longer available on the server");
       assertThat(ROAD.texts("SELECT slot_name FROM pg_replication_slots")).isEmpty();
 
-      recover();
+      ReadmeCommands.recoverSlot(ROAD, true);
       writers.write(5);
       writers.verdict();
     }
@@ -129,7 +126,7 @@ class RecoveryFaultsIT {
       System.out.println("[failure] %d events are gone".formatted(gone.size()));
 
       writers.giveUp(gone);
-      recover();
+      ReadmeCommands.recoverSlot(ROAD, true);
       writers.write(5);
       writers.verdict();
     }
@@ -197,23 +194,6 @@ class RecoveryFaultsIT {
         "the slot to be free",
         CdcRoad.GENEROUS,
         () -> ROAD.texts("SELECT 1 FROM pg_replication_slots WHERE active").isEmpty());
-  }
-
-  /** As in schema/README.md#when-the-slot-was-lost. */
-  private static void recover() throws SQLException {
-    ROAD.stopConnector();
-    ROAD.run("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots");
-    runAdminScripts();
-    Wait.require(
-        "the offsets to be deleted",
-        CdcRoad.GENEROUS,
-        () -> {
-          ROAD.rest().deleteOffsets(CONNECTOR); // refused until the task has ended
-          return true;
-        });
-    ROAD.rest().resume(CONNECTOR);
-    ROAD.rest().awaitRunning(CONNECTOR);
-    ROAD.run(RESEND);
   }
 
   private static void runAdminScripts() throws SQLException {
