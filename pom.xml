@@ -95,6 +95,7 @@
     <playwright.version>1.60.0</playwright.version>
     <jmh.version>1.37</jmh.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
+    <forbiddenapis.version>3.10</forbiddenapis.version>
 
     <!-- The last ones that run on JDK 17: docs/rationale.md#why-old-versions-of-error-prone-and-google-java-format. -->
     <errorprone.version>2.42.0</errorprone.version>
@@ -435,6 +436,8 @@
               <id>default-compile</id>
               <configuration>
                 <compilerArgs combine.children="append">
+                  <!-- The group "missing" would demand @param and @return tags that only repeat the signature. -->
+                  <arg>-Xdoclint:all/protected,-missing</arg>
                   <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:KnownInitializers=org.apache.kafka.common.Configurable.configure,org.apache.kafka.connect.connector.Task.start,org.apache.kafka.connect.connector.Connector.start</arg>
                 </compilerArgs>
               </configuration>
@@ -523,6 +526,80 @@
           </executions>
         </plugin>
         <plugin>
+          <groupId>de.thetaphi</groupId>
+          <artifactId>forbiddenapis</artifactId>
+          <version>${forbiddenapis.version}</version>
+          <configuration>
+            <!-- Not every module has jqwik or the embedded stack on its class path. -->
+            <ignoreSignaturesOfMissingClasses>true</ignoreSignaturesOfMissingClasses>
+          </configuration>
+          <executions>
+            <execution>
+              <id>no-sleeps-or-mocks</id>
+              <goals>
+                <goal>testCheck</goal>
+              </goals>
+              <phase>pre-integration-test</phase>
+              <configuration>
+                <signatures>
+                  @defaultMessage A fixed delay is flaky on a busy machine and slow on any other. Wait for the condition with Awaitility, or inject a clock.
+                  java.lang.Thread#sleep(**)
+                  java.util.concurrent.TimeUnit#sleep(long)
+                  @defaultMessage A mock only repeats our assumptions about a server. Use testing/embedded-stack, or write a small fake.
+                  org.mockito.**
+                  org.easymock.**
+                </signatures>
+              </configuration>
+            </execution>
+            <execution>
+              <id>no-servers-in-unit-tests</id>
+              <goals>
+                <goal>testCheck</goal>
+              </goals>
+              <phase>pre-integration-test</phase>
+              <configuration>
+                <includes>
+                  <include>**/*Test.class</include>
+                  <include>**/*Test$*.class</include>
+                </includes>
+                <signatures>
+                  @defaultMessage A class named XTest is a unit test and must not start a server. Rename it to XIT.
+                  org.outboxconnect.stack.EmbeddedStack#builder()
+                  org.outboxconnect.stack.connect.ConnectCluster#builder()
+                  org.outboxconnect.stack.kafka.KafkaBroker#builder()
+                  org.outboxconnect.stack.kafka.KafkaBroker#start(**)
+                  org.outboxconnect.stack.postgres.PostgresServer#builder()
+                </signatures>
+              </configuration>
+            </execution>
+            <execution>
+              <id>no-tests-that-never-run</id>
+              <goals>
+                <goal>testCheck</goal>
+              </goals>
+              <phase>pre-integration-test</phase>
+              <configuration>
+                <excludes>
+                  <exclude>**/*Test.class</exclude>
+                  <exclude>**/*Test$*.class</exclude>
+                  <exclude>**/*IT.class</exclude>
+                  <exclude>**/*IT$*.class</exclude>
+                </excludes>
+                <signatures>
+                  @defaultMessage Maven would not run this test. Name the class XTest, or XIT if it needs a server.
+                  org.junit.jupiter.api.Test
+                  org.junit.jupiter.api.RepeatedTest
+                  org.junit.jupiter.api.TestFactory
+                  org.junit.jupiter.api.TestTemplate
+                  org.junit.jupiter.params.ParameterizedTest
+                  net.jqwik.api.Example
+                  net.jqwik.api.Property
+                </signatures>
+              </configuration>
+            </execution>
+          </executions>
+        </plugin>
+        <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
           <version>3.11.0</version>
@@ -541,6 +618,10 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
+      </plugin>
+      <plugin>
+        <groupId>de.thetaphi</groupId>
+        <artifactId>forbiddenapis</artifactId>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

@@ -1,7 +1,6 @@
 package org.outboxconnect.rules;
 
 import com.tngtech.archunit.lang.ArchRule;
-import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayNameGeneration;
@@ -19,10 +18,6 @@ class CodeRulesTest {
 
   static Stream<String> pluginModules() {
     return modules().filter(Set.of("smt-extensions", "connect-plugin")::contains);
-  }
-
-  static List<SourceRule> sourceRules() {
-    return SourceRule.ALL;
   }
 
   @ParameterizedTest
@@ -53,12 +48,6 @@ class CodeRulesTest {
   @MethodSource("modules")
   void should_mark_every_package_for_null_checks(String module) {
     check(module, CodeRules.NULL_MARKED);
-  }
-
-  @ParameterizedTest
-  @MethodSource("sourceRules")
-  void should_keep_the_rules_for_test_sources(SourceRule rule) {
-    rule.check(Repository.testSources());
   }
 
   private static void check(String module, ArchRule rule) {

@@ -6,19 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.lang.ArchRule;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.FieldSource;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.rules.planted.internal.UsesAppInfoParser;
 import org.outboxconnect.rules.planted.internal.UsesDebezium;
@@ -36,15 +30,6 @@ class RulesFireTest {
               ModuleBoundary.ALL.stream()
                   .flatMap(it -> Stream.of(it.staysInItsPackages(), it.knowsOnlyItsNeighbours())))
           .toList();
-
-  static Stream<Arguments> plantedSources() {
-    return Stream.of(
-        Arguments.of(SourceRule.NAMED_BY_TIER, "OrdersCheck.java"),
-        Arguments.of(SourceRule.SERVERS_ONLY_IN_IT, "ServerTest.java"),
-        Arguments.of(SourceRule.NO_SLEEP, "SleepsTest.java"),
-        Arguments.of(SourceRule.NO_SLEEP, "SleepsByUnitTest.java"),
-        Arguments.of(SourceRule.NO_MOCKS, "MocksTest.java"));
-  }
 
   @ParameterizedTest
   @ValueSource(classes = {UsesAppInfoParser.class, UsesRuntime.class, UsesInternals.class})
@@ -104,41 +89,11 @@ class RulesFireTest {
         .hasMessageContainingAll("No class files", "[Hint: build it first");
   }
 
-  @ParameterizedTest
-  @MethodSource("plantedSources")
-  void should_fire_when_a_test_source_breaks_a_rule(SourceRule rule, String planted) {
-    SourceFile file = plantedSource(planted);
-
-    assertThatThrownBy(() -> rule.check(List.of(file)))
-        .hasMessageContainingAll(rule.name(), planted, rule.because());
-  }
-
-  @ParameterizedTest
-  @FieldSource("org.outboxconnect.rules.SourceRule#ALL")
-  void should_pass_when_a_test_source_keeps_all_rules(SourceRule rule) {
-    rule.check(List.of(plantedSource("GoodTest.java")));
-  }
-
-  @ParameterizedTest
-  @FieldSource("org.outboxconnect.rules.SourceRule#ALL")
-  void should_fail_when_a_source_rule_has_nothing_to_look_at(SourceRule rule) {
-    assertThatThrownBy(() -> rule.check(List.of())).hasMessageContaining("no files to check");
-  }
-
   private static void assertFires(ArchRule rule, Class<?> planted, String cure) {
     JavaClasses classes = new ClassFileImporter().importClasses(planted);
 
     assertThat(rule.evaluate(classes).hasViolation()).isTrue();
     assertThatThrownBy(() -> rule.check(classes))
         .hasMessageContainingAll(planted.getSimpleName(), cure);
-  }
-
-  private static SourceFile plantedSource(String name) {
-    try (InputStream text = RulesFireTest.class.getResourceAsStream("/planted/" + name + ".txt")) {
-      return new SourceFile(
-          "planted/" + name, new String(text.readAllBytes(), StandardCharsets.UTF_8));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 }

@@ -7,8 +7,4 @@ record SourceFile(String path, String text) {
   String className() {
     return path.substring(path.lastIndexOf('/') + 1).replaceFirst("\\.java$", "");
   }
-
-  boolean isIn(String module) {
-    return path.startsWith(module + "/");
-  }
 }
