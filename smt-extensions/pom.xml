@@ -69,6 +69,12 @@
       <artifactId>slf4j-simple</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- Tests check how a Spring listener sees the headers that the SMT chain writes. -->
+    <dependency>
+      <groupId>org.springframework.kafka</groupId>
+      <artifactId>spring-kafka</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- EventRouter stands behind our transformation; only tests may see it. -->
     <dependency>
       <groupId>io.debezium</groupId>
