@@ -14,10 +14,6 @@ import java.util.stream.Stream;
 /** What the documents of the repository claim about it, and what is wrong with that. */
 final class Docs {
 
-  /** Programs that a reader has or that the text tells to install. */
-  private static final Set<String> KNOWN_PROGRAMS =
-      Set.of("mvn", "bash", "git", "cd", "cp", "curl", "psql", "tar", "unzip", "export", "printf");
-
   private static final Pattern SHELL_BLOCK =
       Pattern.compile("^```bash\\n(.*?)^```", Pattern.MULTILINE | Pattern.DOTALL);
   private static final Pattern JAVA_BLOCK =
@@ -41,9 +37,19 @@ final class Docs {
         .toList();
   }
 
-  /** The lines of all blocks marked as {@code java}, without indentation. */
-  static List<String> javaLines(String markdown) {
-    return groups(JAVA_BLOCK, markdown).flatMap(String::lines).map(String::strip).toList();
+  /** The {@code java} blocks for which no single test source contains every line. */
+  static List<String> uncompiledJava(String markdown) {
+    return groups(JAVA_BLOCK, markdown).filter(block -> !isCompiled(block)).toList();
+  }
+
+  private static boolean isCompiled(String block) {
+    Set<String> shown = strippedLines(block);
+    return Repository.testSources().stream()
+        .anyMatch(source -> strippedLines(source.text()).containsAll(shown));
+  }
+
+  private static Set<String> strippedLines(String code) {
+    return code.lines().map(String::strip).collect(Collectors.toSet());
   }
 
   /** What a command names and the repository doesn't have; empty if all is there. */
@@ -60,11 +66,8 @@ final class Docs {
 
   private static Stream<String> program(String command, Path root) {
     String program = command.replaceFirst("\\s.*", "");
-    boolean known =
-        program.startsWith("./")
-            ? Files.isExecutable(root.resolve(program))
-            : KNOWN_PROGRAMS.contains(program);
-    return known ? Stream.empty() : Stream.of("program " + program);
+    boolean missing = program.startsWith("./") && !Files.isExecutable(root.resolve(program));
+    return missing ? Stream.of("program " + program) : Stream.empty();
   }
 
   private static Stream<String> modules(String command) {

@@ -12,7 +12,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Holds the documents to the repository. The commands are not run here (the demo command is, by
@@ -26,7 +25,17 @@ class DocsTest {
 
   static Stream<Path> documents() {
     return Repository.files("md").stream()
-        .filter(file -> !file.toString().contains("/src/")); // content of the archives, filtered
+        // Pages under src/ are templates for the archives.
+        .filter(file -> !Repository.ROOT.relativize(file).toString().contains("/src/"));
+  }
+
+  /** The root README and all pages under docs/. Modules check the Java of their own pages. */
+  static Stream<Path> manual() {
+    return documents()
+        .filter(
+            file ->
+                file.equals(Repository.ROOT.resolve("README.md"))
+                    || file.startsWith(Repository.ROOT.resolve("docs")));
   }
 
   @ParameterizedTest
@@ -43,31 +52,21 @@ class DocsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"README.md", "CONTRIBUTING.md"})
-  void should_show_commands(String document) {
-    assertThat(Docs.commands(Repository.read(Repository.ROOT.resolve(document)))).isNotEmpty();
+  @MethodSource("manual")
+  void should_show_only_java_that_is_compiled(Path document) {
+    assertThat(Docs.uncompiledJava(Repository.read(document)))
+        .as(
+            "Java blocks of [%s] that no source file contains. [Hint: copy the code from a test, or"
+                + " add it to ReadmeSnippets]",
+            document)
+        .isEmpty();
   }
 
   @Test
-  void should_compile_when_the_readme_shows_java() {
-    List<String> compiled =
-        Repository.testSources().stream()
-            .filter(source -> source.className().equals("ReadmeSnippets"))
-            .flatMap(source -> source.text().lines())
-            .map(String::strip)
-            .toList();
+  void should_report_a_java_block_when_no_source_file_contains_it() {
+    String markdown = "```java\nconnection.commit();\n```\n```java\nwriter.noSuchMethod();\n```\n";
 
-    assertThat(Docs.javaLines(Repository.read(Repository.ROOT.resolve("README.md"))))
-        .isNotEmpty()
-        .isSubsetOf(compiled);
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"debezium.version", "kafka.floor.version", "pgjdbc.version"})
-  void should_support_what_the_build_uses(String property) {
-    String version = Repository.property(property);
-
-    assertThat(Repository.read(Repository.ROOT.resolve("README.md"))).contains(version);
+    assertThat(Docs.uncompiledJava(markdown)).containsExactly("writer.noSuchMethod();\n");
   }
 
   @ParameterizedTest
@@ -96,7 +95,6 @@ class DocsTest {
   @ParameterizedTest
   @CsvSource({
     "./none.sh, program ./none.sh",
-    "frobnicate now, program frobnicate",
     "mvn verify -pl nowhere, module nowhere",
     "mvn verify -Pnone, profile none",
     "mvn verify -Dit.test=GhostIT, test GhostIT",

@@ -28,6 +28,8 @@ final class Repository {
 
   private static final Map<String, JavaClasses> IMPORTED = new ConcurrentHashMap<>();
 
+  private static final List<SourceFile> TEST_SOURCES = sources("src/test/java").toList();
+
   private Repository() {}
 
   /** Every module of the root POM, so that a new one cannot be forgotten here. */
@@ -37,16 +39,6 @@ final class Repository {
         .results()
         .map((MatchResult match) -> match.group(1))
         .toList();
-  }
-
-  /** A property of the root POM. */
-  static String property(String name) {
-    return Pattern.compile("<%1$s>([^<]*)</%1$s>".formatted(Pattern.quote(name)))
-        .matcher(read(ROOT.resolve("pom.xml")))
-        .results()
-        .map((MatchResult match) -> match.group(1))
-        .findFirst()
-        .orElseThrow(() -> new AssertionError("No property [%s] in the root POM".formatted(name)));
   }
 
   static List<String> modulesWithMainCode() {
@@ -78,9 +70,9 @@ final class Repository {
     return !location.contains("/jmh_generated/");
   }
 
-  /** The test sources of all modules, read as text: some are compiled only after these rules. */
+  /** The test sources of all modules, read as text: some are compiled only after this module. */
   static List<SourceFile> testSources() {
-    return sources("src/test/java").toList();
+    return TEST_SOURCES;
   }
 
   /** All files with one of these extensions, except what builds make. */
