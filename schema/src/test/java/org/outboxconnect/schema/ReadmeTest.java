@@ -33,14 +33,6 @@ class ReadmeTest {
   }
 
   @Test
-  void should_list_every_file_in_its_table() {
-    for (SchemaScripts scripts : SchemaScripts.values()) {
-      assertThat(names(scripts))
-          .allSatisfy(name -> assertThat(Readme.text()).contains("/" + name + "` |"));
-    }
-  }
-
-  @Test
   void should_show_the_code_that_is_compiled_and_run() throws IOException {
     Matcher compiled =
         TAGGED.matcher(

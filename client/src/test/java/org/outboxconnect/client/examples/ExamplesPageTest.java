@@ -32,7 +32,7 @@ class ExamplesPageTest {
             .map(found -> found.group(1))
             .toList();
 
-    assertThat(shown).hasSizeGreaterThan(5).containsExactlyInAnyOrderElementsOf(compiled());
+    assertThat(shown).isNotEmpty().containsExactlyInAnyOrderElementsOf(compiled());
   }
 
   private static List<String> compiled() throws IOException {

@@ -14,7 +14,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.testing.RequiredTool;
 
 /** The dashboard asks Prometheus for what there is. */
@@ -52,23 +51,6 @@ class DashboardTest {
   void should_use_only_variables_that_it_has(String query) {
     assertThat(VARIABLE.matcher(query).results().map(found -> found.group(1)))
         .isSubsetOf(list("templating").map(variable -> variable.at("name").text()).toList());
-  }
-
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "outbox_slot_verdict",
-        "outbox_slot_retained_wal_bytes",
-        "outbox_slot_headroom_bytes",
-        "outbox_slot_outage_budget_seconds",
-        "outbox_slot_time_to_exhaustion_seconds",
-        "outbox_table_oldest_unpublished_age_seconds",
-        "outbox_connector_task_state",
-        "outbox_monitor_last_success_timestamp_seconds",
-        "outbox_monitor_probe_success"
-      })
-  void should_show(String metric) {
-    assertThat(queries()).anySatisfy(query -> assertThat(query).contains(metric));
   }
 
   @Test

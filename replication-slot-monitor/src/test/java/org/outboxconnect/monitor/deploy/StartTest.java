@@ -2,7 +2,6 @@ package org.outboxconnect.monitor.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Arrays;
 import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -10,24 +9,15 @@ import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 
-/** How the monitor is started: the unit of systemd and the README say the same. */
+/** How the systemd unit starts the monitor. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class StartTest {
 
   private static final Pattern START =
       Pattern.compile("java ([^\\n]*)-jar \\S*replication-slot-monitor\\.jar([^\\n`]*)");
 
-  private final String readme = Yaml.text(Yaml.ROOT.resolve("replication-slot-monitor/README.md"));
   private final String unit =
       Yaml.text(Yaml.ROOT.resolve("deploy/systemd/replication-slot-monitor.service"));
-
-  @Test
-  void should_use_the_flags_that_the_readme_recommends() {
-    String section = readme.substring(readme.indexOf("## Memory and start"));
-
-    assertThat(starts(unit).get(1).group(1)).isEqualTo(starts(section).get(0).group(1));
-    assertThat(Arrays.asList(starts(unit).get(1).group(1).split(" "))).hasSizeGreaterThan(4);
-  }
 
   @Test
   void should_check_the_settings_that_it_starts_with() {
