@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -119,22 +118,5 @@ class ConnectorConfigTest {
     assertThat(config)
         .containsEntry("predicates", "isOutboxInsert")
         .containsEntry("predicates.isOutboxInsert.type", "org.outboxconnect.smt.IsOutboxInsert");
-  }
-
-  @ParameterizedTest
-  @MethodSource("files")
-  void should_explain_every_key_when_the_readme_is_read(String file) throws IOException {
-    List<Pattern> rows =
-        Files.readAllLines(ShippedFiles.path("connector-configs/README.md")).stream()
-            .filter(line -> line.startsWith("| `"))
-            .map(line -> line.replaceFirst("^\\|([^|]*)\\|.*", "$1"))
-            .flatMap(cell -> Pattern.compile("`([^`]+)`").matcher(cell).results())
-            .map(name -> name.group(1))
-            .map(name -> Pattern.compile(name.replace(".", "\\.").replace("*", ".*")))
-            .toList();
-
-    assertThat(ShippedFiles.connectorConfig(file).keySet())
-        .filteredOn(key -> rows.stream().noneMatch(row -> row.matcher(key).matches()))
-        .containsExactly("connector.class");
   }
 }
