@@ -31,6 +31,7 @@
     <module>demo</module>
     <module>testing/repository-tests</module>
     <module>testing/benchmarks</module>
+    <module>testing/compatibility</module>
     <module>testing/integration-tests</module>
   </modules>
 
