@@ -1,0 +1,141 @@
+package org.outboxconnect.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import japicmp.cmp.JApiCmpArchive;
+import japicmp.cmp.JarArchiveComparator;
+import japicmp.cmp.JarArchiveComparatorOptions;
+import japicmp.config.Options;
+import japicmp.model.AccessModifier;
+import japicmp.model.JApiClass;
+import japicmp.output.stdout.StdoutOutputGenerator;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import javassist.CtClass;
+import javassist.Modifier;
+import javassist.NotFoundException;
+import javax.xml.parsers.DocumentBuilderFactory;
+import javax.xml.xpath.XPathConstants;
+import javax.xml.xpath.XPathFactory;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.w3c.dom.Document;
+import org.w3c.dom.NodeList;
+
+/**
+ * Compares each released jar with the current one, using japicmp. A class may move to another of
+ * our jars if users get that jar as a transitive compile dependency.
+ */
+@Tag("ci")
+class JavaApiIT {
+
+  private static final String OWN_COMPILE_DEPENDENCIES =
+      "/project/dependencies/dependency[groupId='org.outboxconnect' or groupId='${project.groupId}']"
+          + "[not(scope) or scope='compile'][not(optional='true')][not(type)]/artifactId";
+
+  static List<String> artifacts() {
+    return List.of(
+        "outbox-schema",
+        "outbox-client",
+        "outbox-client-micrometer",
+        "outbox-smt-extensions",
+        "outbox-connect-plugin",
+        "outbox-operations",
+        "outbox-replication-slot-monitor",
+        "outbox-embedded-stack");
+  }
+
+  @ParameterizedTest
+  @MethodSource("artifacts")
+  void should_stay_binary_and_source_compatible(String artifactId) throws Exception {
+    Release.assumeBuilt();
+    Path released = Release.jar(artifactId);
+    Set<Path> current = withOwnDependencies(artifactId);
+
+    List<JApiClass> api =
+        comparator(current).compare(archives(Set.of(released)), archives(current)).stream()
+            .filter(type -> type.getOldClass().filter(JavaApiIT::isApi).isPresent())
+            .toList();
+    List<JApiClass> broken =
+        api.stream()
+            .filter(type -> !type.isBinaryCompatible() || !type.isSourceCompatible())
+            .toList();
+
+    assertThat(api).as("public classes in %s", released).isNotEmpty();
+    assertThat(broken)
+        .withFailMessage(
+            () ->
+                "%s breaks released API. [Hint: keep the old form and deprecate it]%n%s"
+                    .formatted(artifactId, report(broken, released, current)))
+        .isEmpty();
+  }
+
+  private static JarArchiveComparator comparator(Set<Path> current) throws IOException {
+    List<String> released = new ArrayList<>();
+    for (String artifactId : artifacts()) {
+      released.add(Release.jar(artifactId).toString());
+    }
+    released.add(Release.monitorJar().toString()); // has libraries that we may no longer use
+
+    JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
+    options.setAccessModifier(AccessModifier.PROTECTED);
+    options.setNoAnnotations(true);
+    // japicmp appends the test's class path to both, which supplies the libraries.
+    options.setClassPathMode(JarArchiveComparatorOptions.ClassPathMode.TWO_SEPARATE_CLASSPATHS);
+    options.setOldClassPath(released);
+    options.setNewClassPath(current.stream().map(Path::toString).toList());
+    return new JarArchiveComparator(options);
+  }
+
+  private static boolean isApi(CtClass type) {
+    try {
+      CtClass outer = type.getDeclaringClass();
+      return !type.getName().contains(".internal.")
+          && (Modifier.isPublic(type.getModifiers()) || Modifier.isProtected(type.getModifiers()))
+          && (outer == null || isApi(outer));
+    } catch (NotFoundException e) {
+      throw new AssertionError("Cannot load the enclosing class of " + type.getName(), e);
+    }
+  }
+
+  private static Set<Path> withOwnDependencies(String artifactId) throws Exception {
+    Path jar = Current.jar(artifactId);
+    Set<Path> jars = new LinkedHashSet<>(Set.of(jar));
+    try (FileSystem content = FileSystems.newFileSystem(jar);
+        InputStream in =
+            Files.newInputStream(
+                content.getPath("META-INF/maven/org.outboxconnect", artifactId, "pom.xml"))) {
+      Document pom = DocumentBuilderFactory.newInstance().newDocumentBuilder().parse(in);
+      NodeList names =
+          (NodeList)
+              XPathFactory.newInstance()
+                  .newXPath()
+                  .evaluate(OWN_COMPILE_DEPENDENCIES, pom, XPathConstants.NODESET);
+      for (int i = 0; i < names.getLength(); i++) {
+        jars.addAll(withOwnDependencies(names.item(i).getTextContent()));
+      }
+    }
+    return jars;
+  }
+
+  private static List<JApiCmpArchive> archives(Set<Path> jars) {
+    return jars.stream().map(jar -> new JApiCmpArchive(jar.toFile(), "n.a.")).toList();
+  }
+
+  private static String report(List<JApiClass> broken, Path released, Set<Path> current) {
+    Options options = Options.newDefault();
+    options.setOldArchives(archives(Set.of(released)));
+    options.setNewArchives(archives(current));
+    options.setOutputOnlyModifications(true);
+    return new StdoutOutputGenerator(options, new ArrayList<>(broken)).generate();
+  }
+}
