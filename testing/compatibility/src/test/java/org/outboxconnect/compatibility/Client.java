@@ -1,0 +1,32 @@
+package org.outboxconnect.compatibility;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import javax.sql.DataSource;
+
+/** What an application does with the client jar, released or current. */
+public interface Client extends ReleasedClassLoader.Adapter {
+
+  String CONSUMER = "shipping";
+
+  /** The consumer's handler fails on this payload; the handler of the redrive does not. */
+  String POISON = "{\"poison\": true}";
+
+  static Client released() throws Exception {
+    return ReleasedClassLoader.instantiate(
+        Release.jar("outbox-client"), Client.class, ClientAdapter.class);
+  }
+
+  static Client current() {
+    return new ClientAdapter();
+  }
+
+  /** Writes the event in the caller's transaction. */
+  void write(Connection connection, Event event) throws SQLException;
+
+  /** Inserts the id of each event into table {@code effects}, until closed. */
+  AutoCloseable consume(DataSource database, String bootstrapServers, String topic);
+
+  /** Applies the dead letters and returns their number. */
+  int redrive(DataSource database, String bootstrapServers);
+}

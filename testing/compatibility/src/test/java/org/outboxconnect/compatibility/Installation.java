@@ -1,0 +1,138 @@
+package org.outboxconnect.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.sql.SQLException;
+import org.flywaydb.core.Flyway;
+import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.stack.postgres.PostgresServer;
+
+/**
+ * Installs and upgrades the producer's and the consumer's database as the manual describes: Flyway
+ * as a role without superuser, then the admin files as a DBA.
+ */
+final class Installation {
+
+  private static final String PRODUCER = "postgres";
+  private static final String CONSUMER = "consumer";
+
+  final Database producerAdmin;
+  final Database consumerAdmin;
+  final Database writer;
+  final Database consumer;
+  private final Database producerMigrator;
+  private final Database consumerMigrator;
+
+  Installation(PostgresServer server) {
+    producerAdmin = new Database(server.dataSource(PRODUCER));
+    consumerAdmin = new Database(server.dataSource(CONSUMER));
+    writer = Database.login(server, PRODUCER, "writer");
+    consumer = Database.login(server, CONSUMER, "consumer");
+    producerMigrator = Database.login(server, PRODUCER, "migrator");
+    consumerMigrator = Database.login(server, CONSUMER, "migrator");
+  }
+
+  /** Everything but publications and slots, so that a write leaves a fallback row. */
+  void installRelease() throws Exception {
+    producerAdmin.execute(
+        login("migrator", ""),
+        login("consumer", ""),
+        "CREATE DATABASE consumer OWNER migrator",
+        "ALTER DATABASE postgres OWNER TO migrator");
+    flyway(producerMigrator, "outbox", "filesystem:" + Release.path("schema/migrations/outbox"))
+        .migrate();
+    flyway(consumerMigrator, "inbox", "filesystem:" + Release.path("schema/migrations/inbox"))
+        .migrate();
+    consumerMigrator.execute(
+        "CREATE TABLE effects (id uuid)", // no key, so that a duplicate shows
+        "GRANT SELECT, INSERT ON inbox, effects TO consumer",
+        "GRANT SELECT, INSERT, UPDATE, DELETE ON inbox_progress, inbox_attempt, inbox_parked TO consumer");
+    for (Outbox outbox : Outbox.values()) {
+      if (outbox != Outbox.DEFAULT) {
+        create(outbox);
+      }
+    }
+    for (Outbox outbox : Outbox.values()) {
+      runAdminFile(outbox, Files.readString(Release.path("schema/admin/1_roles.sql")));
+    }
+    producerAdmin.execute(
+        login("writer", "IN ROLE outbox_writer"),
+        login("relay", "REPLICATION IN ROLE outbox_relay"),
+        login("poller", "IN ROLE outbox_poller"),
+        login("watcher", "IN ROLE outbox_monitor, pg_monitor"));
+  }
+
+  void createReleasedSlots() throws Exception {
+    for (String file : Release.files("schema/admin")) {
+      for (Outbox outbox : Outbox.values()) {
+        if (outbox.shards > 0) {
+          runAdminFile(outbox, Files.readString(Release.path("schema/admin/" + file)));
+        }
+      }
+    }
+  }
+
+  /** The upgrade procedure. A new manual step belongs here and in the manual. */
+  void upgrade() throws SQLException {
+    migrate(producerMigrator, "outbox", SchemaScripts.OUTBOX);
+    migrate(consumerMigrator, "inbox", SchemaScripts.INBOX);
+    for (Outbox outbox : Outbox.values()) {
+      SchemaScripts admin = outbox.shards > 0 ? SchemaScripts.ADMIN : SchemaScripts.ROLES;
+      for (SchemaScripts.Script script : admin.scripts()) {
+        runAdminFile(outbox, script.text());
+      }
+    }
+  }
+
+  private void create(Outbox outbox) throws SQLException {
+    producerMigrator.execute("CREATE SCHEMA IF NOT EXISTS " + outbox.schema);
+    if (outbox.shards > 0) {
+      producerMigrator.execute(
+          "SELECT outbox_create('%s', '%s', '%3$s', '%3$s', %4$d)"
+              .formatted(outbox.schema, outbox.table, outbox.slot, outbox.shards));
+    } else {
+      producerMigrator.execute(
+          "SELECT outbox_create('%s', '%s')".formatted(outbox.schema, outbox.table),
+          "SELECT outbox_create_polling('%s')".formatted(outbox.qualifiedName()));
+    }
+  }
+
+  private static void migrate(Database database, String name, SchemaScripts expected)
+      throws SQLException {
+    // Flyway first validates the checksums in the released history.
+    flyway(database, name, "classpath:org/outboxconnect/schema/migrations/" + name).migrate();
+    assertThat(
+            database.column(
+                "SELECT script FROM %s_schema_history WHERE type = 'SQL' AND success ORDER BY installed_rank"
+                    .formatted(name)))
+        .as("applied %s migrations", name)
+        .isEqualTo(expected.scripts().stream().map(SchemaScripts.Script::name).toList());
+  }
+
+  private static Flyway flyway(Database database, String name, String location) {
+    return Flyway.configure()
+        .dataSource(database.dataSource())
+        .locations(location)
+        .loggers("slf4j")
+        .failOnMissingLocations(true)
+        .table(name + "_schema_history")
+        .baselineOnMigrate(true)
+        .baselineVersion("0")
+        .load();
+  }
+
+  private void runAdminFile(Outbox outbox, String script) throws SQLException {
+    String settings = "SET outbox.table_name = '%s';".formatted(outbox.qualifiedName());
+    if (outbox.shards > 0) {
+      settings +=
+          "SET outbox.slot_name = '%1$s'; SET outbox.publication_name = '%1$s'; SET outbox.shards = %2$d"
+              .formatted(outbox.slot, outbox.shards);
+    }
+    producerAdmin.execute(settings, script);
+  }
+
+  private static String login(String role, String options) {
+    return "CREATE ROLE %s LOGIN PASSWORD '%s' %s".formatted(role, Database.PASSWORD, options);
+  }
+}

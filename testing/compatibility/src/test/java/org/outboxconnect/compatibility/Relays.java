@@ -1,0 +1,139 @@
+package org.outboxconnect.compatibility;
+
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.outboxconnect.stack.EmbeddedStack;
+import org.outboxconnect.stack.connect.ConnectRest;
+import org.outboxconnect.stack.connect.ConnectorFile;
+
+/** The released connector files on a worker whose plugin can be replaced. */
+final class Relays {
+
+  private final EmbeddedStack stack;
+  private final Path plugins;
+  private final List<ConnectorFile> cdc = new ArrayList<>();
+  private final ConnectorFile polling;
+
+  Relays(EmbeddedStack stack, Path plugins) {
+    this.stack = stack;
+    this.plugins = plugins;
+    cdc.add(released("outbox-cdc.json"));
+    cdc.add(
+        reading(Outbox.CUSTOM, Outbox.CUSTOM.slot, released("outbox-cdc-wal-message.json"))
+            .with("transforms.guard.on.violation", "quarantine")
+            .with("transforms.guard.payload.max.bytes", String.valueOf(Event.PAYLOAD_LIMIT)));
+    for (String slot : Outbox.SHARDED.slots()) {
+      cdc.add(reading(Outbox.SHARDED, slot, released("outbox-cdc-sharded.json")));
+    }
+    polling =
+        released("outbox-polling.json")
+            .with("database.user", "poller")
+            .with("table", Outbox.POLLED.qualifiedName());
+  }
+
+  /** Makes {@code archive} the only content of the plugin folder. */
+  static void installPlugin(Path archive, Path plugins) throws IOException {
+    try (Stream<Path> old = Files.walk(plugins)) {
+      for (Path file :
+          old.filter(path -> !path.equals(plugins)).sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(file);
+      }
+    }
+    try (FileSystem zip = FileSystems.newFileSystem(archive);
+        Stream<Path> entries = Files.walk(zip.getPath(""))) {
+      for (Path entry : entries.filter(Files::isRegularFile).toList()) {
+        Path target = plugins.resolve(entry.toString());
+        Files.createDirectories(target.getParent());
+        Files.copy(entry, target);
+      }
+    }
+  }
+
+  void create() {
+    cdc.forEach(rest()::create);
+    rest().create(polling.with("payload.max.bytes", String.valueOf(Event.PAYLOAD_LIMIT)));
+    awaitRunning();
+  }
+
+  void stopWorker() {
+    stack.connect().workers().get(0).stop();
+  }
+
+  /** The worker reads the connectors and their offsets back from Kafka. */
+  void startWorkerWith(Path archive) throws IOException {
+    installPlugin(archive, plugins);
+    stack.connect().workers().get(0).start();
+    awaitRunning();
+  }
+
+  void liftPollingLimit() {
+    rest().put(polling);
+  }
+
+  /** What the worker's plugin objects to in the connector files. */
+  List<String> validationErrors() {
+    List<String> errors = new ArrayList<>();
+    for (ConnectorFile connector : all()) {
+      for (JsonNode key : rest().validate(connector).required("configs")) {
+        key.path("value")
+            .path("errors")
+            .forEach(error -> errors.add(connector.name() + ": " + error.asText()));
+      }
+    }
+    return errors;
+  }
+
+  /** The stored offsets, by connector name and source partition. */
+  Map<String, JsonNode> offsets() {
+    Map<String, JsonNode> offsets = new TreeMap<>();
+    for (ConnectorFile connector : all()) {
+      for (JsonNode entry : rest().offsets(connector.name()).findParents("partition")) {
+        offsets.put(connector.name() + " " + entry.get("partition"), entry.get("offset"));
+      }
+    }
+    return offsets;
+  }
+
+  Map<String, JsonNode> awaitOffsets() {
+    return await("an offset per connector")
+        .atMost(UpgradeIT.TIMEOUT)
+        .until(this::offsets, offsets -> offsets.size() == all().size());
+  }
+
+  private void awaitRunning() {
+    all().forEach(connector -> rest().awaitRunning(connector.name()));
+  }
+
+  private List<ConnectorFile> all() {
+    return Stream.concat(cdc.stream(), Stream.of(polling)).toList();
+  }
+
+  private ConnectRest rest() {
+    return stack.connect().rest();
+  }
+
+  private ConnectorFile released(String file) {
+    return ConnectorFile.read(Release.path("connector-configs/" + file))
+        .secretsFolder(stack.secretsFolder());
+  }
+
+  private static ConnectorFile reading(Outbox outbox, String slot, ConnectorFile file) {
+    return file.named(slot)
+        .with("topic.prefix", slot)
+        .with("slot.name", slot)
+        .with("publication.name", slot)
+        .with("table.include.list", outbox.schema + "\\." + outbox.table);
+  }
+}

@@ -1,0 +1,113 @@
+package org.outboxconnect.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+
+/** Collects the records of all event topics and of the quarantine topic. */
+final class Topics implements AutoCloseable {
+
+  private static final String QUARANTINE = "outbox.quarantine";
+
+  /** Headers of a quarantine record that differ per event, or whose wording may change. */
+  private static final Set<String> VARIABLE_HEADERS = Set.of("outbox.lsn", "outbox.reason");
+
+  private final KafkaConsumer<byte[], byte[]> consumer;
+  private final Map<UUID, ConsumerRecord<byte[], byte[]>> firstDeliveries = new LinkedHashMap<>();
+
+  Topics(String bootstrapServers) {
+    consumer =
+        new KafkaConsumer<>(
+            Map.of(
+                "bootstrap.servers",
+                bootstrapServers,
+                "auto.offset.reset",
+                "earliest",
+                "fetch.max.wait.ms",
+                "50"),
+            new ByteArrayDeserializer(),
+            new ByteArrayDeserializer());
+  }
+
+  void awaitDelivery(Collection<Event> events) {
+    await()
+        .atMost(UpgradeIT.TIMEOUT)
+        .pollInSameThread()
+        .pollInterval(Duration.ofMillis(10))
+        .untilAsserted(
+            () ->
+                assertThat(undelivered(events).stream().limit(10))
+                    .as("undelivered events (first 10)")
+                    .isEmpty());
+  }
+
+  List<Event> undelivered(Collection<Event> events) {
+    poll();
+    return events.stream().filter(event -> !firstDeliveries.containsKey(event.id())).toList();
+  }
+
+  long offset(Event event) {
+    return firstDeliveries.get(event.id()).offset();
+  }
+
+  /** Topic, partition and the bytes of key, value and headers, with the event id masked. */
+  String bytes(Event event) {
+    ConsumerRecord<byte[], byte[]> record = firstDeliveries.get(event.id());
+    List<String> parts =
+        new ArrayList<>(
+            List.of(
+                record.topic() + "-" + record.partition(),
+                text(record.key()),
+                text(record.value())));
+    for (Header header : record.headers()) {
+      parts.add(
+          header.key()
+              + "="
+              + (VARIABLE_HEADERS.contains(header.key()) ? "*" : text(header.value())));
+    }
+    return String.join("\n", parts).replace(event.id().toString(), "<id>");
+  }
+
+  @Override
+  public void close() {
+    consumer.close();
+  }
+
+  private void poll() {
+    consumer.assign(
+        consumer.listTopics().values().stream()
+            .flatMap(List::stream)
+            .filter(
+                partition ->
+                    partition.topic().endsWith(".events") || partition.topic().equals(QUARANTINE))
+            .map(partition -> new TopicPartition(partition.topic(), partition.partition()))
+            .toList());
+    if (!consumer.assignment().isEmpty()) {
+      for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(100))) {
+        Header id =
+            record.headers().lastHeader(record.topic().equals(QUARANTINE) ? "outbox.id" : "id");
+        assertThat(id).as("id header of a record in %s", record.topic()).isNotNull();
+        firstDeliveries.putIfAbsent(UUID.fromString(text(id.value())), record);
+      }
+    }
+  }
+
+  /** One character per byte. */
+  private static String text(byte[] bytes) {
+    return bytes == null ? "<null>" : new String(bytes, StandardCharsets.ISO_8859_1);
+  }
+}

@@ -1,0 +1,294 @@
+package org.outboxconnect.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.outboxconnect.stack.EmbeddedStack;
+
+/**
+ * Runs the release, upgrades it once under load, and then checks the result. The tests share that
+ * installation and run in any order, so each uses its own aggregates.
+ */
+@Tag("ci")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class UpgradeIT {
+
+  static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+  private EmbeddedStack stack;
+  private Installation databases;
+  private Relays relays;
+  private Topics topics;
+  private Client releasedClient;
+  private Writers writers;
+
+  // What the release leaves behind.
+  private Event fallback;
+  private Event quarantined;
+  private List<Event> parked;
+  private List<Event> deadLetters;
+  private List<Event> deliveredByRelease;
+  private Map<String, JsonNode> releasedOffsets;
+  private final List<String> lostRows = new ArrayList<>();
+
+  @BeforeAll
+  void runReleaseAndUpgrade(@TempDir Path plugins) throws Exception {
+    Release.assumeBuilt();
+    start(plugins);
+    runRelease();
+    upgradeUnderLoad();
+  }
+
+  private void start(Path plugins) throws Exception {
+    Relays.installPlugin(Release.pluginArchive(), plugins);
+    stack =
+        EmbeddedStack.builder()
+            .pluginFolder(plugins)
+            .workerProperties(Release.path("connector-configs/worker.properties"))
+            .workerSetting("offset.flush.interval.ms", "250")
+            .workerSetting("scheduled.rebalance.max.delay.ms", "0")
+            .environment("OUTBOX_DB_USER", "relay")
+            .secret("db-password", Database.PASSWORD)
+            .start();
+    databases = new Installation(stack.postgres());
+    relays = new Relays(stack, plugins);
+    topics = new Topics(kafka());
+    releasedClient = Client.released();
+    writers = new Writers(releasedClient, databases.writer);
+  }
+
+  private void runRelease() throws Exception {
+    databases.installRelease();
+    fallback = writers.write(Outbox.DEFAULT.event("TRANSIENT", "fallback"));
+    databases.createReleasedSlots();
+    relays.create();
+
+    quarantined = writers.write(Outbox.CUSTOM.event("TRANSIENT", "quarantined").oversized());
+    parked =
+        List.of(
+            writers.write(Outbox.POLLED.event("RETAINED", "parked").oversized()),
+            writers.write(Outbox.POLLED.event("RETAINED", "parked"))); // waits behind the first
+    deadLetters =
+        List.of(
+            writers.write(Outbox.DEFAULT.event("TRANSIENT", "poison").withPayload(Client.POISON)),
+            writers.write(Outbox.DEFAULT.event("TRANSIENT", "poison"))); // waits behind the first
+    writers.writeToAll();
+    deliveredByRelease = writers.committed();
+    topics.awaitDelivery(deliveredByRelease);
+    topics.awaitDelivery(List.of(quarantined));
+    awaitRows(databases.producerAdmin, "mail_events_parked WHERE state = 'parked'", 1);
+
+    stack.broker().createTopic(Client.CONSUMER + ".dead-letters", 1);
+    consumeWithRelease(deliveredByRelease);
+    releasedOffsets = relays.awaitOffsets();
+    relays.stopWorker();
+  }
+
+  private void upgradeUnderLoad() throws Exception {
+    writers.startLoad();
+    writers.awaitProgress();
+    List<StoredRows> tables = new ArrayList<>();
+    for (Outbox outbox : Outbox.values()) {
+      tables.add(StoredRows.read(databases.producerAdmin, outbox.qualifiedName()));
+    }
+    tables.add(StoredRows.read(databases.producerAdmin, "mail_events_parked"));
+    for (String table : List.of("inbox", "inbox_progress", "inbox_parked")) {
+      tables.add(StoredRows.read(databases.consumerAdmin, table));
+    }
+    int writtenBefore = writers.committed().size();
+
+    databases.upgrade();
+
+    assertThat(writers.committed())
+        .as("writes during the migration")
+        .hasSizeGreaterThan(writtenBefore);
+    writers.awaitProgress();
+    for (StoredRows table : tables) {
+      lostRows.addAll(table.lost());
+    }
+    List<Event> written = writers.committed();
+    assertThat(topics.undelivered(written))
+        .as("backlog for the current plugin")
+        .hasSize(written.size() - deliveredByRelease.size());
+
+    relays.startWorkerWith(Current.pluginArchive());
+    writers.awaitProgress();
+    writers.stopLoad();
+  }
+
+  @AfterAll
+  @SuppressWarnings("try") // closes the resources that were created
+  void stop() throws Exception {
+    try (EmbeddedStack started = stack;
+        Topics reader = topics;
+        Writers load = writers) {
+      if (started != null) {
+        started.copyLogsTo(Path.of("target", "stack-logs", "UpgradeIT"));
+      }
+    }
+  }
+
+  @Test
+  void should_keep_stored_rows() {
+    assertThat(lostRows).as("rows that the migration changed or deleted").isEmpty();
+  }
+
+  @Test
+  void should_deliver_every_event_in_order_and_with_the_released_bytes() {
+    List<Event> events = writers.committed();
+    topics.awaitDelivery(events);
+
+    Collection<List<Event>> aggregates =
+        events.stream()
+            .collect(Collectors.groupingBy(event -> event.topic() + event.aggregateId()))
+            .values();
+    for (List<Event> aggregate : aggregates) {
+      Event first = aggregate.get(0);
+      assertThat(deliveredByRelease).contains(first);
+      assertThat(aggregate.stream().map(topics::offset).toList())
+          .as("offsets after %s", first)
+          .hasSizeGreaterThan(1)
+          .isSorted();
+      assertThat(aggregate.stream().map(topics::bytes).distinct())
+          .containsExactly(topics.bytes(first));
+    }
+  }
+
+  @Test
+  void should_advance_the_released_offsets() throws Exception {
+    Map<String, JsonNode> before = relays.offsets();
+    assertThat(before).containsOnlyKeys(releasedOffsets.keySet());
+
+    writers.writeToAll();
+
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () ->
+                assertThat(relays.offsets())
+                    .containsOnlyKeys(releasedOffsets.keySet())
+                    .allSatisfy(
+                        (partition, offset) ->
+                            assertThat(offset).as(partition).isNotEqualTo(before.get(partition))));
+  }
+
+  @Test
+  void should_resend_a_released_fallback_row() throws Exception {
+    assertThat(topics.undelivered(List.of(fallback))).containsExactly(fallback);
+
+    databases.producerAdmin.execute(
+        "DO $$ BEGIN WHILE outbox_resend(keep_rows => true) > 0 LOOP COMMIT; END LOOP; END $$");
+
+    topics.awaitDelivery(List.of(fallback));
+  }
+
+  @Test
+  void should_publish_a_parked_event_once_it_is_released() throws Exception {
+    topics.awaitDelivery(writers.committed());
+    assertThat(topics.undelivered(parked)).isEqualTo(parked);
+
+    relays.liftPollingLimit();
+    // The old task may still be running, and would park the event again.
+    await()
+        .atMost(TIMEOUT)
+        .pollInSameThread()
+        .until(
+            () -> {
+              databases.producerAdmin.execute("SELECT outbox_release(outbox => 'mail_events')");
+              return topics.undelivered(parked).isEmpty();
+            });
+
+    assertThat(parked.stream().map(topics::offset).toList()).isSorted();
+  }
+
+  @Test
+  void should_accept_the_released_connector_files() {
+    assertThat(relays.validationErrors()).isEmpty();
+  }
+
+  @Test
+  void should_write_quarantine_records_in_the_released_form() throws Exception {
+    Event event = writers.write(Outbox.CUSTOM.event("TRANSIENT", "quarantined").oversized());
+
+    topics.awaitDelivery(List.of(event));
+
+    assertThat(topics.bytes(event))
+        .startsWith("outbox.quarantine")
+        .isEqualTo(topics.bytes(quarantined));
+  }
+
+  @Test
+  void should_let_the_released_consumer_continue_and_the_current_one_redrive() throws Exception {
+    Event duplicate = writers.write(deliveredByRelease.get(0));
+    Event afterDuplicate =
+        writers.write(Outbox.DEFAULT.event(duplicate.mode(), duplicate.aggregateId()));
+    List<Event> events = new ArrayList<>(writers.committed());
+    events.add(afterDuplicate);
+
+    consumeWithRelease(events);
+    int redriven = Client.current().redrive(databases.consumer.dataSource(), kafka());
+
+    assertThat(redriven).isEqualTo(deadLetters.size());
+    assertThat(effects()).doesNotHaveDuplicates().containsAll(ids(deadLetters));
+    assertThat(databases.consumerAdmin.column("SELECT message_id FROM inbox_parked")).isEmpty();
+  }
+
+  @Test
+  void should_load_the_released_monitor_configuration(@TempDir Path folder) throws Exception {
+    MonitorFiles.checkExampleConfiguration(folder);
+  }
+
+  @Test
+  void should_continue_the_released_monitor_history(@TempDir Path folder) throws Exception {
+    MonitorFiles.checkHistory(stack, databases.producerAdmin, folder);
+  }
+
+  /** Runs the released consumer until it has applied these events and dead-lettered the poison. */
+  @SuppressWarnings("try") // the consumer works in the background
+  private void consumeWithRelease(List<Event> events) throws Exception {
+    String topic = fallback.topic();
+    List<String> expected =
+        ids(events.stream().filter(event -> event.topic().equals(topic)).toList());
+    try (AutoCloseable consumer =
+        releasedClient.consume(databases.consumer.dataSource(), kafka(), topic)) {
+      await("effects of the released consumer")
+          .atMost(TIMEOUT)
+          .until(() -> effects().containsAll(expected));
+      awaitRows(databases.consumerAdmin, "inbox_parked", deadLetters.size());
+    }
+  }
+
+  private List<String> effects() throws SQLException {
+    return databases.consumerAdmin.column("SELECT id FROM effects");
+  }
+
+  private String kafka() {
+    return stack.broker().bootstrapServers();
+  }
+
+  private static List<String> ids(List<Event> events) {
+    return events.stream().map(event -> event.id().toString()).toList();
+  }
+
+  private static void awaitRows(Database database, String from, int count) {
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () -> assertThat(database.column("SELECT 1 FROM " + from)).as(from).hasSize(count));
+  }
+}

@@ -1,0 +1,129 @@
+package org.outboxconnect.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.outboxconnect.stack.process.Wait;
+
+/** Writes events with one client and records which ones were committed. */
+final class Writers implements AutoCloseable {
+
+  private final Client client;
+  private final Database database;
+  private final Collection<Event> committed = new ConcurrentLinkedQueue<>();
+  private final ScheduledExecutorService threads =
+      Executors.newScheduledThreadPool(Outbox.values().length);
+  private final List<Load> loads = new ArrayList<>();
+
+  Writers(Client client, Database database) {
+    this.client = client;
+    this.database = database;
+  }
+
+  /** The events of {@link #writeToAll} and of the load, in commit order per aggregate. */
+  List<Event> committed() {
+    return List.copyOf(committed);
+  }
+
+  /** Commits an event that the caller keeps track of. */
+  Event write(Event event) throws SQLException {
+    try (Connection connection = connect()) {
+      commit(connection, event);
+    }
+    return event;
+  }
+
+  /** Commits an event for every outbox, mode and aggregate. */
+  void writeToAll() throws SQLException {
+    try (Connection connection = connect()) {
+      for (Outbox outbox : Outbox.values()) {
+        for (Event event : outbox.events()) {
+          commit(connection, event);
+          committed.add(event);
+        }
+      }
+    }
+  }
+
+  /**
+   * Starts one writer per outbox. Each keeps its session, and so its cached plans, until closed.
+   */
+  void startLoad() throws SQLException {
+    for (Outbox outbox : Outbox.values()) {
+      Connection connection = connect();
+      AtomicInteger count = new AtomicInteger();
+      Runnable writeNext =
+          () -> {
+            List<Event> events = outbox.events();
+            Event event = events.get(count.get() % events.size());
+            try {
+              commit(connection, event);
+            } catch (SQLException e) {
+              throw new IllegalStateException("Cannot write " + event, e);
+            }
+            committed.add(event);
+            count.incrementAndGet();
+          };
+      loads.add(
+          new Load(
+              outbox,
+              connection,
+              count,
+              threads.scheduleWithFixedDelay(writeNext, 0, 20, TimeUnit.MILLISECONDS)));
+    }
+  }
+
+  /** Waits until every writer has written in all of its modes again; throws what a writer threw. */
+  void awaitProgress() throws Exception {
+    List<Integer> targets =
+        loads.stream().map(load -> load.count.get() + load.outbox.events().size()).toList();
+    for (int i = 0; i < loads.size(); i++) {
+      Load load = loads.get(i);
+      int target = targets.get(i);
+      Wait.require(
+          "writes to " + load.outbox,
+          UpgradeIT.TIMEOUT,
+          () -> load.count.get() >= target || load.task.isDone());
+      if (load.task.isDone()) {
+        load.task.get();
+      }
+    }
+  }
+
+  /** Stops the load after the transactions in flight. */
+  void stopLoad() throws InterruptedException {
+    threads.shutdown();
+    assertThat(threads.awaitTermination(1, TimeUnit.MINUTES)).as("writers stopped").isTrue();
+  }
+
+  @Override
+  public void close() throws SQLException {
+    threads.shutdownNow();
+    for (Load load : loads) {
+      load.connection.close();
+    }
+  }
+
+  private Connection connect() throws SQLException {
+    Connection connection = database.dataSource().getConnection();
+    connection.setAutoCommit(false);
+    return connection;
+  }
+
+  private void commit(Connection connection, Event event) throws SQLException {
+    client.write(connection, event);
+    connection.commit();
+  }
+
+  private record Load(Outbox outbox, Connection connection, AtomicInteger count, Future<?> task) {}
+}
