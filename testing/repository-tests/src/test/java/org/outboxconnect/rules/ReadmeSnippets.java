@@ -15,7 +15,7 @@ abstract class ReadmeSnippets {
   private final Inbox inbox = Inbox.forConsumer("shipping");
 
   void write(Connection connection) throws SQLException {
-    writer.append(connection, OutboxEvent.of("Order", "o-42", "OrderPlaced", "{\"total\": 12.5}"));
+    writer.append(connection, OutboxEvent.of("order", "o-42", "OrderPlaced", "{\"total\": 12.5}"));
     connection.commit();
   }
 

@@ -1,0 +1,31 @@
+package org.outboxconnect.client.examples;
+
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.client.OutboxWriter;
+
+/** Compiles the program of the same name in docs/getting-started.md. */
+class PlaceOrder {
+
+  public static void main(String[] args) throws SQLException {
+    String orderId = args[0];
+    OutboxWriter writer = OutboxWriter.builder().build();
+    OutboxEvent event = OutboxEvent.of("order", orderId, "OrderPlaced", "{\"total\": 12.5}");
+
+    try (Connection connection =
+        DriverManager.getConnection(System.getenv("JDBC_URL"), "order_service", "demo")) {
+      connection.setAutoCommit(false);
+      try (PreparedStatement insert =
+          connection.prepareStatement("INSERT INTO orders (id, version) VALUES (?, 1)")) {
+        insert.setString(1, orderId);
+        insert.executeUpdate();
+      }
+      writer.append(connection, event);
+      connection.commit(); // commits both the order and the event
+    }
+    System.out.println("Wrote event " + event.id());
+  }
+}
