@@ -18,7 +18,7 @@ final class DemoDatabase {
   static final String NAME = "shop";
   static final String CONNECTOR = "outbox_connector";
   private static final String OWNER = "shop_owner";
-  private static final String SERVICE = "order_service";
+  static final String SERVICE = "order_service";
   private static final String CONSUMER = "shipping_service";
 
   private static final List<String> TABLES =

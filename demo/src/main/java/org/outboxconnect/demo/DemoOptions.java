@@ -25,9 +25,10 @@ import picocli.CommandLine.ParameterException;
       "The last line on stdout is the result; progress and faults go to stderr:",
       "  RESULT written=N delivered=N applied=N lost=N duplicates_applied=N out_of_order=N",
       "  (goes on) outbox_rows=N redelivered=N outage_ms=N p50_ms=N.N p99_ms=N.N",
-      "outage_ms runs from the kill to the first record of the restarted worker, or until it has",
-      "none to send. p50 and p99 run from the return of the commit to the return of the poll, over",
-      "the events of the open loop that were read before the kill.",
+      "outage_ms runs from the kill to the first record of the restarted worker, or until it",
+      "has none to send. p50_ms and p99_ms run from the return of the commit to the return of",
+      "the poll. They cover the last fifth of the events, which is written at --rate once the",
+      "pipeline is warm and has no backlog.",
       "Exit codes: 0 good, 1 a promise was broken, 2 usage, 3 environment or time-out."
     })
 final class DemoOptions {
@@ -40,8 +41,7 @@ final class DemoOptions {
    */
   static final int FEWEST_EVENTS_WITH_KILL = 2 * EARLY_EVENTS;
 
-  private static final List<String> MODES = List.of("transient", "retained");
-  private static final List<String> PLANNED_MODES = List.of("wal-message");
+  private static final List<String> MODES = List.of("transient", "retained", "wal-message");
   private static final List<String> RELAYS = List.of("cdc", "polling");
 
   @Option(
@@ -54,7 +54,7 @@ final class DemoOptions {
   @Option(
       names = "--rate",
       paramLabel = "N",
-      defaultValue = "1000",
+      defaultValue = "500",
       description =
           "Events per second, written in an open loop after the first 100; default"
               + " ${DEFAULT-VALUE}.")
@@ -64,8 +64,8 @@ final class DemoOptions {
       names = "--mode",
       paramLabel = "MODE",
       description =
-          "How events are written: transient, which is the default, or retained, which polling"
-              + " needs. Later: wal-message.")
+          "How events are written: transient (the default), retained (required for polling) or"
+              + " wal-message.")
   private @Nullable String modeOption;
 
   @Option(
@@ -80,7 +80,8 @@ final class DemoOptions {
 
   @Option(
       names = "--keep-running",
-      description = "Leave PostgreSQL, Kafka and Connect up after the result until Ctrl-C.")
+      description =
+          "Keep PostgreSQL, Kafka and Connect running until Ctrl-C, and print commands that write and read an event.")
   private boolean keepRunning;
 
   @Option(
@@ -105,6 +106,11 @@ final class DemoOptions {
 
   int earlyEvents() {
     return Math.min(EARLY_EVENTS, events);
+  }
+
+  /** The events before the latency measurement, including the early ones. */
+  int warmUpEvents() {
+    return Math.max(earlyEvents(), events - events / 5);
   }
 
   int rate() {
@@ -153,8 +159,8 @@ final class DemoOptions {
   void check(CommandSpec spec) {
     requirePositive(spec, "--events", events);
     requirePositive(spec, "--rate", rate);
-    requireBuilt(spec, "--mode", modeName(), MODES, PLANNED_MODES);
-    requireBuilt(spec, "--relay", relay, RELAYS, List.of());
+    requireOneOf(spec, "--mode", modeName(), MODES);
+    requireOneOf(spec, "--relay", relay, RELAYS);
     if (relay() == RelayKind.POLLING && mode() != OutboxMode.RETAINED) {
       throw usage(
           spec,
@@ -175,13 +181,12 @@ final class DemoOptions {
     }
   }
 
-  private static void requireBuilt(
-      CommandSpec spec, String option, String value, List<String> built, List<String> planned) {
-    if (!built.contains(value)) {
-      String fault = planned.contains(value) ? "is not built yet" : "is unknown";
+  private static void requireOneOf(
+      CommandSpec spec, String option, String value, List<String> known) {
+    if (!known.contains(value)) {
       throw usage(
           spec,
-          "%s %s %s; these work: %s".formatted(option, value, fault, String.join(", ", built)));
+          "%s %s is unknown; these work: %s".formatted(option, value, String.join(", ", known)));
     }
   }
 

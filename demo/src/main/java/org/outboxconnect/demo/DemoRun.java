@@ -49,7 +49,7 @@ final class DemoRun {
       line.stop();
       ExitCode exitCode = report(result, database);
       if (options.keepRunning()) {
-        KeepRunning.untilInterrupted(stack, database, err);
+        KeepRunning.untilInterrupted(stack, database, options.mode(), err);
       }
       return exitCode;
     }
@@ -72,7 +72,7 @@ final class DemoRun {
   private Result run(EmbeddedStack stack, DemoDatabase database) {
     String bootstrapServers = stack.broker().bootstrapServers();
     int batch = Math.max(1, Math.min(LARGEST_BATCH, options.events() / BATCHES_AT_LEAST));
-    Relay relay = new Relay(stack, database, options.relay());
+    Relay relay = new Relay(stack, database, options.relay(), options.mode());
     try (OrderTopic topic = new OrderTopic(bootstrapServers);
         OrderWriter writer = new OrderWriter(database, outbox(), parts, counters);
         OrderConsumer consumer =
@@ -80,10 +80,13 @@ final class DemoRun {
       writeBeforeTheConnectorExists(writer);
       createConnector(relay, topic);
       consumer.start();
-      awaitEarlyEvents(database);
-      OrderWriter.Writing rest = writeTheRest(writer);
+      awaitNoBacklog(database, consumer, topic);
+      progress.phase("writing %d events per second".formatted(options.rate()));
+      OrderWriter.Writing warmUp = write(writer, options.earlyEvents(), options.warmUpEvents());
       Duration outage = killTheWorker(relay, consumer, topic, database);
-      deadline.await("the writer", LOOK, rest::done);
+      deadline.await("the writer", LOOK, warmUp::done);
+      awaitNoBacklog(database, consumer, topic);
+      measureLatency(writer);
       awaitTheRelay(database);
       drain(relay, consumer, topic);
       return count(database, consumer.deliveries(), outage);
@@ -108,20 +111,29 @@ final class DemoRun {
     deadline.await("topic " + OrderTopic.NAME, LOOK, topic::exists);
   }
 
-  /** So that the open loop measures the road, and not the start of a connector. */
-  private void awaitEarlyEvents(DemoDatabase database) {
-    String end = database.logPosition();
+  /** Also returns if events are lost, as soon as the relay has nothing left to send. */
+  private void awaitNoBacklog(DemoDatabase database, OrderConsumer consumer, OrderTopic topic) {
+    progress.phase("waiting for the consumer to catch up");
+    String position = database.logPosition();
     deadline.await(
-        "the events written before the connector existed",
+        "the relay to catch up",
         LOOK,
-        () -> progress.consumedEvents() >= options.earlyEvents() || database.relayConfirmed(end));
+        () ->
+            progress.consumedEvents() >= progress.committedEvents()
+                || database.relayConfirmed(position));
+    Map<TopicPartition, Long> end = topic.end();
+    deadline.await("the consumer to catch up", LOOK, () -> consumer.deliveries().reached(end));
   }
 
-  private OrderWriter.Writing writeTheRest(OrderWriter writer) {
-    progress.phase("writing %d events per second".formatted(options.rate()));
+  private void measureLatency(OrderWriter writer) {
+    progress.phase("measuring latency at %d events per second".formatted(options.rate()));
     counters.latencies().open();
-    Duration interval = Duration.ofSeconds(1).dividedBy(options.rate());
-    return writer.start(options.earlyEvents(), options.events(), interval);
+    OrderWriter.Writing measured = write(writer, options.warmUpEvents(), options.events());
+    deadline.await("the writer", LOOK, measured::done);
+  }
+
+  private OrderWriter.Writing write(OrderWriter writer, int from, int to) {
+    return writer.start(from, to, Duration.ofSeconds(1).dividedBy(options.rate()));
   }
 
   private Duration killTheWorker(
@@ -149,7 +161,7 @@ final class DemoRun {
   }
 
   private boolean isNothingLeft(DemoDatabase database) {
-    return progress.committedEvents() == options.events()
+    return progress.committedEvents() == options.warmUpEvents()
         && isAllApplied(database)
         && database.relayConnected()
         && database.relayConfirmed(database.logPosition());
@@ -189,6 +201,7 @@ final class DemoRun {
   private ExitCode report(Result result, DemoDatabase database) {
     Verdict verdict = Verdict.of(options.mode(), result, database.uncommitted());
     verdict.broken().forEach(sentence -> err.println("BROKEN PROMISE. " + sentence));
+    err.println(counters.latencies().summary());
     out.println(result.line());
     out.flush();
     return verdict.exitCode();

@@ -8,6 +8,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Properties;
+import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.stack.EmbeddedStack;
 import org.outboxconnect.stack.EmbeddedStackBuilder;
 import org.outboxconnect.stack.process.StackException;
@@ -52,8 +53,8 @@ final class DemoStack {
   }
 
   /** The JSON file that users POST. */
-  static Path connector(RelayKind relay) {
-    return file("connector-configs/" + relay.connectorFile());
+  static Path connector(RelayKind relay, OutboxMode mode) {
+    return file("connector-configs/" + relay.connectorFile(mode));
   }
 
   /** Where the logs of a run stay that could not be finished. */

@@ -1,22 +1,87 @@
 package org.outboxconnect.demo;
 
+import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
+import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.stack.EmbeddedStack;
 
-/** {@code --keep-running}: shows people where everything is and waits for Ctrl-C. */
+/** {@code --keep-running}: prints the addresses and commands to try, and waits for Ctrl-C. */
 final class KeepRunning {
+
+  private static final String INSTRUCTIONS =
+      """
+
+      Still running:
+        PostgreSQL  %s  (user %s, password %s)
+        Kafka       %s
+        Connect     %s
+
+      In another terminal, write an event:
+        %6$s sql "SELECT %7$s('order', '42', 'OrderPlaced', '{\\"total\\": 7}')"
+      Then read the events of order 42 from topic order.events:
+        %6$s read 42
+
+      Ctrl-C stops and removes everything.
+      """;
 
   private KeepRunning() {}
 
   /** Returns only when the thread is interrupted; the JVM's end cleans up otherwise. */
-  static void untilInterrupted(EmbeddedStack stack, DemoDatabase database, PrintStream err)
-      throws InterruptedException {
-    err.println("Still running:");
-    err.println("  PostgreSQL  " + database.jdbcUrl() + "  (superuser postgres)");
-    err.println("  Kafka       " + stack.broker().bootstrapServers());
-    err.println("  Connect     " + stack.connect().worker(0).restUrl());
-    err.println("Ctrl-C ends and removes everything.");
-    new CountDownLatch(1).await();
+  static void untilInterrupted(
+      EmbeddedStack stack, DemoDatabase database, OutboxMode mode, PrintStream err)
+      throws IOException {
+    String bootstrapServers = stack.broker().bootstrapServers();
+    Path arguments = writeArgumentFile(database.jdbcUrl(), bootstrapServers);
+    Path java = Path.of(System.getProperty("java.home"), "bin", "java");
+    err.print(
+        INSTRUCTIONS.formatted(
+            database.jdbcUrl(),
+            DemoDatabase.SERVICE,
+            DemoStack.PASSWORD,
+            bootstrapServers,
+            stack.connect().worker(0).restUrl(),
+            shellWord(java.toString()) + " " + shellWord("@" + arguments),
+            writeFunction(mode)));
+    err.flush();
+    try {
+      new CountDownLatch(1).await();
+    } catch (InterruptedException requestToStop) {
+      // The flag stays cleared, because stopping the stack waits for processes.
+      Files.delete(arguments);
+    }
+  }
+
+  /** An argument file for the java launcher keeps the class path out of the printed commands. */
+  private static Path writeArgumentFile(String jdbcUrl, String bootstrapServers)
+      throws IOException {
+    Path file = Files.createTempFile("outbox-demo-", ".args").toAbsolutePath();
+    file.toFile().deleteOnExit();
+    return Files.write(
+        file,
+        Stream.of(
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                System.getProperty("java.class.path"),
+                DemoClient.class.getName(),
+                jdbcUrl,
+                bootstrapServers)
+            .map(argument -> '"' + argument.replace("\\", "\\\\").replace("\"", "\\\"") + '"')
+            .toList());
+  }
+
+  private static String writeFunction(OutboxMode mode) {
+    return switch (mode) {
+      case TRANSIENT -> "outbox_write";
+      case RETAINED -> "outbox_append";
+      case WAL_MESSAGE -> "outbox_emit";
+    };
+  }
+
+  private static String shellWord(String word) {
+    return word.matches("[\\w@/.+-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
   }
 }

@@ -1,5 +1,7 @@
 package org.outboxconnect.demo;
 
+import java.util.Collections;
+import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -8,9 +10,8 @@ import org.HdrHistogram.Histogram;
 
 /**
  * Time from the return of the commit to the return of the poll, on this JVM's one monotonic clock.
- * Counts events of the open loop that were read before the worker was killed: the early events
- * would measure how long a connector takes to start, the later ones how long a worker is away.
- * Writer threads and the consumer thread may call it at once.
+ * Counts only events that are committed after {@link #open()}. Writer threads and the consumer
+ * thread may call it at once.
  */
 final class Latencies {
 
@@ -18,7 +19,7 @@ final class Latencies {
   private final Map<UUID, Long> pollNanos = new ConcurrentHashMap<>();
   private volatile boolean open;
 
-  /** The open loop begins: what follows counts. */
+  /** Starts the measurement. */
   void open() {
     open = true;
   }
@@ -36,9 +37,21 @@ final class Latencies {
     }
   }
 
-  /** The worker is being killed: what follows no longer counts. */
-  void close() {
-    open = false;
+  /** The result in words, with the rate that the writers actually reached. */
+  String summary() {
+    Histogram histogram = histogram();
+    if (histogram.getTotalCount() < 2) {
+      return "Latency was not measured: too few events. [Hint: raise --events]";
+    }
+    long nanos = Collections.max(commitNanos.values()) - Collections.min(commitNanos.values());
+    return String.format(
+        Locale.ROOT,
+        "Latency from commit to consumer, after warm-up: median %.1f ms, p99 %.1f ms"
+            + " (%d events at %.0f events/s)",
+        histogram.getValueAtPercentile(50) / 1000.0,
+        histogram.getValueAtPercentile(99) / 1000.0,
+        histogram.getTotalCount(),
+        (commitNanos.size() - 1) * 1e9 / nanos);
   }
 
   /**

@@ -35,7 +35,6 @@ final class Outage {
    */
   Duration make(ConnectWorker worker, BooleanSupplier isNothingLeft, Deadline deadline) {
     deadline.await("the moment to kill the worker", LOOK, this::isNow);
-    counters.latencies().close();
     long killNanos = System.nanoTime();
     worker.kill();
     // Nobody can produce now, so whatever lies behind this end comes from the new process.

@@ -1,6 +1,7 @@
 package org.outboxconnect.demo;
 
 import java.time.Duration;
+import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.stack.EmbeddedStack;
 import org.outboxconnect.stack.connect.ConnectRest;
 import org.outboxconnect.stack.connect.ConnectWorker;
@@ -17,12 +18,12 @@ final class Relay {
   private final ConnectRest rest;
   private final ConnectorFile connector;
 
-  Relay(EmbeddedStack stack, DemoDatabase database, RelayKind kind) {
+  Relay(EmbeddedStack stack, DemoDatabase database, RelayKind kind, OutboxMode mode) {
     this.stack = stack;
     this.database = database;
     this.rest = stack.connect().rest();
     this.connector =
-        ConnectorFile.read(DemoStack.connector(kind)).secretsFolder(stack.secretsFolder());
+        ConnectorFile.read(DemoStack.connector(kind, mode)).secretsFolder(stack.secretsFolder());
   }
 
   /** POSTs the connector and waits until its task runs. */

@@ -2,47 +2,97 @@ package org.outboxconnect.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.testing.RequiredTool;
 
+/** Every run starts a whole stack, so each test covers as many options as it can. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
+@RequiredTool("bash")
 class DemoIT {
 
+  @TempDir private Path folder;
+
   @Test
-  void should_end_good_when_the_worker_is_killed_half_way() {
-    RunDemo run = RunDemo.with(DemoParts.sound(), "--events", "1000");
+  void should_deliver_transient_events() throws Exception {
+    assertThat(assertGoodRun(0, "--no-kill").count("outage_ms")).isZero();
+  }
+
+  @Test
+  @Tag("ci")
+  void should_deliver_wal_messages_on_the_oldest_worker() throws Exception {
+    RunDemo run = assertGoodRun(0, "--mode", "wal-message", "--connect-version", "4.1");
+
+    // No worker restarts within a second: a smaller figure would come from the killed one.
+    assertThat(run.count("outage_ms")).isGreaterThan(1000);
+    assertThat(run.err()).contains("outbox_emit(");
+  }
+
+  @Test
+  @Tag("ci")
+  void should_deliver_and_keep_retained_events_when_the_relay_polls() throws Exception {
+    assertThat(assertGoodRun(1000, "--relay", "polling").count("outage_ms")).isGreaterThan(1000);
+  }
+
+  @ParameterizedTest
+  @Tag("soak")
+  @ValueSource(strings = {"4.2", "4.3"})
+  void should_deliver_on_the_other_workers(String connectVersion) throws Exception {
+    assertGoodRun(0, "--connect-version", connectVersion);
+  }
+
+  /** Runs the demo, then executes the commands that --keep-running prints. */
+  private RunDemo assertGoodRun(int outboxRows, String... options) throws Exception {
+    RunningDemo demo = new RunningDemo("--events 1000 --rate 1000 " + String.join(" ", options));
+    RunDemo run;
+    try {
+      List<String> commands = demo.awaitCommands();
+      assertThat(commands).hasSize(2);
+      String written = execute(commands.get(0)).strip();
+      String read = execute(commands.get(1));
+      assertThat(read)
+          .startsWith("order.events key=42 value={\"total\": 7}")
+          .contains("eventType: OrderPlaced");
+      if (outboxRows == 0) { // outbox_append returns the position instead of the ID
+        assertThat(read).contains("id: " + written);
+      }
+    } finally {
+      run = demo.stop();
+    }
 
     assertThat(run.exitCode()).as(run.err()).isEqualTo(ExitCode.GOOD);
     assertThat(run.out())
         .matches(
             "RESULT written=1000 delivered=1000 applied=1000 lost=0 duplicates_applied=0"
-                + " out_of_order=0 outbox_rows=0 redelivered=\\d+ outage_ms=\\d+"
-                + " p50_ms=\\d+\\.\\d p99_ms=\\d+\\.\\d\\R");
-    // Nobody is back within a second: a smaller figure would be that of a record of the dead
-    // worker.
-    assertThat(run.count("outage_ms")).isGreaterThan(1000);
+                + " out_of_order=0 outbox_rows="
+                + outboxRows
+                + " redelivered=\\d+ outage_ms=\\d+ p50_ms=\\d+\\.\\d p99_ms=\\d+\\.\\d\\R");
+    assertThat(run.err()).containsPattern("\\(200 events at \\d+ events/s\\)");
+    return run;
   }
 
-  @Test
-  @Tag("ci")
-  void should_keep_each_event_when_the_mode_is_retained() {
-    RunDemo run = RunDemo.with(DemoParts.sound(), "--events", "1000", "--mode", "retained");
-
-    assertThat(run.exitCode()).as(run.err()).isEqualTo(ExitCode.GOOD);
-    assertThat(run.count("applied")).isEqualTo(1000);
-    assertThat(run.count("outbox_rows")).isEqualTo(1000);
-    assertThat(run.count("outage_ms")).isGreaterThan(1000);
-  }
-
-  @Test
-  @Tag("ci")
-  void should_end_good_when_the_relay_polls() {
-    RunDemo run = RunDemo.with(DemoParts.sound(), "--events", "1000", "--relay", "polling");
-
-    assertThat(run.exitCode()).as(run.err()).isEqualTo(ExitCode.GOOD);
-    assertThat(run.count("applied")).isEqualTo(1000);
-    assertThat(run.count("outage_ms")).isGreaterThan(1000);
+  private String execute(String command) throws Exception {
+    Path output = folder.resolve("output");
+    Process shell =
+        new ProcessBuilder("bash", "-c", command)
+            .directory(folder.toFile())
+            .redirectErrorStream(true)
+            .redirectOutput(output.toFile())
+            .start();
+    boolean exited = shell.waitFor(90, TimeUnit.SECONDS);
+    shell.destroyForcibly();
+    String printed = Files.readString(output);
+    assertThat(exited).as(printed).isTrue();
+    assertThat(shell.exitValue()).as(printed).isZero();
+    return printed;
   }
 }

@@ -24,8 +24,8 @@ class DemoOptionsTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "--mode wal-message  | --mode wal-message is not built yet; these work: transient, retained",
-        "--mode Transient    | --mode Transient is unknown; these work: transient, retained",
+        "--relay polling --mode wal-message | --relay polling reads rows, and --mode wal-message keeps none",
+        "--mode Transient    | --mode Transient is unknown; these work: transient, retained, wal-message",
         "--relay polling --mode transient | --relay polling reads rows, and --mode transient keeps none",
         "--relay pigeon      | --relay pigeon is unknown; these work: cdc, polling",
         "--events 0          | --events must be at least 1, found 0",
@@ -55,6 +55,14 @@ class DemoOptionsTest {
     assertThat(printed)
         .as("text of --help. [Hint: cp demo/target/usage.txt demo/usage.txt]")
         .isEqualTo(Files.readString(usage));
+  }
+
+  @Test
+  void should_explain_the_client_commands_when_one_is_unknown() {
+    DemoClient client = new DemoClient(stream(out), stream(err));
+
+    assertThat(client.run("unused", "unused", "raed", "42")).isEqualTo(ExitCode.USAGE);
+    assertThat(err.toString(StandardCharsets.UTF_8)).contains("read AGGREGATE_ID");
   }
 
   private ExitCode run(String... arguments) {

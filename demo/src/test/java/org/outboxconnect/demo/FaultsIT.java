@@ -4,7 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
@@ -18,79 +19,43 @@ import org.outboxconnect.client.OutboxWriter;
 @Tag("ci")
 class FaultsIT {
 
-  private final DemoParts sound = DemoParts.sound();
+  // After the warm-up, so that the run waits only once for events that never arrive.
+  private static final List<Order> WITHOUT_EVENT =
+      IntStream.range(1900, 1905).mapToObj(Order::ofEvent).toList();
+  private static final List<Order> WITHOUT_ORDER =
+      IntStream.range(100, 103).mapToObj(Order::ofEvent).toList();
 
   @Test
-  void should_find_effects_applied_twice_when_the_inbox_forgets() {
-    DemoParts forgetful =
-        new DemoParts(sound.transaction(), (connection, event) -> InboxOutcome.FIRST_TIME);
+  void should_report_lost_uncommitted_and_duplicated_events() {
+    DemoParts faulty =
+        new DemoParts(FaultsIT::writeNonAtomically, (connection, event) -> InboxOutcome.FIRST_TIME);
 
-    RunDemo run = RunDemo.with(forgetful, "--events", "2000");
-
-    assertThat(run.exitCode()).as(run.err()).isEqualTo(ExitCode.BROKEN_PROMISE);
-    assertThat(run.count("duplicates_applied")).isPositive().isEqualTo(run.count("redelivered"));
-    assertThat(run.count("lost")).isZero();
-    assertThat(run.err()).contains("BROKEN PROMISE. Exactly once in effect: ");
-  }
-
-  @Test
-  void should_find_lost_events_when_the_service_announces_after_its_commit() {
-    RunDemo run = runWithoutKill(new AnnouncesLater());
+    RunDemo run = RunDemo.with(faulty, "--events", "2000", "--rate", "1000", "--mode", "retained");
 
     assertThat(run.exitCode()).as(run.err()).isEqualTo(ExitCode.BROKEN_PROMISE);
-    assertThat(run.count("written")).isEqualTo(500);
-    assertThat(run.count("applied")).isEqualTo(495);
+    assertThat(run.count("written")).isEqualTo(2000 - 3);
     assertThat(run.count("lost")).isEqualTo(5);
-    assertThat(run.err()).contains("BROKEN PROMISE. No commit without event: 5 ");
+    assertThat(run.count("applied")).isEqualTo(2000 - 5);
+    assertThat(run.count("outbox_rows")).isEqualTo(2000 - 5);
+    assertThat(run.count("duplicates_applied")).isPositive().isEqualTo(run.count("redelivered"));
+    assertThat(run.err())
+        .contains(
+            "BROKEN PROMISE. No commit without event: 5 ",
+            "BROKEN PROMISE. No event without commit: 3 ",
+            "BROKEN PROMISE. Exactly once in effect: ");
   }
 
-  @Test
-  void should_find_events_of_no_order_when_the_service_announces_before_its_commit() {
-    RunDemo run = runWithoutKill(new AnnouncesFirst());
-
-    assertThat(run.exitCode()).as(run.err()).isEqualTo(ExitCode.BROKEN_PROMISE);
-    assertThat(run.count("written")).isEqualTo(495);
-    assertThat(run.count("applied")).isEqualTo(500);
-    assertThat(run.count("lost")).isZero();
-    assertThat(run.err()).contains("BROKEN PROMISE. No event without commit: 5 ");
-  }
-
-  private RunDemo runWithoutKill(OrderTransaction broken) {
-    return RunDemo.with(
-        new DemoParts(broken, sound.deduplication()), "--no-kill", "--events", "500");
-  }
-
-  /** Every hundredth time the service dies between its commit and its event. */
-  private static final class AnnouncesLater implements OrderTransaction {
-    private final AtomicInteger runs = new AtomicInteger();
-
-    @Override
-    public void run(OutboxWriter outbox, Connection connection, Order order, OutboxEvent event)
-        throws SQLException {
-      OutboxTransaction.change(connection, order, event);
-      connection.commit();
-      if (runs.incrementAndGet() % 100 != 0) {
-        outbox.append(connection, event);
-        connection.commit();
-      }
-    }
-  }
-
-  /** Every hundredth time the order is rolled back after its event has gone out. */
-  private static final class AnnouncesFirst implements OrderTransaction {
-    private final AtomicInteger runs = new AtomicInteger();
-
-    @Override
-    public void run(OutboxWriter outbox, Connection connection, Order order, OutboxEvent event)
-        throws SQLException {
+  /** Commits the event and the order separately, and skips one of the two for a few orders. */
+  private static void writeNonAtomically(
+      OutboxWriter outbox, Connection connection, Order order, OutboxEvent event)
+      throws SQLException {
+    if (!WITHOUT_EVENT.contains(order)) {
       outbox.append(connection, event);
       connection.commit();
+    }
+    if (!WITHOUT_ORDER.contains(order)) {
       OutboxTransaction.change(connection, order, event);
-      if (runs.incrementAndGet() % 100 == 0) {
-        connection.rollback();
-      } else {
-        connection.commit();
-      }
+      connection.commit();
     }
   }
 }

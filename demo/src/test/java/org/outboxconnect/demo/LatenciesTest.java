@@ -37,15 +37,24 @@ class LatenciesTest {
   }
 
   @Test
-  void should_leave_out_what_comes_before_the_open_loop_and_after_the_kill() {
+  void should_leave_out_the_warm_up() {
     latencies.committed(event(1), 0);
     latencies.open();
     latencies.polled(event(1), MILLI);
-    latencies.committed(event(2), 0);
-    latencies.close();
-    latencies.polled(event(2), MILLI);
 
     assertThat(latencies.histogram().getTotalCount()).isZero();
+    assertThat(latencies.summary()).contains("not measured");
+  }
+
+  @Test
+  void should_report_the_rate_that_was_reached() {
+    latencies.open();
+    for (int number = 0; number < 5; number++) {
+      latencies.committed(event(number), number * 4L * MILLI);
+      latencies.polled(event(number), (number * 4L + 2) * MILLI);
+    }
+
+    assertThat(latencies.summary()).contains("median 2.0 ms", "5 events at 250 events/s");
   }
 
   private static UUID event(int number) {
