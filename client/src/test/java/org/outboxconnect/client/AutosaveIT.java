@@ -19,14 +19,12 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.outboxconnect.client.DecodedChange.DecodedEvent;
-import org.outboxconnect.testing.Case;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
  * Very many calls in one transaction while the driver sets a savepoint before each statement. Each
  * savepoint that it doesn't release keeps a subtransaction open, and that keeps a lock.
  */
-@Case("15")
 @ParameterizedClass(name = "{0}")
 @EnumSource(OutboxMode.class)
 @DisplayNameGeneration(ReplaceUnderscores.class)

@@ -21,7 +21,6 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.outboxconnect.client.DecodedChange.DecodedEvent;
 import org.outboxconnect.client.DecodedChange.Kind;
-import org.outboxconnect.testing.Case;
 
 /** What the calls of one transaction leave for the relay, in each mode. */
 @ParameterizedClass(name = "{0}")
@@ -69,7 +68,6 @@ class CallsIT {
   }
 
   @Test
-  @Case("11")
   void should_keep_every_digit_of_a_number() throws SQLException {
     String payload =
         "{\"a\": 9007199254740993, \"b\": 1234567890123456789, \"c\": -9223372036854775809,"

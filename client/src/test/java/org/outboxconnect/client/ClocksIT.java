@@ -27,7 +27,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.outboxconnect.client.DecodedChange.DecodedEvent;
-import org.outboxconnect.testing.Case;
 
 /** Times and order are the database's, whatever clock the application has. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -49,7 +48,6 @@ class ClocksIT {
   }
 
   @Test
-  @Case("7")
   void should_take_no_time_from_the_application() {
     List<Class<?>> api =
         List.of(
@@ -69,7 +67,6 @@ class ClocksIT {
   }
 
   @Test
-  @Case("7")
   void should_be_created_when_the_transaction_began_by_the_clock_of_the_database()
       throws SQLException {
     String now;
@@ -84,7 +81,6 @@ class ClocksIT {
   }
 
   @Test
-  @Case("7")
   void should_be_found_in_its_day_where_a_bound_time_rounds_up() throws SQLException {
     append("old year", "new year");
     createdAt("old year", LAST_STORED);
@@ -100,7 +96,6 @@ class ClocksIT {
 
   @ParameterizedTest
   @EnumSource
-  @Case("21")
   void should_be_relayed_in_the_order_of_the_calls_when_the_clock_is_90_s_off(OutboxMode mode)
       throws SQLException {
     OutboxWriter writer = OutboxWriter.builder().mode(mode).build();
@@ -125,7 +120,6 @@ class ClocksIT {
   }
 
   @Test
-  @Case("21")
   void should_never_have_a_negative_age_when_the_clock_is_90_s_fast() throws SQLException {
     try (Connection connection = database.begin()) {
       retained.append(connection, anEvent().id(idBy(SKEW_MILLIS)).build());
@@ -137,7 +131,6 @@ class ClocksIT {
   }
 
   @Test
-  @Case("21")
   void should_be_cleaned_up_by_the_clock_of_the_database_when_the_clock_is_90_s_off()
       throws SQLException {
     try (Connection connection = database.begin()) {

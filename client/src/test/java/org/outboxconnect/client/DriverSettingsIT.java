@@ -22,7 +22,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.client.DecodedChange.DecodedEvent;
-import org.outboxconnect.testing.Case;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** What the driver sends in each mode, and that it works with every setting that teams are told. */
@@ -64,7 +63,6 @@ class DriverSettingsIT {
         "defaultRowFetchSize=1",
         "readOnlyMode=always"
       })
-  @Case("5")
   void should_write_single_events_and_a_batch_of_500(String settings) throws SQLException {
     try (Connection connection = source(settings).getConnection()) {
       connection.setAutoCommit(false);

@@ -29,7 +29,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.schema.SchemaScripts;
-import org.outboxconnect.testing.Case;
 import org.postgresql.PGConnection;
 
 /** Recording and applying in one call. */
@@ -149,7 +148,6 @@ class InboxApplyIT {
   }
 
   @Test
-  @Case("127")
   void should_not_return_when_the_handler_has_swallowed_an_sql_error() throws SQLException {
     assertThatThrownBy(
             () -> inbox.apply(database.dataSource(), message, InboxApplyIT::swallowingEffect))
@@ -169,7 +167,6 @@ class InboxApplyIT {
 
   /** The control: with record alone, PostgreSQL's commit returns normally and all is gone. */
   @Test
-  @Case("127")
   void should_be_needed_because_a_commit_after_a_swallowed_error_says_nothing()
       throws SQLException {
     try (Connection connection = database.begin()) {
@@ -182,7 +179,6 @@ class InboxApplyIT {
   }
 
   @Test
-  @Case("127")
   void should_ask_the_server_when_the_driver_does_not_tell() throws SQLException {
     try (Connection connection = silent(database.begin())) {
       assertThatThrownBy(() -> inbox.apply(connection, message, InboxApplyIT::swallowingEffect))

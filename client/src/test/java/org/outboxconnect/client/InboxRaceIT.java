@@ -26,7 +26,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.client.internal.Transactions;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.process.Wait;
-import org.outboxconnect.testing.Case;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Two copies of a message at the same time, at every isolation level. */
@@ -53,7 +52,6 @@ class InboxRaceIT {
   }
 
   @ParameterizedTest
-  @Case("123")
   @ValueSource(strings = {"read committed", "repeatable read", "serializable"})
   void should_apply_once_and_throw_nothing_when_two_threads_have_the_same_message(String isolation)
       throws Exception {
@@ -72,7 +70,6 @@ class InboxRaceIT {
 
   /** The control: look, then insert. Both find nothing. */
   @ParameterizedTest
-  @Case("123")
   @ValueSource(strings = {"read committed", "repeatable read"})
   void should_apply_twice_or_throw_when_the_inbox_is_only_looked_into(String isolation)
       throws Exception {
@@ -86,7 +83,6 @@ class InboxRaceIT {
   }
 
   @ParameterizedTest
-  @Case("125")
   @ValueSource(strings = {"read committed", "repeatable read", "serializable"})
   void should_take_over_when_the_first_rolls_back(String isolation) throws Exception {
     try (Connection first = source(isolation).getConnection()) {
@@ -105,7 +101,6 @@ class InboxRaceIT {
   }
 
   @ParameterizedTest
-  @Case("125")
   @ValueSource(strings = {"read committed", "repeatable read", "serializable"})
   void should_skip_when_the_first_commits_after_all(String isolation) throws Exception {
     try (Connection first = source(isolation).getConnection()) {
@@ -125,7 +120,6 @@ class InboxRaceIT {
 
   /** The control: without a repetition the loser fails where the snapshot is the transaction's. */
   @ParameterizedTest
-  @Case("125")
   @ValueSource(strings = {"repeatable read", "serializable"})
   void should_need_the_repetition_above_read_committed(String isolation) throws Exception {
     try (Connection first = source(isolation).getConnection()) {
@@ -142,7 +136,6 @@ class InboxRaceIT {
 
   /** The list has inserted its first id when it meets the other transaction. */
   @ParameterizedTest
-  @Case("125")
   @CsvSource(
       delimiter = '|',
       textBlock =

@@ -14,7 +14,6 @@ import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.outboxconnect.testing.Case;
 
 /** Our reading of a payload against PostgreSQL's. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -26,7 +25,6 @@ class JsonbTextIT {
   private static final String MEASURE = "SELECT octet_length(?::jsonb::text)";
 
   @Test
-  @Case({"1", "3", "9"})
   void should_agree_with_postgresql_when_texts_are_at_the_edge() throws SQLException {
     assertAgreement(
         Stream.of(
@@ -83,7 +81,6 @@ class JsonbTextIT {
   }
 
   @Test
-  @Case("9")
   void should_agree_with_postgresql_when_numbers_are_random() throws SQLException {
     Random random = new Random(20_261_130);
     assertAgreement(Stream.generate(() -> number(random)).limit(2_000));

@@ -11,7 +11,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.outboxconnect.testing.Case;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class JsonbTextTest {
@@ -41,7 +40,6 @@ class JsonbTextTest {
   }
 
   @Test
-  @Case("9")
   void should_count_a_large_exponent_as_written_out() throws EventFault {
     assertThat(JsonbText.renderedBytes("{\"n\":1e131071}")).isEqualTo(131_079);
     assertThat(JsonbText.renderedBytes("1e400")).isEqualTo(401);
@@ -51,7 +49,6 @@ class JsonbTextTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"1e131072", "1E+999999999999999999999", "12e131071", "1e-16384", "0.1e-16383"})
-  @Case("9")
   void should_refuse_a_number_that_jsonb_cannot_hold(String number) {
     assertFault("{\"a\":[0," + number + "]}")
         .hasMessageContainingAll("a number in [$.a[1]]", "131072 digits")
@@ -72,13 +69,11 @@ class JsonbTextTest {
         "{\"a\":\"\\ude00\\ud83d\"}|an unpaired surrogate (U+DE00) in [$.a]",
         "{\"a\":[{\"b\\ud83d\":1}]}|an unpaired surrogate in a member name of [$.a[0]]"
       })
-  @Case({"1", "3"})
   void should_name_the_path_when_a_text_cannot_be_stored(String json, String expected) {
     assertFault(json).hasMessageContaining(expected);
   }
 
   @Test
-  @Case("3")
   void should_refuse_half_a_character_that_is_not_escaped() {
     String emoji = "😀";
     assertFault("{\"a\":\"" + emoji.charAt(0) + "\"}")

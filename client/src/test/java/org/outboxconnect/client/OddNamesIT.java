@@ -11,7 +11,6 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.schema.SchemaScripts;
-import org.outboxconnect.testing.Case;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class OddNamesIT {
@@ -20,7 +19,6 @@ class OddNamesIT {
   static final TestDatabase database = TestDatabase.named("Sales-1 a?b&c=$d/e%f");
 
   @Test
-  @Case("86")
   void should_reach_the_right_objects_when_names_are_odd() throws SQLException {
     String schema = "My.Schema \"x\" $1?";
     String quoted = "\"My.Schema \"\"x\"\" $1?\"";

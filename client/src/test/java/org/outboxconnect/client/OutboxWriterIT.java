@@ -22,7 +22,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.outboxconnect.schema.SchemaScripts;
-import org.outboxconnect.testing.Case;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class OutboxWriterIT {
@@ -133,7 +132,6 @@ class OutboxWriterIT {
 
   @ParameterizedTest
   @MethodSource("org.outboxconnect.client.OutboxWriterRefusalsTest#badEvents")
-  @Case({"1", "3"})
   void should_leave_the_transaction_usable_when_an_event_is_refused(
       OutboxEvent.Builder bad, String problem) throws SQLException {
     List<OutboxEvent> batch = new ArrayList<>(numbered(0, 99));
@@ -156,7 +154,6 @@ class OutboxWriterIT {
   }
 
   @Test
-  @Case("P9")
   void should_leave_connections_as_they_were_when_they_are_refused() throws SQLException {
     OutboxEvent event = anEvent().build();
     try (Connection connection = database.connect()) {
@@ -182,7 +179,6 @@ class OutboxWriterIT {
   }
 
   @Test
-  @Case("P9")
   void should_explain_when_only_the_server_knows_that_the_transaction_is_read_only()
       throws SQLException {
     try (Connection connection = database.begin()) {

@@ -20,7 +20,6 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.outboxconnect.testing.Case;
 
 /** The connection fails the test when the writer tries to send anything. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -39,7 +38,6 @@ class OutboxWriterRefusalsTest {
         "getAutoCommit|true|the connection is in auto-commit mode|call setAutoCommit(false)",
         "isReadOnly|true|the connection is read-only|read-write transaction"
       })
-  @Case("P9")
   void should_refuse_a_connection_that_cannot_take_part(
       String question, boolean answer, String problem, String hint) {
     Connection unusable = UnsentConnection.with(question, answer);
@@ -114,7 +112,6 @@ class OutboxWriterRefusalsTest {
 
   @ParameterizedTest
   @MethodSource("badEvents")
-  @Case({"1", "3"})
   void should_refuse_an_event_that_can_never_be_delivered(
       OutboxEvent.Builder event, String problem) {
     assertThatThrownBy(() -> writer.append(connection, event.id(UUID.fromString(ID)).build()))
@@ -126,7 +123,6 @@ class OutboxWriterRefusalsTest {
   }
 
   @Test
-  @Case("3")
   void should_name_the_index_and_send_nothing_when_the_last_of_a_batch_is_bad() {
     String cut = ("a".repeat(131_071) + "😀").substring(0, 131_072);
     List<OutboxEvent> batch =
@@ -227,7 +223,6 @@ class OutboxWriterRefusalsTest {
   }
 
   @Test
-  @Case("9")
   void should_count_a_large_exponent_as_stored_when_the_limit_lies_between() {
     OutboxWriter limited = OutboxWriter.builder().maxPayloadBytes(1000).build();
 

@@ -24,7 +24,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.DecodedChange.DecodedEvent;
 import org.outboxconnect.stack.postgres.PgBouncer;
-import org.outboxconnect.testing.Case;
 import org.outboxconnect.testing.RequiredTool;
 import org.postgresql.PGProperty;
 import org.postgresql.ds.PGSimpleDataSource;
@@ -61,7 +60,6 @@ class PgBouncerInboxIT {
 
   /** As many transactions are open as there are server connections, each of another client. */
   @Test
-  @Case("82")
   void should_apply_each_message_once_when_10_000_statements_share_few_server_connections()
       throws SQLException {
     List<UUID> messages = Stream.generate(UUID::randomUUID).limit(MESSAGES).toList();

@@ -9,7 +9,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.outboxconnect.testing.Case;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class TableNameTest {
@@ -27,7 +26,6 @@ class TableNameTest {
         "\"a.b\"|\"a.b_write\"",
         "größe.übersicht|\"größe\".\"übersicht_write\""
       })
-  @Case("86")
   void should_split_and_quote_names(String name, String function) {
     assertThat(TableName.parse(name).function("_write")).isEqualTo(function);
   }

@@ -30,7 +30,6 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.outboxconnect.client.DecodedChange.DecodedEvent;
-import org.outboxconnect.testing.Case;
 
 /** The trace context on its way through the outbox, in each mode. */
 @ParameterizedClass(name = "{0}")
@@ -99,7 +98,6 @@ class TraceContextIT {
   }
 
   @Test
-  @Case("36")
   void should_keep_baggage_as_it_is_over_three_hops() throws Exception {
     String value = "a+b c\\d,e=f;g \u00e9%20";
     OutboxWriter writer = OutboxWriter.builder().mode(mode).build();

@@ -13,7 +13,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.outboxconnect.testing.Case;
 
 /** What of a supplier's trace context gets into the headers. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -66,7 +65,6 @@ class TraceContextTest {
         "blank before         |' 00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01'",
         "empty                |''"
       })
-  @Case("24")
   void should_add_nothing_when_the_traceparent_is_not_valid(String what, String traceparent)
       throws EventFault {
     assertThat(headers(Map.of("traceparent", traceparent, "baggage", "a=1"), anEvent()))
@@ -83,7 +81,6 @@ class TraceContextTest {
         "cc-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01-more",
         "fe-0000000000000000000000000000000a-000000000000000a-01-"
       })
-  @Case("24")
   void should_add_a_traceparent_of_another_version_as_it_is(String traceparent) throws EventFault {
     assertThat(headers(Map.of("traceparent", traceparent), anEvent()))
         .isEqualTo("{\"traceparent\":\"" + traceparent + "\"}");
@@ -94,7 +91,6 @@ class TraceContextTest {
       strings = {
         "", " ", ",", "A=1", "a", "a=", "a= ", "=1", "a=1,a=2", "a=x=y", "a=é", "a=\t", "@=1"
       })
-  @Case("26")
   void should_keep_the_traceparent_when_the_tracestate_is_not_valid(String tracestate)
       throws EventFault {
     assertThat(headers(Map.of("traceparent", TRACEPARENT, "tracestate", tracestate), anEvent()))

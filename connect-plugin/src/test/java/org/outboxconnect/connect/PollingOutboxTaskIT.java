@@ -13,7 +13,6 @@ import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.outboxconnect.testing.Case;
 
 /** What the task reads and marks, and when. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -34,7 +33,6 @@ class PollingOutboxTaskIT {
   }
 
   @Test
-  @Case("94")
   void should_read_a_late_commit_that_has_the_smaller_position() throws Exception {
     try (DrivenTask task = new DrivenTask(database.settings());
         Connection late = database.connect()) {
@@ -50,7 +48,6 @@ class PollingOutboxTaskIT {
   }
 
   @Test
-  @Case("96")
   void should_not_wait_for_transactions_that_stay_open() throws Exception {
     try (DrivenTask task = new DrivenTask(database.settings());
         Connection idle = database.connect();
@@ -72,7 +69,6 @@ class PollingOutboxTaskIT {
   }
 
   @Test
-  @Case("104")
   void should_mark_an_event_only_when_it_is_acknowledged() throws Exception {
     try (DrivenTask task = new DrivenTask(database.settings())) {
       database.write("a", "1");
@@ -105,7 +101,6 @@ class PollingOutboxTaskIT {
   }
 
   @Test
-  @Case("112")
   void should_keep_the_order_of_writing_inside_a_transaction() throws Exception {
     try (DrivenTask task = new DrivenTask(database.settings())) {
       for (int round = 0; round < 200; round++) {

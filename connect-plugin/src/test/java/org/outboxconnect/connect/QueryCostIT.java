@@ -15,7 +15,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
-import org.outboxconnect.testing.Case;
 
 /** How many rows and entries of indexes the server looks at for the relay. */
 @Tag("ci")
@@ -57,7 +56,6 @@ class QueryCostIT {
 
   /** An old snapshot keeps each published row in the index of the unpublished ones. */
   @Test
-  @Case("100")
   void should_not_step_over_all_published_rows_in_each_query_when_a_snapshot_is_old()
       throws Exception {
     int events = 5_000;

@@ -9,7 +9,6 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
-import org.outboxconnect.testing.Case;
 
 /** Tasks beside each other, and one after the other. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -24,7 +23,6 @@ class SeveralTasksIT {
   }
 
   @Test
-  @Case("98")
   void should_give_each_aggregate_to_one_task_only() throws Exception {
     try (DrivenTask first = new DrivenTask(database.settings(), 0, 2);
         DrivenTask second = new DrivenTask(database.settings(), 1, 2);
@@ -41,7 +39,6 @@ class SeveralTasksIT {
   }
 
   @Test
-  @Case({"88", "102"})
   void should_hold_up_nobody_while_the_broker_does_not_answer() throws Exception {
     database.fill("outbox", 100);
     try (DrivenTask stuck = new DrivenTask(database.settings(), 0, 2);
@@ -61,7 +58,6 @@ class SeveralTasksIT {
   }
 
   @Test
-  @Case("106")
   void should_take_over_when_the_old_task_has_ended_and_begin_with_what_it_left() throws Exception {
     database.write("a", "1");
     database.write("a", "2");

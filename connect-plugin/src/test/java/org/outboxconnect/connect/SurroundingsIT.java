@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.schema.SchemaScripts;
-import org.outboxconnect.testing.Case;
 
 /** Names, time zones and defaults that others have chosen. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -30,7 +29,6 @@ class SurroundingsIT {
   }
 
   @ParameterizedTest
-  @Case("114")
   @ValueSource(strings = {"UTC", "Asia/Kolkata", "America/New_York", "Pacific/Chatham"})
   void should_say_the_same_time_in_each_zone_when_clocks_are_set_back(String zone)
       throws Exception {
@@ -55,7 +53,6 @@ class SurroundingsIT {
 
   /** No pool has a say in its session; the defaults of the database are what is left. */
   @Test
-  @Case("118")
   void should_commit_its_marks_at_once_whatever_the_defaults_are() throws Exception {
     String alter = "ALTER DATABASE %s SET ".formatted(database.settings().get("database.dbname"));
     database.run(
@@ -73,7 +70,6 @@ class SurroundingsIT {
   }
 
   @Test
-  @Case("86")
   void should_relay_when_database_schema_and_table_have_odd_names() throws Exception {
     String name = "My shop?-$&a=%";
     String table = "\"Odd ?\".\"Out %s\"";

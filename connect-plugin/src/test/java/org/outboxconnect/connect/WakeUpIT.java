@@ -10,7 +10,6 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
-import org.outboxconnect.testing.Case;
 import org.postgresql.PGConnection;
 
 /** A relay that commits wake. */
@@ -26,7 +25,6 @@ class WakeUpIT {
   }
 
   @Test
-  @Case("116")
   void should_wake_up_at_the_commit_and_not_before() throws Exception {
     Map<String, String> settings = database.settings();
     settings.put("notify.enabled", "true");

@@ -16,7 +16,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.outboxconnect.testing.Case;
 import org.outboxconnect.testing.RequiredTool;
 
 /** Looks into the archives that the build has just made. */
@@ -47,14 +46,12 @@ class ArchiveContentIT {
 
   @ParameterizedTest
   @ValueSource(strings = {FULL, SLIM})
-  @Case("151")
   void should_hold_exactly_the_listed_files_when_assembled(String name) throws Exception {
     assertThat(Archive.zip(name, folder).files().keySet())
         .containsExactlyInAnyOrderElementsOf(goldenList(name));
   }
 
   @Test
-  @Case("151")
   void should_hold_no_class_that_a_worker_brings_when_every_jar_is_opened() throws Exception {
     for (Path jar : Archive.zip(FULL, folder).jars()) {
       assertThat(Archive.classes(jar))

@@ -23,10 +23,8 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.outboxconnect.testing.Case;
 
 /** Compares the plugin classes of our own jars with what their service manifests list. */
-@Case("155")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ServiceManifestIT {
 

@@ -15,7 +15,6 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
-import org.outboxconnect.testing.Case;
 
 /** The Strimzi resources say the same as the packaged JSON and worker lines, in Strimzi's words. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -39,7 +38,6 @@ class StrimziResourcesTest {
   }
 
   @Test
-  @Case("157")
   void should_refuse_a_misplaced_field_when_read_strictly() throws Exception {
     ObjectNode spec = (ObjectNode) spec(CONNECTOR);
     spec.put("tasks.max", 1);
@@ -69,7 +67,6 @@ class StrimziResourcesTest {
   }
 
   @Test
-  @Case("157")
   void should_keep_forbidden_keys_out_of_config_when_the_operator_owns_them() throws Exception {
     List<String> prefixes = forbidden(connectSpec(), "FORBIDDEN_PREFIXES");
 

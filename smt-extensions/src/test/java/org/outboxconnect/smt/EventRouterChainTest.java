@@ -26,7 +26,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.outboxconnect.testing.Case;
 
 /**
  * The record of the contract, byte by byte: our part and EventRouter with the packaged settings.
@@ -91,7 +90,6 @@ class EventRouterChainTest {
   }
 
   @Test
-  @Case("30")
   void should_give_the_same_record_when_the_chain_is_retried_on_the_same_input() {
     SourceRecord insert = anOutboxInsert().build();
     Map<String, String> first = headerTexts(relayed(insert));
@@ -102,7 +100,6 @@ class EventRouterChainTest {
   }
 
   @Test
-  @Case("30")
   void should_leave_a_record_alone_when_it_was_already_routed() {
     SourceRecord routed = relayed(anOutboxInsert().build());
 

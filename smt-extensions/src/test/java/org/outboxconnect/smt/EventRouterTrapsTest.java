@@ -22,7 +22,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.outboxconnect.testing.Case;
 
 /**
  * What EventRouter makes of a row: with the packaged settings the text of the row, and with the
@@ -64,7 +63,6 @@ class EventRouterTrapsTest {
   }
 
   @ParameterizedTest
-  @Case({"50", "52", "54", "56", "58", "P3", "P4", "P6"})
   @ValueSource(
       strings = {
         "{\"x\": 1, \"tags\": []}",
@@ -93,7 +91,6 @@ class EventRouterTrapsTest {
   }
 
   @Test
-  @Case("50")
   void should_lose_an_empty_array_when_the_payload_is_expanded() {
     settings.put(EXPAND, "true");
     assertThat(json(route("{\"x\": 1, \"tags\": []}"))).isEqualTo("{\"x\":1}");
@@ -103,7 +100,6 @@ class EventRouterTrapsTest {
   }
 
   @ParameterizedTest
-  @Case("52")
   @ValueSource(
       strings = {
         "{\"e\": [{\"d\": \"x\"}, {\"d\": true}]}",
@@ -121,7 +117,6 @@ class EventRouterTrapsTest {
   }
 
   @Test
-  @Case("54")
   void should_lose_a_null_or_change_its_type_when_the_payload_is_expanded() {
     settings.put(EXPAND, "true");
     assertThat(json(route("{\"a\": null, \"b\": 1}"))).isEqualTo("{\"b\":1}");
@@ -134,7 +129,6 @@ class EventRouterTrapsTest {
   }
 
   @Test
-  @Case("56")
   void should_depend_on_the_order_of_elements_when_the_payload_is_expanded() {
     settings.put(EXPAND, "true");
 
@@ -146,7 +140,6 @@ class EventRouterTrapsTest {
 
   /** JSON values are values, on or off; only an SQL NULL is none, and the guard refuses it. */
   @ParameterizedTest
-  @Case("58")
   @CsvSource({"false", "true"})
   void should_keep_a_json_value_that_looks_empty_whatever_the_tombstone_flag_is(String flag) {
     settings.put(TOMBSTONES, flag);
@@ -159,7 +152,6 @@ class EventRouterTrapsTest {
 
   /** A jsonb column can't hold an empty text, a column of type text can. */
   @Test
-  @Case("58")
   void should_make_a_tombstone_of_an_empty_text_only_when_asked_to() {
     assertThat(text(route(""))).isEmpty();
 
@@ -169,7 +161,6 @@ class EventRouterTrapsTest {
   }
 
   @Test
-  @Case("66")
   void should_take_the_time_of_the_change_when_configured_as_packaged() {
     SourceRecord insert =
         anOutboxInsert().with("created_at", "2026-11-30T12:00:00.000001Z").build();
@@ -179,7 +170,6 @@ class EventRouterTrapsTest {
   }
 
   @Test
-  @Case("66")
   void should_fail_on_the_first_event_when_a_timestamptz_is_to_be_the_timestamp() {
     settings.put(TIMESTAMP, "created_at");
     EventRouter<SourceRecord> router = router();
@@ -192,7 +182,6 @@ class EventRouterTrapsTest {
   }
 
   @ParameterizedTest
-  @Case({"P3", "P4"})
   @CsvSource({"1e400, '\"Infinity\"'", "0.12345678901234567890, 0.12345678901234568", "1.10, 1.1"})
   void should_change_a_number_when_the_payload_is_expanded(String number, String found) {
     settings.put(EXPAND, "true");
@@ -202,7 +191,6 @@ class EventRouterTrapsTest {
   }
 
   @Test
-  @Case("P6")
   void should_leave_an_empty_list_without_schema_or_fail_when_the_payload_is_expanded() {
     settings.put(EXPAND, "true");
     SourceRecord record = route("[]");

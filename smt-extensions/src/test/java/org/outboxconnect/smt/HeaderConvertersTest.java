@@ -28,7 +28,6 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.outboxconnect.testing.Case;
 
 /** Our headers under each header converter of Connect, and how a sink reads them back. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -45,7 +44,6 @@ class HeaderConvertersTest {
   }
 
   @Test
-  @Case("44")
   void should_write_the_text_alone_when_the_converter_is_the_packaged_or_the_default_one()
       throws Exception {
     JsonNode config = new JsonMapper().readTree(CONNECTOR.toFile()).get("config");
@@ -62,7 +60,6 @@ class HeaderConvertersTest {
 
   /** The control: nobody can join a trace by these. */
   @Test
-  @Case("44")
   void should_show_quotes_and_envelopes_when_the_converter_is_json() {
     assertThat(bytes(json(false)))
         .containsEntry("traceparent", "\"" + TRACEPARENT + "\"")
@@ -80,7 +77,6 @@ class HeaderConvertersTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {"{\"k\":1,\"z\":\"s\"} | MAP", "[1,\"a\"] | ARRAY"})
-  @Case("40")
   void should_be_text_for_a_sink_when_it_reads_with_the_string_converter(
       String nested, Schema.Type guessed) {
     byte[] onTheWire = nested.getBytes(UTF_8);

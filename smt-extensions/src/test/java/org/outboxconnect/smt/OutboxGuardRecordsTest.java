@@ -18,7 +18,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.outboxconnect.testing.Case;
 
 /** What {@link OutboxGuard} does with records that are no good row, and what it says of them. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -41,7 +40,6 @@ class OutboxGuardRecordsTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("otherChanges")
-  @Case("60")
   void should_drop_and_warn_once_when_an_outbox_changes_otherwise(
       String kind, SourceRecord record) {
     for (Map<String, String> policy : POLICIES) {
@@ -62,7 +60,6 @@ class OutboxGuardRecordsTest {
 
   /** The control of the above: EventRouter dies of a TRUNCATE. */
   @Test
-  @Case("60")
   void should_see_event_router_fail_when_a_truncate_reaches_it() {
     SourceRecord truncate = anOutboxInsert().operation("t").build();
 

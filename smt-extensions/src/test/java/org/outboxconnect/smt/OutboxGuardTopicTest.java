@@ -13,7 +13,6 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.outboxconnect.testing.Case;
 
 /** Which topics {@link OutboxGuard} lets a row name. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -35,7 +34,6 @@ class OutboxGuardTopicTest {
         "order\n",
         "."
       })
-  @Case({"62", "64"})
   void should_quarantine_an_aggregate_type_when_no_topic_can_be_named_after_it(String type) {
     SourceRecord record = anOutboxInsert().with("aggregate_type", type).build();
     SourceRecord quarantined = guard(Map.of("on.violation", "quarantine")).apply(record);
@@ -50,7 +48,6 @@ class OutboxGuardTopicTest {
   }
 
   @Test
-  @Case("62")
   void should_pass_a_topic_of_249_characters_when_a_type_fits_exactly() {
     OutboxGuard<SourceRecord> guard = guard(Map.of());
     SourceRecord fits = anOutboxInsert().with("aggregate_type", "t".repeat(242)).build();
@@ -99,7 +96,6 @@ class OutboxGuardTopicTest {
 
   /** Names that come when the memory is full are checked for all but each other. */
   @Test
-  @Case("68")
   void should_go_on_when_more_types_come_than_are_kept() {
     OutboxGuard<SourceRecord> guard = guard(Map.of());
     for (int i = 0; i < 12_000; i++) {

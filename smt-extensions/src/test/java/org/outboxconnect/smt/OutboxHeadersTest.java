@@ -26,7 +26,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.outboxconnect.testing.Case;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class OutboxHeadersTest {
@@ -85,7 +84,6 @@ class OutboxHeadersTest {
   }
 
   @Test
-  @Case("30")
   void should_leave_the_input_alone_and_write_each_header_once_when_applied_again_and_again() {
     SourceRecord record = anOutboxInsert().build();
     SourceRecord first = smt.apply(record);
@@ -100,7 +98,6 @@ class OutboxHeadersTest {
   }
 
   @Test
-  @Case("30")
   void should_replace_headers_of_the_same_names_and_keep_others_when_the_record_has_some() {
     SourceRecord record = anOutboxInsert().build();
     record.headers().addString("eventId", "old").addString("eventId", "older");
@@ -139,7 +136,6 @@ class OutboxHeadersTest {
   }
 
   @Test
-  @Case("38")
   void should_write_text_and_skip_null_when_values_are_empty_or_no_text() {
     assertThat(membersOf("{\"a\": \"\", \"b\": true, \"n\": 42, \"x\": 1.10, \"z\": null}"))
         .containsOnly(
@@ -150,7 +146,6 @@ class OutboxHeadersTest {
   }
 
   @Test
-  @Case("40")
   void should_write_the_json_text_when_values_are_nested() {
     assertThat(membersOf("{\"l\": [1, \"a\"], \"m\": {\"k\": 1, \"z\": \"s\\u0001\"}}"))
         .containsOnly(
@@ -158,7 +153,6 @@ class OutboxHeadersTest {
   }
 
   @Test
-  @Case({"38", "40", "42"})
   void should_give_every_header_the_text_schema_when_a_row_is_inserted() {
     SourceRecord result = apply("{\"a\": \"\", \"b\": true, \"n\": 42, \"l\": [1], \"m\": {}}");
 
@@ -169,7 +163,6 @@ class OutboxHeadersTest {
   }
 
   @Test
-  @Case("42")
   void should_pass_a_foreign_binary_header_untouched_when_the_record_has_one() {
     SourceRecord record = anOutboxInsert().build();
     record.headers().addBytes("binary", new byte[4]);
@@ -180,7 +173,6 @@ class OutboxHeadersTest {
   }
 
   @Test
-  @Case("40")
   void should_give_the_same_bytes_when_the_header_converter_is_string_or_simple() {
     SourceRecord result =
         apply(
@@ -201,13 +193,11 @@ class OutboxHeadersTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"{}", "null", "\"text\"", "[]", "[1, {\"a\": 2}]", "7", " { } "})
-  @Case("48")
   void should_write_no_member_when_the_headers_hold_none(String headers) {
     assertThat(headersOf(headers)).containsOnlyKeys("eventId", "eventType");
   }
 
   @Test
-  @Case("48")
   void should_write_no_member_when_the_headers_are_sql_null() {
     assertThat(headersOf(null)).containsOnlyKeys("eventId", "eventType");
   }

@@ -17,7 +17,6 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.outboxconnect.testing.Case;
 
 /**
  * What a worker needs of our plugins: manifests, versions, self-description, no foreign classes.
@@ -69,7 +68,6 @@ class PluginsTest {
   }
 
   @Test
-  @Case("159")
   void should_work_when_the_worker_has_neither_opentelemetry_nor_debezium() throws Exception {
     URL[] needed = {
       jarOf(OutboxHeaders.class),

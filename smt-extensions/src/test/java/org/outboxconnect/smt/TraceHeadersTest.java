@@ -14,7 +14,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.smt.internal.header.JsonTexts;
-import org.outboxconnect.testing.Case;
 
 /** What {@link OutboxHeaders} does with W3C Trace Context and Baggage. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -92,13 +91,11 @@ class TraceHeadersTest {
         " ",
         "42"
       })
-  @Case("24")
   void should_leave_out_the_whole_context_when_the_traceparent_is_invalid(String traceparent) {
     assertThat(traceOf("traceparent", traceparent, "tracestate", "a=1")).isEmpty();
   }
 
   @Test
-  @Case("24")
   void should_leave_out_the_context_when_the_traceparent_is_no_text() {
     assertThat(trace("{\"tracestate\": \"a=1\", \"traceparent\": 7}")).isEmpty();
     assertThat(trace("{\"tracestate\": \"a=1\", \"traceparent\": [\"00\"]}")).isEmpty();
@@ -164,7 +161,6 @@ class TraceHeadersTest {
         "a=1\n",
         "a=1,\u00a0b=2"
       })
-  @Case("26")
   void should_keep_the_traceparent_when_the_tracestate_is_invalid(String tracestate) {
     assertThat(traceOf("traceparent", TRACEPARENT, "tracestate", tracestate))
         .containsOnly(Map.entry("traceparent", TRACEPARENT));
@@ -178,7 +174,6 @@ class TraceHeadersTest {
   }
 
   @Test
-  @Case("28")
   void should_write_one_trimmed_lower_case_header_when_the_form_is_odd() {
     assertThat(
             traceOf(
@@ -195,7 +190,6 @@ class TraceHeadersTest {
   }
 
   @Test
-  @Case("28")
   void should_take_the_lower_case_spelling_when_there_are_several() {
     assertThat(traceOf("TraceParent", OTHER, "traceparent", TRACEPARENT))
         .containsOnly(Map.entry("traceparent", TRACEPARENT));
@@ -204,7 +198,6 @@ class TraceHeadersTest {
   }
 
   @Test
-  @Case("28")
   void should_take_the_first_spelling_when_none_is_lower_case() {
     assertThat(traceOf("TRACEPARENT", OTHER, "TraceParent", TRACEPARENT))
         .containsOnly(Map.entry("traceparent", OTHER));

@@ -25,7 +25,6 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.process.FreePorts;
 import org.outboxconnect.stack.process.WorkFolder;
-import org.outboxconnect.testing.Case;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Pruning against a real broker, and what happens without asking it. */
@@ -66,7 +65,6 @@ class InboxPrunerIT {
 
   /** Inbox a week, topic a month, offsets gone, reset to earliest. */
   @Test
-  @Case("133")
   void should_apply_a_message_once_when_the_topic_keeps_it_for_longer_than_the_inbox()
       throws Exception {
     Shipping shipping = shipping(A_MONTH, "earliest");
@@ -106,7 +104,6 @@ class InboxPrunerIT {
 
   /** The consumer is killed before it commits its offsets, and is down for longer than a week. */
   @Test
-  @Case("121")
   void should_apply_a_message_once_when_the_consumer_was_down_for_longer_than_the_inbox_keeps()
       throws Exception {
     Shipping shipping = shipping(FOR_EVER, "none");

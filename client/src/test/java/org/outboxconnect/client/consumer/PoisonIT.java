@@ -23,7 +23,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.client.EndedTransactionException;
-import org.outboxconnect.testing.Case;
 
 /** Records that can't be handled, among others that can. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -63,7 +62,6 @@ class PoisonIT {
   }
 
   @ParameterizedTest
-  @Case("129")
   @EnumSource(TransactionPer.class)
   void should_hold_back_the_key_only_when_later_records_wait(TransactionPer transactionPer) {
     List<String> good = sendPoisonAmongGoodOnes();
@@ -90,7 +88,6 @@ class PoisonIT {
   }
 
   @ParameterizedTest
-  @Case("129")
   @EnumSource(TransactionPer.class)
   void should_go_on_with_the_key_when_later_records_pass(TransactionPer transactionPer) {
     List<String> good = sendPoisonAmongGoodOnes();
@@ -170,7 +167,6 @@ class PoisonIT {
   }
 
   @ParameterizedTest
-  @Case("127")
   @EnumSource(TransactionPer.class)
   void should_acknowledge_nothing_when_the_handler_swallows_an_sql_error(
       TransactionPer transactionPer) {

@@ -26,7 +26,6 @@ import org.outboxconnect.client.OutboxDatabase;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.process.WorkFolder;
-import org.outboxconnect.testing.Case;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
@@ -82,7 +81,6 @@ class PruneUnderLoadIT {
   @Tag("ci")
   @ParameterizedTest(name = "by days: {0}")
   @ValueSource(booleans = {false, true})
-  @Case("131")
   void should_make_no_consumer_wait_when_300_000_messages_are_pruned(boolean byDays)
       throws Exception {
     prune(300_000, byDays, Duration.ofSeconds(1), Duration.ofMillis(10));
@@ -91,7 +89,6 @@ class PruneUnderLoadIT {
   @Tag("soak")
   @ParameterizedTest(name = "by days: {0}")
   @ValueSource(booleans = {false, true})
-  @Case("131")
   void should_make_no_consumer_wait_when_30_000_000_messages_are_pruned(boolean byDays)
       throws Exception {
     prune(30_000_000, byDays, Duration.ofMinutes(1), Duration.ofMillis(50));

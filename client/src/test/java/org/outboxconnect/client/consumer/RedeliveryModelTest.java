@@ -16,7 +16,6 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.consumer.LogModel.Entry;
 import org.outboxconnect.client.consumer.PruneReason.Kind;
-import org.outboxconnect.testing.Case;
 
 /**
  * The rules of {@link InboxPruner} against a model of a log and of a consumer that is late, crashes
@@ -34,7 +33,6 @@ class RedeliveryModelTest {
   private int wouldComeAgain;
 
   @Test
-  @Case({"121", "133"})
   void should_let_no_message_come_again_when_the_rules_allow_to_prune() {
     for (int seed = 0; seed < SEEDS; seed++) {
       new World(seed).run();

@@ -19,11 +19,9 @@ import org.outboxconnect.client.DecodedChange;
 import org.outboxconnect.client.DecodedChange.Kind;
 import org.outboxconnect.client.OutboxDatabase;
 import org.outboxconnect.client.OutboxWriter;
-import org.outboxconnect.testing.Case;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Why the writer sends its own statements, and the outbox is no entity. */
-@Case("19")
 @ParameterizedClass
 @ValueSource(classes = {MappedOutbox.WithHibernate.class, MappedOutbox.WithEclipseLink.class})
 @DisplayNameGeneration(ReplaceUnderscores.class)

@@ -33,10 +33,8 @@ import org.outboxconnect.client.DecodedChange.DecodedEvent;
 import org.outboxconnect.client.OutboxDatabase;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
-import org.outboxconnect.testing.Case;
 
 /** The outbox in transactions of Micronaut, nested ones and callbacks. */
-@Case("17")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class MicronautIT {
 

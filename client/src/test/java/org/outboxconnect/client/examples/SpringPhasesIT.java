@@ -25,13 +25,11 @@ import org.outboxconnect.client.OutboxDatabase;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.client.UnusableConnectionException;
-import org.outboxconnect.testing.Case;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.event.TransactionPhase;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** The outbox in callbacks around the end of a transaction of Spring. */
-@Case("17")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class SpringPhasesIT {
 

@@ -32,7 +32,6 @@ import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.client.UnusableConnectionException;
-import org.outboxconnect.testing.Case;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -73,7 +72,6 @@ class SpringTransactionsIT {
   }
 
   @Test
-  @Case("P9")
   void should_say_that_a_read_only_transaction_is_read_only() throws SQLException {
     assertReadOnly(jdbc, () -> jdbc.append(event("1")));
     assertReadOnly(jpa, () -> jpa.append(event("1")));
@@ -123,7 +121,6 @@ class SpringTransactionsIT {
   }
 
   @Test
-  @Case("17")
   void should_belong_to_the_outer_transaction_when_the_inner_one_is_mandatory()
       throws SQLException {
     for (SpringApp app : List.of(jdbc, jpa)) {
@@ -205,7 +202,6 @@ class SpringTransactionsIT {
   }
 
   @Test
-  @Case("13")
   void should_not_commit_in_silence_when_an_error_was_swallowed() throws SQLException {
     for (SpringApp app : List.of(jdbc, jpa)) {
       assertThatThrownBy(

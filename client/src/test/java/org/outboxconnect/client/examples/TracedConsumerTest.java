@@ -19,7 +19,6 @@ import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.OutboxEvent;
-import org.outboxconnect.testing.Case;
 
 /** The consumer of client/EXAMPLES.md, with OpenTelemetry's own tracer. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -32,7 +31,6 @@ class TracedConsumerTest {
   private final OutboxEvent event = OutboxEvent.of("order", "42", "OrderPlaced", "{}");
 
   @Test
-  @Case("34")
   void should_go_on_with_the_trace_when_the_event_is_fresh() {
     SpanData span = spanAfter(Duration.ofMillis(20), TRACEPARENT);
 
@@ -43,7 +41,6 @@ class TracedConsumerTest {
   }
 
   @Test
-  @Case("34")
   void should_begin_a_trace_with_a_link_when_the_event_is_hours_old() {
     SpanData span = spanAfter(Duration.ofHours(6), TRACEPARENT);
 

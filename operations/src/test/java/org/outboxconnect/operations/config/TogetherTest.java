@@ -11,7 +11,6 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.outboxconnect.testing.Case;
 
 /** Several connectors on one server. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -31,7 +30,6 @@ class TogetherTest {
     "topic.prefix=outbox, shared-topic-prefix, WARNING",
     "publication.name=outbox, shared-publication, WARNING"
   })
-  @Case("80")
   void should_name_rule_and_files_when_they_share_it(String edit, String rule, Severity severity) {
     assertThat(together(OTHER + " | " + edit, Optional.empty()))
         .singleElement()
@@ -41,7 +39,6 @@ class TogetherTest {
   }
 
   @Test
-  @Case("80")
   void should_refuse_them_when_one_alters_the_publication_that_they_share() {
     assertThat(
             together(
@@ -89,7 +86,6 @@ class TogetherTest {
     "10, 1, 0, 1, too-few-senders, max_wal_senders leaves 0 for 2 connectors",
     "10, 4, 0, 9, too-few-senders, max_wal_senders leaves 0 for 2 connectors"
   })
-  @Case("84")
   void should_count_both_when_the_server_is_known(
       int slots, int senders, int otherSlots, int otherSenders, String rule, String message) {
     var limits = new ServerLimits(slots, senders, otherSlots, otherSenders);
@@ -102,7 +98,6 @@ class TogetherTest {
   }
 
   @Test
-  @Case("84")
   void should_find_nothing_when_just_enough_is_free() {
     assertThat(together(OTHER, Optional.of(new ServerLimits(4, 3, 2, 1)))).isEmpty();
   }

@@ -12,7 +12,6 @@ import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.verdict.Severity;
-import org.outboxconnect.testing.Case;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class AlertBookTest {
@@ -120,7 +119,6 @@ class AlertBookTest {
   }
 
   @Test
-  @Case("76")
   void should_tell_of_a_lost_slot_for_days_and_anew_after_a_restart() {
     assertThat(see(lost())).containsExactly("new slot_lost critical");
     for (int repetition = 0; repetition < 18; repetition++) {

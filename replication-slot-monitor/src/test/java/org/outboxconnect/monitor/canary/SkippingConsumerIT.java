@@ -25,7 +25,6 @@ import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
-import org.outboxconnect.testing.Case;
 
 /** A relay that confirms what it never sends: to the slot nothing waits, in Kafka nothing comes. */
 @Tag("ci")
@@ -35,7 +34,6 @@ class SkippingConsumerIT {
   private static final Duration GENEROUS = Duration.ofSeconds(60);
 
   @Test
-  @Case("72")
   void should_wait_for_the_canary_in_kafka_though_its_consumer_has_confirmed_it() throws Exception {
     try (WorkFolder work = WorkFolder.create();
         PostgresServer server = PostgresServer.builder().start(work);

@@ -22,7 +22,6 @@ import org.outboxconnect.monitor.deploy.RuleFiles.Check;
 import org.outboxconnect.monitor.verdict.Severity;
 import org.outboxconnect.monitor.verdict.Thresholds;
 import org.outboxconnect.monitor.verdict.Verdict;
-import org.outboxconnect.testing.Case;
 
 /** Holds alert rules, their tests, their pages and the exported metrics together. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -76,7 +75,6 @@ class AlertRulesTest {
 
   /** An alert on a name that nobody exports is silent for ever. */
   @Test
-  @Case("143")
   void should_ask_only_for_what_the_monitor_exports() {
     assertThat(RuleFiles.expressions())
         .isNotEmpty()
@@ -95,7 +93,6 @@ class AlertRulesTest {
 
   /** So is an alert on a state that doesn't exist. */
   @Test
-  @Case("143")
   void should_ask_only_for_states_that_exist() {
     assertStates("outbox_slot_verdict", labels(Arrays.stream(Verdict.values())));
     assertStates("outbox_slot_severity", labels(Arrays.stream(Severity.values())));

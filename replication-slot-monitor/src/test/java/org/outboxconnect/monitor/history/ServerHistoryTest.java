@@ -16,7 +16,6 @@ import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.Scene;
 import org.outboxconnect.monitor.history.ServerHistory.Event;
 import org.outboxconnect.monitor.sample.Lsn;
-import org.outboxconnect.testing.Case;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ServerHistoryTest {
@@ -24,14 +23,12 @@ class ServerHistoryTest {
   private final Scene scene = Scene.healthy();
 
   @Test
-  @Case("141")
   void should_not_age_when_an_idle_server_writes_nothing_all_night() {
     scene.next(look -> look.write(400)); // where an idle consumer rests
     assertThat(scene.run(Duration.ofHours(10), Look::reply).lag()).isZero();
   }
 
   @Test
-  @Case("141")
   void should_age_with_the_first_byte_that_is_not_confirmed_when_the_link_is_cut() {
     scene.next(look -> look.write(5_000));
     assertThat(scene.run(Duration.ofMinutes(90), look -> look.write(100)).lag())

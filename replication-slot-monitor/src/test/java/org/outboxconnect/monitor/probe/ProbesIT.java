@@ -40,7 +40,6 @@ import org.outboxconnect.monitor.watch.ServerAccess;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
-import org.outboxconnect.testing.Case;
 
 /** What each role sees on the oldest and the newest server; what is hidden is said to be so. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -53,7 +52,6 @@ class ProbesIT {
 
   @ParameterizedTest
   @ValueSource(ints = {14, 18})
-  @Case("147")
   void should_show_to_each_role_what_the_server_lets_it_see_when_the_major_is(int major)
       throws Exception {
     checkRoles(major);
@@ -62,7 +60,6 @@ class ProbesIT {
   @Tag("ci")
   @ParameterizedTest
   @ValueSource(ints = {15, 16, 17})
-  @Case("147")
   void should_show_the_same_when_the_major_lies_between(int major) throws Exception {
     checkRoles(major);
   }
@@ -167,7 +164,6 @@ class ProbesIT {
   }
 
   @Test
-  @Case("139")
   void should_count_a_slot_once_when_a_server_is_watched_through_several_databases()
       throws Exception {
     try (WorkFolder work = WorkFolder.create();

@@ -22,7 +22,6 @@ import org.outboxconnect.monitor.watch.Expectations;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
-import org.outboxconnect.testing.Case;
 
 @Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -32,7 +31,6 @@ class StandbyProbesIT {
 
   @ParameterizedTest
   @ValueSource(ints = {14, 17, 18})
-  @Case("135")
   void should_read_a_standby_and_see_its_promotion_when_the_major_is(int major) throws Exception {
     try (WorkFolder work = WorkFolder.create();
         PostgresServer primary = PostgresServer.builder().major(major).start(work)) {

@@ -12,7 +12,6 @@ import org.outboxconnect.monitor.verdict.Severity;
 import org.outboxconnect.monitor.verdict.SlotAssessment;
 import org.outboxconnect.monitor.verdict.Verdict;
 import org.outboxconnect.stack.process.Wait;
-import org.outboxconnect.testing.Case;
 
 /** A consumer is connected and confirms nothing, or Kafka Connect calls it well. */
 @OnServers
@@ -79,7 +78,6 @@ class CatalogueConfirmationIT extends CatalogueServer {
   }
 
   @Test
-  @Case("149")
   @Catalogue(
       cases = {15, 16, 20},
       how =

@@ -18,7 +18,6 @@ import org.outboxconnect.monitor.verdict.Severity;
 import org.outboxconnect.monitor.verdict.SlotAssessment;
 import org.outboxconnect.monitor.verdict.Verdict;
 import org.outboxconnect.stack.process.Wait;
-import org.outboxconnect.testing.Case;
 
 /** Lost slots, silent gaps, horizons, publications, and what Kafka Connect has given up. */
 @OnServers
@@ -29,7 +28,6 @@ class CatalogueSlotsIT extends CatalogueServer {
   private static final Predicate<SlotAssessment> LOST = says(Verdict.SLOT_LOST, Severity.CRITICAL);
 
   @Test
-  @Case("74")
   @Catalogue(
       cases = {22, 35},
       how =
@@ -51,7 +49,6 @@ class CatalogueSlotsIT extends CatalogueServer {
   }
 
   @Test
-  @Case("76")
   void should_stay_critical_for_days_and_over_a_restart_until_the_slot_is_made_anew()
       throws Exception {
     lose();

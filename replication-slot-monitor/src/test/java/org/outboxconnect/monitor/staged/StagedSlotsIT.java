@@ -15,7 +15,6 @@ import org.outboxconnect.monitor.Stage;
 import org.outboxconnect.monitor.verdict.SlotAssessment;
 import org.outboxconnect.monitor.verdict.Thresholds;
 import org.outboxconnect.monitor.verdict.Verdict;
-import org.outboxconnect.testing.Case;
 
 /** Slots that are well, or soon are not, on a real server, and what the core says of them. */
 abstract class StagedSlotsIT extends StagedServer {
@@ -37,7 +36,6 @@ abstract class StagedSlotsIT extends StagedServer {
   }
 
   @Test
-  @Case({"137", "141"})
   void should_show_a_growing_lag_and_no_consumer_when_the_consumer_has_left() throws Exception {
     try (Consumer consumer = consume(Manner.CONFIRMS)) {
       stage.await("a consumer", SLOT, slot -> slot.sample().use().active());
@@ -76,7 +74,6 @@ abstract class StagedSlotsIT extends StagedServer {
   }
 
   @Test
-  @Case("145")
   void should_not_call_a_slot_lost_or_lagging_when_it_is_physical_or_never_reserved_wal()
       throws SQLException {
     Sql.run(

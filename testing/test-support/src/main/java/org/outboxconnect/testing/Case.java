@@ -7,14 +7,16 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Ties a test to the open cases that it covers; {@code testing/cases.txt} lists every case and a
- * drift test compares the two.
+ * Labels a test with case numbers.
+ *
+ * @deprecated nothing reads the labels; name the test after the behaviour instead
  */
+@Deprecated
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.TYPE, ElementType.METHOD})
 public @interface Case {
 
-  /** Case numbers as written in the list, for example {@code "17"} or {@code "P9"}. */
+  /** Case numbers, for example {@code "17"} or {@code "P9"}. */
   String[] value();
 }

@@ -21,7 +21,6 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.Tuple;
-import org.outboxconnect.testing.Case;
 
 /**
  * Compares our reading of W3C Trace Context with that of OpenTelemetry's propagator (api 1.68),
@@ -42,7 +41,6 @@ class TraceContextPropertyTest {
 
   /** No difference was found: versions, lengths, case, zeroes and dashes are read alike. */
   @Property(edgeCases = EdgeCasesMode.NONE, tries = 3_000)
-  @Case("24")
   void should_accept_the_traceparents_that_opentelemetry_accepts(
       @ForAll("traceparents") String traceparent) {
     boolean theirs = read(Map.of("traceparent", traceparent)).isValid();
@@ -52,7 +50,6 @@ class TraceContextPropertyTest {
 
   /** What OpenTelemetry reads, we pass on; what only we pass on has a key of level 2. */
   @Property(edgeCases = EdgeCasesMode.NONE, tries = 3_000)
-  @Case("26")
   void should_accept_the_tracestates_that_opentelemetry_accepts(@ForAll("lists") String list) {
     Tracestate ours = Tracestate.of(list);
     List<String> theirs = entries(list);
@@ -82,7 +79,6 @@ class TraceContextPropertyTest {
 
   /** Level 1, 3.3.1.5 asks nobody to take more than 512 characters; OpenTelemetry happens to. */
   @Example
-  @Case("32")
   void should_shorten_what_only_opentelemetry_takes_at_any_length() {
     String list = "a=" + "v".repeat(200) + ",b=" + "v".repeat(210) + ",c=" + "v".repeat(100);
 
@@ -91,7 +87,6 @@ class TraceContextPropertyTest {
   }
 
   @Property(edgeCases = EdgeCasesMode.NONE, tries = 1_000)
-  @Case("32")
   void should_leave_a_list_that_parses_when_it_was_too_long(
       @ForAll("longLists") List<String> members) {
     Tracestate ours = Tracestate.of(String.join(",", members));
@@ -105,7 +100,6 @@ class TraceContextPropertyTest {
 
   /** The control: the naive cut leaves half a member, and its reader sees another value. */
   @Example
-  @Case("32")
   void should_read_a_value_that_nobody_wrote_when_a_list_is_cut_inside() {
     List<String> members = new ArrayList<>();
     for (int i = 0; i < 6; i++) {

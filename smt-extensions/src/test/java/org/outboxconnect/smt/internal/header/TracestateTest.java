@@ -11,7 +11,6 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.outboxconnect.testing.Case;
 
 /** What becomes of a tracestate at and beyond its limits; TraceHeadersTest has its grammar. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -36,14 +35,12 @@ class TracestateTest {
   }
 
   @Test
-  @Case("32")
   void should_drop_members_from_the_end_when_there_are_more_than_32() {
     assertThat(Tracestate.of(members(33))).isEqualTo(new Tracestate(members(32), true, 1));
     assertThat(Tracestate.of(members(40))).isEqualTo(new Tracestate(members(32), true, 8));
   }
 
   @Test
-  @Case("32")
   void should_drop_a_long_member_first_when_there_are_more_than_32() {
     String first = member("long", 129);
 
@@ -54,7 +51,6 @@ class TracestateTest {
   }
 
   @Test
-  @Case("32")
   void should_drop_members_from_the_end_when_there_are_more_than_512_characters() {
     String six = joined(100, 100, 100, 100, 100, 95); // 600 characters
 
@@ -64,7 +60,6 @@ class TracestateTest {
   }
 
   @Test
-  @Case("32")
   void should_drop_long_members_first_the_longest_leading_when_there_are_too_many_characters() {
     String a = member("a", 129);
     String b = member("b", 200);
@@ -79,7 +74,6 @@ class TracestateTest {
   }
 
   @Test
-  @Case("32")
   void should_drop_the_last_when_long_members_are_of_the_same_length() {
     String list = String.join(",", member("a", 200), member("b", 200), member("c", 200));
 
@@ -88,7 +82,6 @@ class TracestateTest {
   }
 
   @Test
-  @Case("32")
   void should_keep_a_long_member_when_the_list_is_within_its_limits() {
     assertPasses(member("a", 200));
     assertPasses(member("a", 200) + "," + member("b", 200));

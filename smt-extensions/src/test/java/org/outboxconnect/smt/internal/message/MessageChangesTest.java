@@ -8,7 +8,6 @@ import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.smt.internal.row.LastFew;
-import org.outboxconnect.testing.Case;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class MessageChangesTest {
@@ -16,7 +15,6 @@ class MessageChangesTest {
   private final MessageChanges changes = new MessageChanges();
 
   @Test
-  @Case("68")
   void should_keep_a_few_outboxes_only_when_prefixes_are_made_up() {
     for (int i = 0; i < 10_000; i++) {
       assertThat(change("outbox.public.t" + i).topic()).isEqualTo("outbox.public.t" + i);
@@ -26,7 +24,6 @@ class MessageChangesTest {
   }
 
   @Test
-  @Case("68")
   void should_make_a_schema_anew_when_it_fell_out() {
     SourceRecord first = change("outbox.public.outbox");
     assertThat(change("outbox.public.outbox").valueSchema()).isSameAs(first.valueSchema());

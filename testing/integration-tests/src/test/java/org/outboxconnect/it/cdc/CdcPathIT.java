@@ -13,7 +13,6 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxEvent;
-import org.outboxconnect.testing.Case;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class CdcPathIT {
@@ -88,7 +87,6 @@ class CdcPathIT {
   }
 
   @Test
-  @Case("11")
   void should_put_exactly_these_bytes_on_the_topic() throws Exception {
     UUID id = UUID.fromString("0199f000-0000-7000-8000-000000000001");
     OutboxEvent event =

@@ -19,7 +19,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxEvent;
-import org.outboxconnect.testing.Case;
 
 /** A broker with ACLs that keep the worker from writing to one topic. */
 @Tag("ci")
@@ -39,7 +38,6 @@ class DeniedTopicIT {
                   .brokerSetting("allow.everyone.if.no.acl.found", "true"));
 
   @Test
-  @Case("70")
   void should_name_the_topic_when_an_acl_denies_it_and_lose_nothing_once_it_is_allowed()
       throws Exception {
     ROAD.stack().broker().createTopic("Denied.events", 1);

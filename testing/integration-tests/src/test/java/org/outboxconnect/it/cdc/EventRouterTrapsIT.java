@@ -14,7 +14,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
-import org.outboxconnect.testing.Case;
 
 /**
  * What stops EventRouter or the producer behind it on a real worker, with the guard and without.
@@ -33,7 +32,6 @@ class EventRouterTrapsIT {
   }
 
   @Test
-  @Case("60")
   void should_stop_without_the_guard_and_warn_once_with_it_when_truncates_are_captured()
       throws Exception {
     ConnectorFile captured = ROAD.packagedConnector().with("skipped.operations", "none");
@@ -54,7 +52,6 @@ class EventRouterTrapsIT {
   }
 
   @Test
-  @Case("70")
   void should_name_event_and_topic_when_a_type_is_not_listed_whose_topic_nobody_made()
       throws Exception {
     ConnectorFile listed = topicsByHand().with("transforms.guard.aggregate.types", "Listed");
@@ -79,7 +76,6 @@ class EventRouterTrapsIT {
 
   /** The control: nobody told the guard which topics there are. */
   @Test
-  @Case("70")
   void should_wait_with_a_running_task_when_a_topic_is_missing_and_no_type_is_listed()
       throws Exception {
     ROAD.stack().broker().createTopic("Made.events", 1);

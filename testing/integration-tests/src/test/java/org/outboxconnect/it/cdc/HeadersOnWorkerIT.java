@@ -24,7 +24,6 @@ import org.outboxconnect.stack.connect.ConnectRestException;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.connect.ConnectorStatus;
 import org.outboxconnect.stack.process.Wait;
-import org.outboxconnect.testing.Case;
 
 /** The transformations on a real worker: what it shows of them, and what it refuses. */
 @Tag("ci")
@@ -100,7 +99,6 @@ class HeadersOnWorkerIT {
   }
 
   @Test
-  @Case("36")
   void should_carry_baggage_byte_by_byte_over_three_services() throws Exception {
     String value = "a+b c\\d,e=f;g \u00e9%20";
     Map<String, String> first = new HashMap<>();

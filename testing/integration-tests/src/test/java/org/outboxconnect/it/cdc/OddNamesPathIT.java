@@ -27,7 +27,6 @@ import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
-import org.outboxconnect.testing.Case;
 
 /**
  * The whole road on databases and schemas with odd names, and the names that Debezium can't take.
@@ -48,7 +47,6 @@ class OddNamesPathIT {
   }
 
   @Test
-  @Case("86")
   void should_relay_consume_and_clean_up_when_names_are_odd() throws Exception {
     install(DATABASE);
     ROAD.create(on(DATABASE));

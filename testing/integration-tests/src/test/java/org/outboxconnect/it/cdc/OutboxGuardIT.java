@@ -23,7 +23,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.stack.connect.ConnectorFile;
-import org.outboxconnect.testing.Case;
 
 /** Rows that can't be sent go to the quarantine topic, and the relay goes on. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -48,7 +47,6 @@ class OutboxGuardIT {
   }
 
   @Test
-  @Case("62")
   void should_deliver_the_good_and_take_the_bad_aside_when_rows_break_the_rules() throws Exception {
     Map<String, Long> before = counts("rule");
     Map<String, String> ruleById = new LinkedHashMap<>();
@@ -222,7 +220,6 @@ class OutboxGuardIT {
   }
 
   @Test
-  @Case("60")
   void should_warn_and_go_on_when_the_outbox_is_truncated() throws Exception {
     ROAD.run(
         "ALTER PUBLICATION outbox SET (publish = 'insert, truncate')",

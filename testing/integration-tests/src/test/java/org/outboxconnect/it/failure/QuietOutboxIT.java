@@ -24,7 +24,6 @@ import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
-import org.outboxconnect.testing.Case;
 
 /** Nothing is written to the outbox for a long time; only heartbeats pass. */
 @Tag("ci")
@@ -73,7 +72,6 @@ class QuietOutboxIT {
   }
 
   @Test
-  @Case("90")
   void should_move_the_slot_when_only_others_write() throws Exception {
     ROAD.create(impatient());
     assertArrives("Quiet");
@@ -85,7 +83,6 @@ class QuietOutboxIT {
 
   /** The heartbeat alone sends the old position again and again. */
   @Test
-  @Case("90")
   void should_hold_WAL_back_when_the_heartbeat_writes_nothing() throws Exception {
     ROAD.create(impatient().without("heartbeat.action.query"));
     assertArrives("Stuck");
@@ -98,7 +95,6 @@ class QuietOutboxIT {
 
   /** The heartbeat helps against a quiet outbox, not against this. */
   @Test
-  @Case("90")
   void should_confirm_and_hold_WAL_back_all_the_same_when_a_transaction_elsewhere_stays_open()
       throws Exception {
     ROAD.create(impatient());
@@ -126,7 +122,6 @@ class QuietOutboxIT {
   }
 
   @Test
-  @Case("88")
   void should_leave_no_session_idle_in_transaction_when_events_were_relayed_and_applied()
       throws Exception {
     ROAD.create(impatient());

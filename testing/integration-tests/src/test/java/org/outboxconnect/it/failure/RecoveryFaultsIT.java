@@ -23,7 +23,6 @@ import org.outboxconnect.it.cdc.ReadmeCommands;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.EmbeddedStackBuilder;
 import org.outboxconnect.stack.process.Wait;
-import org.outboxconnect.testing.Case;
 
 /**
  * What no relay survives by itself: what the connector does meanwhile, and the documented recovery
@@ -134,7 +133,6 @@ class RecoveryFaultsIT {
 
   /** Debezium's default would publish all tables. */
   @Test
-  @Case("78")
   void should_need_no_superuser_when_the_publication_is_ours() throws Exception {
     assertThat(
             ROAD.texts(

@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.outboxconnect.testing.Case;
 
 /** What the workers of each supported version find in the assembled archives. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -42,7 +41,6 @@ class PluginDiscoveryIT {
     "4.4, service_load",
     "4.4, hybrid_fail"
   })
-  @Case({"151", "155"})
   void should_find_every_plugin_with_its_version(String connect, String discovery)
       throws IOException {
     requireEveryPlugin(connect, discovery);
@@ -56,7 +54,6 @@ class PluginDiscoveryIT {
     "4.4, hybrid_warn", "4.4, only_scan"
   })
   @Tag("ci")
-  @Case({"151", "155"})
   void should_find_every_plugin_in_the_slower_modes_too(String connect, String discovery)
       throws IOException {
     requireEveryPlugin(connect, discovery);
@@ -84,7 +81,6 @@ class PluginDiscoveryIT {
 
   @Test
   @Tag("ci")
-  @Case("155")
   void should_fail_the_scan_when_a_manifest_is_missing() throws IOException {
     Path folder = pluginPath.unpack("outbox-connect-slim", "");
     for (Path jar : PluginPath.ourJars(folder)) {
@@ -97,7 +93,6 @@ class PluginDiscoveryIT {
   }
 
   @Test
-  @Case("153")
   void should_find_our_plugins_in_debeziums_folder_when_the_slim_archive_is_unpacked_there()
       throws IOException {
     Path debezium = pluginPath.unpack("outbox-connect", "");
@@ -114,7 +109,6 @@ class PluginDiscoveryIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"4.1", "4.4"})
-  @Case("153")
   void should_still_start_when_two_debezium_versions_share_our_folder(String connect)
       throws IOException {
     Path folder = pluginPath.unpack("outbox-connect", "");
@@ -130,7 +124,6 @@ class PluginDiscoveryIT {
   }
 
   @Test
-  @Case("153")
   void should_find_our_plugins_but_not_debezium_when_jars_lie_directly_in_the_plugin_path()
       throws IOException {
     Path folder = pluginPath.unpack("outbox-connect", "");
@@ -145,7 +138,6 @@ class PluginDiscoveryIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"4.1", "4.4"})
-  @Case("161")
   void should_still_work_but_run_the_workers_copy_when_its_libs_hold_our_jar_too(String connect)
       throws IOException {
     Path folder = pluginPath.unpack("outbox-connect", "");
@@ -165,7 +157,6 @@ class PluginDiscoveryIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"4.1", "4.4"})
-  @Case("159")
   void should_write_the_trace_headers_when_no_tracing_library_is_installed(String connect) {
     pluginPath.unpack("outbox-connect", "");
 

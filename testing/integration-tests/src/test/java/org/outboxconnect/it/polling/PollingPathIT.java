@@ -17,7 +17,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.it.cdc.CdcRoad;
 import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.stack.process.Wait;
-import org.outboxconnect.testing.Case;
 
 /** The packaged file of the polling relay, end to end. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -62,7 +61,6 @@ class PollingPathIT {
   }
 
   @Test
-  @Case("11")
   void should_put_the_same_bytes_on_the_topic_as_the_other_relay() throws Exception {
     ROAD.createConnector();
     ROAD.run(

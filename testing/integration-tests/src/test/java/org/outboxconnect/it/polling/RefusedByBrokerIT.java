@@ -17,7 +17,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.it.cdc.CdcRoad;
 import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.stack.process.Wait;
-import org.outboxconnect.testing.Case;
 
 /** A real broker refuses a record for good, and a real worker tells the polling relay. */
 @Tag("ci")
@@ -30,7 +29,6 @@ class RefusedByBrokerIT {
   @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
 
   @Test
-  @Case("30")
   void should_park_the_aggregate_let_others_flow_and_send_it_when_released() throws Exception {
     ROAD.stack().broker().createTopic(TOPIC, 1, Map.of(LIMIT, "200000"));
     ROAD.run("GRANT outbox_poller TO " + CdcRoad.RELAY);
