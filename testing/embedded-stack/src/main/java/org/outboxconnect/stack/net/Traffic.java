@@ -50,7 +50,8 @@ final class Traffic {
   }
 
   private long nanosLeft(long readAtNanos) {
-    return mode == Mode.STALLED ? Long.MAX_VALUE : readAtNanos + delayNanos - System.nanoTime();
+    // A cut blocks too: stalled bytes must not slip through before their sockets are reset.
+    return mode == Mode.FLOWING ? readAtNanos + delayNanos - System.nanoTime() : Long.MAX_VALUE;
   }
 
   private void change(Mode next) {
