@@ -31,6 +31,7 @@ class CrashedServerIT {
   static void startServer() {
     server =
         PostgresServer.builder()
+            .setting("fsync", "on")
             .setting("wal_writer_delay", "10s") // so long a commit may wait
             .start(FOLDER);
   }

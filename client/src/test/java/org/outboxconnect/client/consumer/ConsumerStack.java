@@ -105,7 +105,7 @@ final class ConsumerStack implements BeforeAllCallback {
                       .setting("group.min.session.timeout.ms", "500")
                       .start(folder),
               task -> new Thread(task, "broker").start());
-      postgres = PostgresServer.builder().start(folder);
+      postgres = PostgresServer.builder().setting("fsync", "on").start(folder);
       try (Connection connection = postgres.connect();
           Statement statement = connection.createStatement()) {
         SchemaScripts.INBOX.apply(connection);

@@ -106,6 +106,7 @@ final class Scene implements AutoCloseable {
     Map<String, Object> settings = new HashMap<>();
     settings.put("bootstrap.servers", stack.broker().bootstrapServers());
     settings.put("group.id", name);
+    settings.put("fetch.max.wait.ms", 50); // closing a consumer waits for its fetch in flight
     return settings;
   }
 
@@ -240,7 +241,7 @@ final class Scene implements AutoCloseable {
     List<ConsumerRecord<byte[], byte[]>> found = new ArrayList<>();
     try (KafkaConsumer<byte[], byte[]> reader =
         new KafkaConsumer<>(
-            Map.of("bootstrap.servers", stack.broker().bootstrapServers()),
+            Map.of("bootstrap.servers", stack.broker().bootstrapServers(), "fetch.max.wait.ms", 10),
             new ByteArrayDeserializer(),
             new ByteArrayDeserializer())) {
       List<TopicPartition> partitions =

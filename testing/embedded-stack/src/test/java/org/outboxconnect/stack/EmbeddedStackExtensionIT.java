@@ -9,11 +9,13 @@ import java.sql.Connection;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.platform.testkit.engine.EngineTestKit;
 
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 @Timeout(300)
 class EmbeddedStackExtensionIT {

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +25,7 @@ import org.outboxconnect.stack.process.JavaCommand;
 import org.outboxconnect.stack.process.StackException;
 import org.outboxconnect.stack.process.Wait;
 
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 @Timeout(600)
 class EmbeddedStackIT {

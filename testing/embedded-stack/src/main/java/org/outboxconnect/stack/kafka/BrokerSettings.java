@@ -89,6 +89,9 @@ record BrokerSettings(
         Map.entry("share.coordinator.state.topic.min.isr", "1"),
         // Otherwise the first consumer or worker of a group waits three seconds for others.
         Map.entry("group.initial.rebalance.delay.ms", "0"),
+        // A restarted broker cannot register until its previous session has timed out.
+        Map.entry("broker.session.timeout.ms", "5000"),
+        Map.entry("broker.heartbeat.interval.ms", "500"),
         // A consumer that comes before the connector would make the topic with one partition.
         Map.entry("auto.create.topics.enable", "false"),
         // The default takes half of our heap.

@@ -5,6 +5,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -21,12 +22,11 @@ final class DataFolder {
   }
 
   /** Fills a new folder with a fresh cluster. */
-  static DataFolder create(
-      Path path, PostgresBinaries binaries, RunAs runAs, SharedCache cache, String password)
+  static DataFolder create(Path path, Installation installation, String password)
       throws IOException {
+    String name = installation.binaries().name() + "-data-2"; // count up when initdb options change
     Path template =
-        cache.get(
-            binaries.name() + "-data", folder -> initialise(folder, binaries, runAs, password));
+        installation.cache().get(name, folder -> initialise(folder, installation, password));
     DataFolder folder = empty(path);
     FileTree.copy(template.resolve("data"), path, file -> true);
     return folder;
@@ -89,22 +89,27 @@ final class DataFolder {
     }
   }
 
-  private static void initialise(
-      Path folder, PostgresBinaries binaries, RunAs runAs, String password) throws IOException {
+  private static void initialise(Path folder, Installation installation, String password)
+      throws IOException {
+    RunAs runAs = installation.runAs();
     Path passwordFile = Files.writeString(folder.resolve("password"), password);
     runAs.own(folder);
     Path data = folder.resolve("data");
-    Command.run(
-        runAs.command(
+    List<String> initdb =
+        new ArrayList<>(
             List.of(
-                binaries.program("initdb"),
+                installation.binaries().program("initdb"),
                 "--pgdata=" + data,
                 "--username=postgres",
                 "--pwfile=" + passwordFile,
                 "--auth=scram-sha-256",
                 "--encoding=UTF8",
-                "--locale=C")),
-        folder);
+                "--locale=C"));
+    if (installation.major() >= 16) {
+      // The default of 4096 iterations triples the CPU time of each connection that a test opens.
+      initdb.add("--set=scram_iterations=1");
+    }
+    Command.run(runAs.command(initdb), folder);
     Path conf = data.resolve("postgresql.conf");
     String own = "\ninclude '%s'\n".formatted(SETTINGS_FILE);
     Files.writeString(conf, Files.readString(conf) + own);

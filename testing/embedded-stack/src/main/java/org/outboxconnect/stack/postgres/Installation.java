@@ -13,7 +13,7 @@ record Installation(int major, PostgresBinaries binaries, SharedCache cache, Run
   }
 
   DataFolder create(Path folder, String password) throws IOException {
-    return DataFolder.create(folder, binaries, runAs, cache, password);
+    return DataFolder.create(folder, this, password);
   }
 
   Postmaster start(String name, DataFolder data, Path log) {

@@ -25,7 +25,8 @@ import org.postgresql.ds.PGSimpleDataSource;
  *
  * <p>It is durable ({@code fsync}, {@code full_page_writes} and {@code synchronous_commit} are on),
  * writes logical WAL, listens on the loopback address only and asks every role for a password. Its
- * port stays the same over restarts.
+ * port stays the same over restarts. The system property {@code outbox.stack.fsync=off} changes the
+ * default of {@code fsync}, for test suites in which few tests depend on it.
  *
  * <p>Safe for use by many threads; starting and ending wait for each other.
  */

@@ -8,19 +8,22 @@ import org.jspecify.annotations.Nullable;
 /** Waits for a condition with a deadline. Stateless; the calling thread does the asking. */
 public final class Wait {
 
-  private static final long PAUSE_MILLIS = 20;
+  private static final long MIN_PAUSE_MILLIS = 20;
+  private static final long MAX_PAUSE_MILLIS = 200;
 
   private Wait() {}
 
   /**
-   * Asks until the answer is true, about every 20 ms.
+   * Polls until the condition is true: every 20 ms at first, backing off to 200 ms so that a long
+   * wait leaves the CPU to the servers.
    *
    * @param condition asked on the calling thread; an exception counts as "not yet"
    * @return false if the deadline passed first; the condition has been asked at least once
    * @throws StackException if the thread is interrupted; its interrupt flag stays set
    */
   public static boolean until(Duration deadline, Callable<Boolean> condition) {
-    long end = System.nanoTime() + deadline.toNanos();
+    long start = System.nanoTime();
+    long end = start + deadline.toNanos();
     while (true) {
       if (holds(condition)) {
         return true;
@@ -28,7 +31,7 @@ public final class Wait {
       if (System.nanoTime() >= end) {
         return false;
       }
-      pause();
+      pause(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
     }
   }
 
@@ -58,9 +61,9 @@ public final class Wait {
     }
   }
 
-  private static void pause() {
+  private static void pause(long waitedMillis) {
     try {
-      TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+      TimeUnit.MILLISECONDS.sleep(Math.min(MIN_PAUSE_MILLIS + waitedMillis / 20, MAX_PAUSE_MILLIS));
     } catch (InterruptedException interrupted) {
       throw interrupted();
     }

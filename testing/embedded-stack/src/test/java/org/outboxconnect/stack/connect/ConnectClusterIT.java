@@ -32,6 +32,7 @@ import org.outboxconnect.stack.process.StackException;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 @Timeout(600)
 class ConnectClusterIT {
@@ -120,7 +121,6 @@ class ConnectClusterIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"4.1", "4.2", "4.3"})
-  @Tag("ci")
   void should_run_a_connector_when_the_worker_is_older(String version) throws Exception {
     runsConnectorWithPlugins(version, TestArchive.zip(archives));
   }

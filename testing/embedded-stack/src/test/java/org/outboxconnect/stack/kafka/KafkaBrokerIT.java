@@ -20,11 +20,13 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.outboxconnect.stack.process.StackException;
 import org.outboxconnect.stack.process.WorkFolder;
 
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 @Timeout(300)
 class KafkaBrokerIT {

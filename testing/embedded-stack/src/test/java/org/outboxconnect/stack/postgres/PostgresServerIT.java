@@ -16,7 +16,9 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
@@ -29,8 +31,12 @@ import org.outboxconnect.stack.process.FreePorts;
 import org.outboxconnect.stack.process.StackException;
 import org.outboxconnect.stack.process.WorkFolder;
 
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class PostgresServerIT {
+
+  private static final String FSYNC = "outbox.stack.fsync";
+  private static String fsyncOfTheBuild;
 
   private final WorkFolder work = WorkFolder.create();
 
@@ -38,6 +44,19 @@ class PostgresServerIT {
   void close() {
     work.close();
     assertThat(work.path()).doesNotExist();
+  }
+
+  /** These tests crash servers, and check the defaults that users of the stack get. */
+  @BeforeAll
+  static void useDefaultFsync() {
+    fsyncOfTheBuild = System.clearProperty(FSYNC);
+  }
+
+  @AfterAll
+  static void restoreFsync() {
+    if (fsyncOfTheBuild != null) {
+      System.setProperty(FSYNC, fsyncOfTheBuild);
+    }
   }
 
   @Test
@@ -204,7 +223,6 @@ class PostgresServerIT {
     }
   }
 
-  @Tag("ci")
   @ParameterizedTest
   @ValueSource(ints = {14, 15, 16, 17})
   void should_survive_a_kill_when_the_major_is(int major) throws Exception {
@@ -220,7 +238,6 @@ class PostgresServerIT {
     }
   }
 
-  @Tag("ci")
   @ParameterizedTest
   @EnumSource(names = {"USER_NAMESPACE", "NOBODY"})
   void should_run_and_leave_nothing_when_root_runs_it_as(RunAs runAs) throws Exception {
