@@ -106,7 +106,17 @@
     <!-- Tiers: untagged tests always; "ci" with -Pci; "soak" with -Psoak. -->
     <test.groups/>
     <test.excludedGroups>ci,soak</test.excludedGroups>
-    <test.argLine/>
+    <test.oldVersions>false</test.oldVersions>
+
+    <!-- Test JVMs are short-lived: the optimising compiler costs more CPU than it saves. -->
+    <test.argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</test.argLine>
+    <!-- Integration tests spend much of their time waiting for servers. -->
+    <test.forks>3</test.forks>
+    <!-- Tests that crash PostgreSQL turn it on for their server. -->
+    <test.fsync>off</test.fsync>
+    <!-- Failsafe 3.6 no longer reads skipTests. -->
+    <skipTests>false</skipTests>
+    <skipITs>${skipTests}</skipITs>
   </properties>
 
   <dependencyManagement>
@@ -477,7 +487,10 @@
             <groups>${test.groups}</groups>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
             <argLine>${test.argLine}</argLine>
+            <forkCount>${test.forks}</forkCount>
             <systemPropertyVariables>
+              <outbox.stack.fsync>${test.fsync}</outbox.stack.fsync>
+              <outbox.test.oldVersions>${test.oldVersions}</outbox.test.oldVersions>
               <outbox.root>${outbox.root}</outbox.root>
               <outbox.build>${outbox.build}</outbox.build>
               <outbox.version>${project.version}</outbox.version>
@@ -636,6 +649,7 @@
       <id>ci</id>
       <properties>
         <test.excludedGroups>soak</test.excludedGroups>
+        <test.oldVersions>true</test.oldVersions>
       </properties>
     </profile>
     <profile>
@@ -643,6 +657,11 @@
       <properties>
         <test.groups>soak</test.groups>
         <test.excludedGroups/>
+        <test.oldVersions>true</test.oldVersions>
+        <!-- Soak tests measure, so they run one at a time and with production settings. -->
+        <test.argLine/>
+        <test.forks>1</test.forks>
+        <test.fsync>on</test.fsync>
       </properties>
     </profile>
     <profile>

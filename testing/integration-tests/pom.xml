@@ -95,7 +95,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- This module is the last one, so its verify phase ends the build. -->
+        <!-- This module is built after all others that have tests with a required tool. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>

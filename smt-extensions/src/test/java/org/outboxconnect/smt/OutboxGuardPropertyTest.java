@@ -45,11 +45,11 @@ class OutboxGuardPropertyTest {
     SETTINGS.put("payload.max.bytes", Integer.toString(MAX_BYTES));
   }
 
+  private final PackagedChain chain = new PackagedChain(SETTINGS);
+
   @Property(tries = 1500, edgeCases = EdgeCasesMode.NONE)
   void should_give_a_record_that_kafka_takes_or_a_quarantined_one(
       @ForAll("rows") SourceRecord row) {
-    PackagedChain chain = new PackagedChain(SETTINGS);
-
     SourceRecord checked = chain.guard().apply(row);
     boolean sent = !checked.topic().equals("outbox.quarantine");
 

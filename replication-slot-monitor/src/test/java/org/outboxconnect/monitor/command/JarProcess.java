@@ -19,7 +19,9 @@ final class JarProcess {
       WorkFolder work,
       String... arguments) {
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    List<String> command = new ArrayList<>(List.of(java, "-Xmx32m", "-jar", jar.toString()));
+    List<String> command =
+        new ArrayList<>(
+            List.of(java, "-Xmx32m", "-XX:TieredStopAtLevel=1", "-jar", jar.toString()));
     command.addAll(List.of(arguments));
     return ChildProcess.start(name, command, environment, work.path(), work.log(name));
   }

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -45,6 +46,7 @@ class PromtoolTest {
 
   /** The tests notice when a threshold is another one, a wait is left out, a series is renamed. */
   @ParameterizedTest
+  @Tag("ci")
   @CsvSource({
     "slots, < 14400, < 7",
     "relay, > 300, > 3000",
