@@ -15,11 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** What {@code outbox_cleanup} deletes, and what it costs everybody else. */
 @ParameterizedClass(name = "PostgreSQL {0}")
-@ValueSource(ints = {14, 18})
+@PostgresVersions
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class CleanupIT {
 

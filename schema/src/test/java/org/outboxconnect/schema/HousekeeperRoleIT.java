@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Who keeps house needs to know nothing of the events, and can't publish any. */
 @ParameterizedClass(name = "PostgreSQL {0}")
-@ValueSource(ints = {14, 18})
+@PostgresVersions
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class HousekeeperRoleIT {
 

@@ -74,7 +74,7 @@ class LostSlotChapterIT {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {14, 18})
+  @PostgresVersions
   void should_replace_an_invalidated_slot(int major) throws Exception {
     database = TestDatabase.withOutboxAndSlot(major);
     write(); // lost with the WAL
@@ -194,7 +194,7 @@ class LostSlotChapterIT {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {14, 18})
+  @PostgresVersions
   void should_clean_up_when_the_housekeeping_statements_are_run(int major) throws Exception {
     database = TestDatabase.withOutboxAndSlot(major);
     SchemaScripts.INBOX.apply(database.admin());

@@ -5,11 +5,10 @@ import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs a class on the oldest and on the newest server, each time with an empty database. */
+/** Runs a class on each of the {@link PostgresVersions}, each time with an empty database. */
 @ParameterizedClass(name = "PostgreSQL {0}")
-@ValueSource(ints = {14, 18})
+@PostgresVersions
 abstract class OldestAndNewest {
 
   static TestDatabase database;

@@ -24,7 +24,7 @@ import org.postgresql.util.PSQLException;
 
 /** What could never be delivered is refused on every way, and the error names the rule. */
 @ParameterizedClass(name = "PostgreSQL {0}")
-@ValueSource(ints = {14, 18})
+@PostgresVersions
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class OutboxChecksIT {
 

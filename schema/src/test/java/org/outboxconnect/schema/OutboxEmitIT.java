@@ -24,7 +24,7 @@ import org.postgresql.util.PSQLException;
 
 /** What a call of {@code outbox_emit} does to table and WAL while the slot is there. */
 @ParameterizedClass(name = "PostgreSQL {0}")
-@ValueSource(ints = {14, 18})
+@PostgresVersions
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class OutboxEmitIT {
 

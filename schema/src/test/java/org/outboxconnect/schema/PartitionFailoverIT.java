@@ -8,7 +8,6 @@ import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.WorkFolder;
 
@@ -21,7 +20,7 @@ class PartitionFailoverIT {
       "SELECT kept_because FROM outbox_expired_partitions('daily', '0', '{%s}')";
 
   @ParameterizedTest(name = "PostgreSQL {0}")
-  @ValueSource(ints = {14, 18})
+  @PostgresVersions
   void should_note_the_end_anew_and_drop_nothing_while_the_slot_is_missing(int major)
       throws Exception {
     try (WorkFolder folder = WorkFolder.create();

@@ -23,7 +23,7 @@ import org.postgresql.copy.CopyManager;
 
 /** Each role can do its own work, and what it must not do fails. */
 @ParameterizedClass(name = "PostgreSQL {0}")
-@ValueSource(ints = {14, 18})
+@PostgresVersions
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class RolesIT {
 

@@ -22,7 +22,7 @@ class SchemaToolsIT {
   private static final String PASSWORD = "plain";
 
   @ParameterizedTest(name = "PostgreSQL {0}")
-  @ValueSource(ints = {14, 18})
+  @PostgresVersions
   @RequiredTool("psql")
   void should_deliver_when_psql_has_run_the_migrations(int major) throws Exception {
     migrateAndDeliver(MigrationTool.PSQL, major);

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The outbox must not make transactions fail that have nothing else in common. */
 @ParameterizedClass(name = "PostgreSQL {0}")
-@ValueSource(ints = {14, 18})
+@PostgresVersions
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class SerializableIT {
 

@@ -1,5 +1,8 @@
 package org.outboxconnect.schema;
 
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -8,18 +11,35 @@ import org.outboxconnect.stack.process.WorkFolder;
 /** One server per version for all tests of this JVM; the end of the JVM stops it. */
 final class SharedPostgres {
 
+  /** A database with the outbox migrations applied, for tests to clone. */
+  static final String OUTBOX_TEMPLATE = "outbox_template";
+
   private static final Map<Integer, PostgresServer> SERVERS = new ConcurrentHashMap<>();
 
   private SharedPostgres() {}
+
+  static List<Integer> majors() {
+    return Boolean.getBoolean("outbox.test.oldVersions") ? List.of(14, 18) : List.of(18);
+  }
 
   static PostgresServer of(int major) {
     return SERVERS.computeIfAbsent(major, SharedPostgres::start);
   }
 
   private static PostgresServer start(int major) {
-    return PostgresServer.builder()
-        .major(major)
-        .setting("max_prepared_transactions", "10")
-        .start(WorkFolder.create());
+    PostgresServer server =
+        PostgresServer.builder()
+            .major(major)
+            .setting("max_prepared_transactions", "10")
+            .start(WorkFolder.create());
+    try {
+      server.createDatabase(OUTBOX_TEMPLATE);
+      try (Connection template = server.dataSource(OUTBOX_TEMPLATE).getConnection()) {
+        SchemaScripts.OUTBOX.apply(template);
+      }
+    } catch (SQLException failure) {
+      throw new IllegalStateException("Cannot create the template database", failure);
+    }
+    return server;
   }
 }

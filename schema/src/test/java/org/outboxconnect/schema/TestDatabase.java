@@ -3,7 +3,6 @@ package org.outboxconnect.schema;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -17,23 +16,22 @@ final class TestDatabase implements AutoCloseable {
   private final String name = "schema_test_" + NUMBER.incrementAndGet();
   private final Connection admin;
 
-  private TestDatabase(int major) throws SQLException {
+  private TestDatabase(int major, String template) throws SQLException {
     server = SharedPostgres.of(major);
-    try (Connection postgres = server.connect();
-        Statement statement = postgres.createStatement()) {
-      statement.execute("CREATE DATABASE " + name);
+    // Without fsync, copying files is cheaper than writing the database to the WAL.
+    String strategy = major >= 15 ? " STRATEGY file_copy" : "";
+    try (Connection postgres = server.connect()) {
+      Sql.run(postgres, "CREATE DATABASE %s TEMPLATE %s%s".formatted(name, template, strategy));
     }
     admin = connect();
   }
 
   static TestDatabase empty(int major) throws SQLException {
-    return new TestDatabase(major);
+    return new TestDatabase(major, "template1");
   }
 
   static TestDatabase withOutbox(int major) throws SQLException {
-    TestDatabase database = new TestDatabase(major);
-    SchemaScripts.OUTBOX.apply(database.admin);
-    return database;
+    return new TestDatabase(major, SharedPostgres.OUTBOX_TEMPLATE);
   }
 
   static TestDatabase withOutboxAndSlot(int major) throws SQLException {
