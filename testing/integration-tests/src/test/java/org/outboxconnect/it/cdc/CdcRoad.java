@@ -19,7 +19,6 @@ import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.EmbeddedStack;
 import org.outboxconnect.stack.EmbeddedStackBuilder;
-import org.outboxconnect.stack.EmbeddedStackExtension;
 import org.outboxconnect.stack.connect.ConnectRest;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.connect.ConnectorStatus;
@@ -50,40 +49,64 @@ public final class CdcRoad implements BeforeAllCallback, AfterAllCallback, TestW
   static final String DATABASE = "shop";
   static final String PASSWORD = "secret";
 
-  private final EmbeddedStackExtension extension;
+  private final EmbeddedStackBuilder builder;
+  private final boolean shares;
   private final OutboxWriter writer = OutboxWriter.builder().build();
+  private SharedStack shared;
+  private EmbeddedStack stack;
 
-  /** One worker with the packaged worker lines. */
+  /** One worker with the packaged worker properties, on the {@link SharedStack}. */
   public CdcRoad() {
-    this(builder -> builder);
+    this.builder = defaults();
+    this.shares = true;
   }
 
-  /** The packaged worker lines, and what the test changes. */
+  /** The packaged worker properties and what the test changes, on a stack of its own. */
   public CdcRoad(UnaryOperator<EmbeddedStackBuilder> settings) {
-    EmbeddedStackBuilder builder =
-        EmbeddedStack.builder()
-            .pluginArchive(archive())
-            .workerProperties(workerLines())
-            .environment("OUTBOX_DB_NAME", DATABASE)
-            .environment("OUTBOX_DB_USER", RELAY)
-            .secret("db-password", PASSWORD);
-    extension = new EmbeddedStackExtension(settings.apply(builder));
+    this.builder = settings.apply(defaults());
+    this.shares = false;
+  }
+
+  private static EmbeddedStackBuilder defaults() {
+    return EmbeddedStack.builder()
+        .pluginArchive(archive())
+        .workerProperties(workerLines())
+        .environment("OUTBOX_DB_NAME", DATABASE)
+        .environment("OUTBOX_DB_USER", RELAY)
+        .secret("db-password", PASSWORD)
+        .progress(line -> System.out.println("[stack] " + line));
   }
 
   @Override
   public void beforeAll(ExtensionContext context) throws SQLException {
-    extension.beforeAll(context);
+    builder.keepLogsOfFailedStart(keptLogs(context));
+    shared = shares ? SharedStack.acquire(builder::start) : null;
+    stack = shares ? shared.stack() : builder.start();
     installSchema();
   }
 
   @Override
   public void testFailed(ExtensionContext context, Throwable cause) {
-    extension.testFailed(context, cause);
+    shared = null; // its state is unknown, so no other class gets it
+    if (stack != null) {
+      stack.copyLogsTo(keptLogs(context));
+      System.out.println("[stack] Logs of the stack: " + keptLogs(context).toAbsolutePath());
+    }
   }
 
   @Override
-  public void afterAll(ExtensionContext context) {
-    extension.afterAll(context);
+  public void afterAll(ExtensionContext context) throws Exception {
+    context.getExecutionException().ifPresent(cause -> testFailed(context, cause));
+    if (shared != null) {
+      shared.release();
+    } else if (stack != null) {
+      stack.close();
+    }
+  }
+
+  private static Path keptLogs(ExtensionContext context) {
+    String method = context.getTestMethod().map(test -> "." + test.getName()).orElse("");
+    return Path.of("target", "stack-logs", context.getRequiredTestClass().getSimpleName() + method);
   }
 
   private void installSchema() throws SQLException {
@@ -109,7 +132,7 @@ public final class CdcRoad implements BeforeAllCallback, AfterAllCallback, TestW
 
   /** The servers. */
   public EmbeddedStack stack() {
-    return extension.stack();
+    return stack;
   }
 
   /** The REST API of the workers. */
@@ -208,7 +231,19 @@ public final class CdcRoad implements BeforeAllCallback, AfterAllCallback, TestW
     return packagedConnector("outbox-cdc.json");
   }
 
-  /** The same of another packaged file. */
+  /** The packaged file with a short retry backoff, for tests that break its connection. */
+  public ConnectorFile quickConnector() {
+    return packagedConnector()
+        .with("retriable.restart.connector.wait.ms", "2000")
+        .with("slot.retry.delay.ms", "2000");
+  }
+
+  /** Makes a connector confirm its position twice a second, for tests that wait for the slot. */
+  static ConnectorFile confirmingOften(ConnectorFile connector) {
+    return connector.with("heartbeat.interval.ms", "500").with("status.update.interval.ms", "500");
+  }
+
+  /** Another packaged file with the folder of the secrets. */
   public ConnectorFile packagedConnector(String file) {
     return ConnectorFile.read(root().resolve("connector-configs").resolve(file))
         .secretsFolder(stack().secretsFolder());

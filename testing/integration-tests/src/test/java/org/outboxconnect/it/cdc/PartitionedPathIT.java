@@ -49,7 +49,7 @@ class PartitionedPathIT {
           "SET outbox.table_name = 'outbox_daily'");
       SchemaScripts.ADMIN.apply(owner);
       run(owner, MARK); // events from here on are marked
-      ROAD.create(ROAD.packagedConnector("outbox-cdc-partitioned.json"));
+      ROAD.create(CdcRoad.confirmingOften(ROAD.packagedConnector("outbox-cdc-partitioned.json")));
 
       append("{\"day\": \"today\"}");
       run(owner, EVENT_OF_AN_OLD_DAY);

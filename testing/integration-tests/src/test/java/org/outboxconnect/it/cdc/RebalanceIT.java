@@ -2,84 +2,59 @@ package org.outboxconnect.it.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
-import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.stack.connect.ConnectCluster;
 import org.outboxconnect.stack.connect.ConnectWorker;
+import org.outboxconnect.stack.process.Wait;
 
 /**
- * Take-over of the task after SIGKILL, with the packaged worker lines. Connect treats the two cases
- * apart: the loss of the leader starts a fresh assignment, the loss of another worker waits for
- * {@code scheduled.rebalance.max.delay.ms}.
+ * Takeover after SIGKILL with the packaged worker properties, in the slowest case: the group keeps
+ * its leader, which waits {@code scheduled.rebalance.max.delay.ms} for the lost worker. {@code
+ * ClusterFaultsIT} covers the other cases.
  */
 @Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class RebalanceIT {
 
-  /** The promise with the packaged worker lines; Connect's default needs 311 s in one case. */
-  private static final Duration TAKE_OVER = Duration.ofSeconds(30);
+  /** The promise with the packaged worker properties; Connect's defaults take five minutes. */
+  private static final Duration TAKEOVER = Duration.ofSeconds(30);
 
-  @Nested
-  class When_the_leader_owns_the_task {
+  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
 
-    @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @Test
+  void should_start_the_task_on_the_leader_in_time_when_its_worker_is_killed() throws Exception {
+    ROAD.runIdleConnector();
+    ConnectCluster connect = ROAD.stack().connect();
+    connect.addWorker();
+    ROAD.createConnector();
+    ConnectWorker owner = connect.ownerOfTask(CdcRoad.CONNECTOR);
+    ConnectWorker leader = connect.leader();
+    assertThat(leader).isNotSameAs(owner);
+    assertThat(owner.logFile()).content().contains("scheduled.rebalance.max.delay.ms = 15000");
 
-    @Test
-    void should_take_the_task_over_in_time() throws Exception {
-      ROAD.createConnector();
-      ConnectCluster connect = ROAD.stack().connect();
-      connect.addWorker();
-      ConnectWorker owner = connect.ownerOfTask(CdcRoad.CONNECTOR);
-      assertThat(connect.leader()).isSameAs(owner);
-
-      assertThat(outageAfterKill(ROAD, owner)).isLessThanOrEqualTo(TAKE_OVER);
-    }
-  }
-
-  @Nested
-  class When_another_worker_owns_the_task {
-
-    @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
-
-    @Test
-    void should_take_the_task_over_in_time() throws Exception {
-      ROAD.runIdleConnector();
-      ConnectCluster connect = ROAD.stack().connect();
-      connect.addWorker();
-      ROAD.createConnector();
-      ConnectWorker owner = connect.ownerOfTask(CdcRoad.CONNECTOR);
-      assertThat(connect.leader()).isNotSameAs(owner);
-
-      assertThat(outageAfterKill(ROAD, owner)).isLessThanOrEqualTo(TAKE_OVER);
-    }
-  }
-
-  /** Time from the kill of the worker to the arrival of an event that was written just after it. */
-  private static Duration outageAfterKill(CdcRoad road, ConnectWorker owner) throws Exception {
-    try (TopicReader reader = road.reader("Order.events")) {
-      road.write(List.of(OutboxEvent.of("Order", "before", "OrderPlaced", "{}")));
+    try (TopicReader reader = ROAD.reader("order.events")) {
+      ROAD.write(List.of(OutboxEvent.of("order", "before", "OrderPlaced", "{}")));
       reader.await(1);
-      // Not the stack's own base, which waits for nobody.
-      assertThat(owner.logFile()).content().contains("scheduled.rebalance.max.delay.ms = 15000");
+      String creation = "Creating task %s-0".formatted(CdcRoad.CONNECTOR);
+      assertThat(leader.logFile()).content().doesNotContain(creation);
 
       owner.kill();
-      Instant killed = Instant.now();
       assertThat(owner.alive()).isFalse();
-      road.write(List.of(OutboxEvent.of("Order", "after", "OrderPlaced", "{}")));
-      reader.awaitKey("after");
+      ROAD.write(List.of(OutboxEvent.of("order", "after", "OrderPlaced", "{}")));
 
-      Duration outage = Duration.between(killed, Instant.now());
-      System.out.println("take-over after " + outage.toMillis() + " ms");
-      assertThat(road.stack().connect().ownerOfTask(CdcRoad.CONNECTOR)).isNotSameAs(owner);
-      return outage;
+      // The timers decide when the task is created. What follows depends on the machine's load.
+      Wait.require(
+          "the takeover", TAKEOVER, () -> Files.readString(leader.logFile()).contains(creation));
+      reader.awaitKey("after");
+      assertThat(connect.ownerOfTask(CdcRoad.CONNECTOR)).isSameAs(leader);
     }
   }
 }

@@ -32,7 +32,7 @@ class RetainedMarksIT {
 
   @BeforeAll
   static void createConnector() {
-    ROAD.createConnector();
+    ROAD.create(CdcRoad.confirmingOften(ROAD.packagedConnector()));
   }
 
   @Test

@@ -39,6 +39,8 @@ public final class TopicReader implements AutoCloseable {
                 "reader-" + System.nanoTime(),
                 "metadata.max.age.ms",
                 500,
+                "fetch.max.wait.ms",
+                100,
                 "enable.auto.commit",
                 false),
             new ByteArrayDeserializer(),

@@ -11,8 +11,7 @@ import org.outboxconnect.stack.process.Wait;
 
 /**
  * One of two workers dies or comes; each fault first makes the group that it needs, so they may
- * strike in any order. Who is killed stays away. How long a take-over lasts is told, and judged by
- * {@code RebalanceIT}, where nothing else keeps the machine busy.
+ * strike in any order. Who is killed stays away.
  */
 enum ClusterFault implements Fault {
   OWNER_KILLED("Worker killed that has the task, another one leads the group") {
@@ -119,7 +118,7 @@ enum ClusterFault implements Fault {
 
   private static void kill(ConnectWorker worker) {
     // Not the stack's own base, which waits for nobody.
-    assertThat(worker.logFile()).content().contains("scheduled.rebalance.max.delay.ms = 15000");
+    assertThat(worker.logFile()).content().containsPattern("rebalance.max.delay.ms = [1-9]");
     worker.kill();
     assertThat(ProcessHandle.of(worker.pid())).isEmpty();
   }

@@ -12,9 +12,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.stack.EmbeddedStackBuilder;
 
 /** Workers of a group die and come while four services write, and everything arrives. */
-@Tag("soak")
+@Tag("ci")
 @Timeout(900)
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ClusterFaultsIT {
@@ -22,7 +23,7 @@ class ClusterFaultsIT {
   @Nested
   class With_cdc {
 
-    @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+    @RegisterExtension static final CdcRoad ROAD = new CdcRoad(ClusterFaultsIT::withShortTimers);
 
     @Test
     void should_deliver_everything_in_order_when_workers_die_and_come() throws Exception {
@@ -35,7 +36,7 @@ class ClusterFaultsIT {
   @Nested
   class With_polling {
 
-    @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+    @RegisterExtension static final CdcRoad ROAD = new CdcRoad(ClusterFaultsIT::withShortTimers);
 
     @Test
     void should_deliver_everything_in_order_when_workers_die_and_come() throws Exception {
@@ -43,6 +44,14 @@ class ClusterFaultsIT {
       PollingFaultsIT.createConnector(ROAD, 1);
       strike(ROAD, List.of(OutboxMode.RETAINED));
     }
+  }
+
+  /** {@code RebalanceIT} tests a takeover with the packaged values. */
+  private static EmbeddedStackBuilder withShortTimers(EmbeddedStackBuilder stack) {
+    return stack
+        .workerSetting("scheduled.rebalance.max.delay.ms", "2000")
+        .workerSetting("session.timeout.ms", "6000")
+        .workerSetting("heartbeat.interval.ms", "1000");
   }
 
   private static void strike(CdcRoad road, List<OutboxMode> modes) throws Exception {

@@ -28,7 +28,7 @@ class OperatorFaultsIT {
   @BeforeAll
   static void createConnector() throws Exception {
     Scenario.prepare(ROAD);
-    ROAD.createConnector();
+    ROAD.create(ROAD.quickConnector());
   }
 
   @ParameterizedTest

@@ -16,7 +16,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.it.cdc.CdcRoad;
-import org.outboxconnect.stack.EmbeddedStackBuilder;
 
 /** The same faults as those of the other relay, for the one that polls. */
 @Timeout(900)
@@ -26,7 +25,8 @@ class PollingFaultsIT {
   private static final List<OutboxMode> MODES = List.of(OutboxMode.RETAINED);
 
   @RegisterExtension
-  static final CdcRoad ROAD = new CdcRoad(EmbeddedStackBuilder::workersBehindProxies);
+  static final CdcRoad ROAD =
+      new CdcRoad(builder -> builder.workersBehindProxies().postgresSetting("fsync", "on"));
 
   @BeforeAll
   static void createConnector() throws Exception {

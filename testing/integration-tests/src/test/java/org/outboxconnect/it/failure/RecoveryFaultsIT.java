@@ -50,7 +50,7 @@ class RecoveryFaultsIT {
   void startAnew() throws SQLException {
     ROAD.removeRelay();
     runAdminScripts();
-    ROAD.create(ROAD.packagedConnector().with("heartbeat.interval.ms", "500"));
+    ROAD.create(ROAD.quickConnector().with("heartbeat.interval.ms", "500"));
   }
 
   @Test

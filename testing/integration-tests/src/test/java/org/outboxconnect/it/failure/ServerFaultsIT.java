@@ -17,7 +17,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.EnumSource.Mode;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.it.cdc.CdcRoad;
-import org.outboxconnect.stack.EmbeddedStackBuilder;
 
 /** Servers die and networks are cut while four services write, and everything arrives. */
 @Tag("ci")
@@ -33,12 +32,13 @@ class ServerFaultsIT {
               EnumSet.of(ServerFault.DATABASE_LONG_AWAY, ServerFault.DATABASE_AWAY_AT_START)));
 
   @RegisterExtension
-  static final CdcRoad ROAD = new CdcRoad(EmbeddedStackBuilder::workersBehindProxies);
+  static final CdcRoad ROAD =
+      new CdcRoad(builder -> builder.workersBehindProxies().postgresSetting("fsync", "on"));
 
   @BeforeAll
   static void createConnector() throws Exception {
     Scenario.prepare(ROAD);
-    ROAD.createConnector();
+    ROAD.create(ROAD.quickConnector());
   }
 
   @ParameterizedTest
@@ -46,20 +46,30 @@ class ServerFaultsIT {
       mode = Mode.EXCLUDE,
       names = {"DATABASE_LONG_AWAY", "DATABASE_AWAY_AT_START"})
   void should_deliver_everything_in_order_when_it_strikes(ServerFault fault) throws Exception {
-    strike(fault);
+    strike(fault.name(), fault);
   }
 
   @ParameterizedTest
   @Tag("soak")
   @EnumSource(names = {"DATABASE_LONG_AWAY", "DATABASE_AWAY_AT_START"})
   void should_deliver_everything_in_order_when_it_lasts(ServerFault fault) throws Exception {
-    strike(fault);
+    strike(fault.name(), fault);
   }
 
-  private static void strike(ServerFault fault) throws Exception {
+  @Test
+  void should_reconnect_with_the_packaged_backoff() throws Exception {
+    ROAD.reconfigure(ROAD.packagedConnector());
+    try {
+      strike("packaged", ServerFault.POSTGRES_KILLED);
+    } finally {
+      ROAD.reconfigure(ROAD.quickConnector());
+    }
+  }
+
+  private static void strike(String name, ServerFault fault) throws Exception {
     Plan plan = Plan.of(Plan.seedOr(fault.name().hashCode()), MODES, fault);
 
-    Outcome outcome = Scenario.run(ROAD, fault.name().toLowerCase(Locale.ROOT), plan);
+    Outcome outcome = Scenario.run(ROAD, name.toLowerCase(Locale.ROOT), plan);
 
     assertThat(outcome.committed()).isGreaterThan(plan.strikes().get(0).afterEvents());
     assertThat(outcome.rolledBack()).isPositive();

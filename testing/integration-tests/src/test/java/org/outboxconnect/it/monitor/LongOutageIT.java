@@ -20,26 +20,23 @@ import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.outboxconnect.it.cdc.CdcRoad;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 
 /**
- * Ten minutes in which a server is gone, the name of another one is, and the password of a third
- * has been changed: the monitor says so, grows neither in memory nor in threads, and needs no
- * restart afterwards. Takes 11 minutes of waiting, beside the other tests. {@code -Doutage.minutes}
- * makes it shorter.
+ * One server is down, the name of another does not resolve, and the password of a third has
+ * changed. The monitor reports all three, grows neither in memory nor in threads, and recovers
+ * without a restart. At one poll a second, two minutes stand for half an hour at the default poll
+ * interval; {@code -Doutage.minutes} changes the duration.
  */
 @Tag("ci")
-@Execution(ExecutionMode.CONCURRENT)
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class LongOutageIT {
 
-  private static final Duration OUTAGE = Duration.ofMinutes(Long.getLong("outage.minutes", 10));
-  private static final Duration BETWEEN_LOOKS = Duration.ofSeconds(10);
+  private static final Duration OUTAGE = Duration.ofMinutes(Long.getLong("outage.minutes", 2));
+  private static final Duration BETWEEN_LOOKS = Duration.ofSeconds(2);
   private static final String NAME = "database.example";
   private static final List<String> SERVERS = List.of("killed", "unnamed", "locked");
   private static final long RESERVE_KILOBYTES = 8 << 10;
@@ -103,12 +100,14 @@ class LongOutageIT {
   private List<String> flags() {
     return List.of(
         "-Xmx32m",
+        "-XX:TieredStopAtLevel=1",
+        "-XX:+UseSerialGC",
         "-Djdk.net.hosts.file=" + hosts,
         "-Dsun.net.inetaddr.ttl=1"); // else Java remembers a name for half a minute
   }
 
   private static String settings() {
-    StringBuilder settings = new StringBuilder("poll-interval: 5s\nservers:\n");
+    StringBuilder settings = new StringBuilder("poll-interval: 1s\nservers:\n");
     for (int index = 0; index < SERVERS.size(); index++) {
       String host = SERVERS.get(index).equals("unnamed") ? NAME : "127.0.0.1";
       settings.append(

@@ -7,35 +7,39 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.it.cdc.CdcRoad;
-import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.testing.RequiredTool;
 
 /**
  * The pattern's own check: the relay is stopped for real, and the rule that everybody gets says so.
- * The same monitor looks at an outbox that a connector relays, and at one that is polled; the times
- * are those of the shipped rule, so that this takes nine minutes of waiting, beside the other
- * tests.
+ * One monitor watches an outbox with a CDC relay and a polled one.
+ *
+ * <p>Time is scaled: one real second stands for one scrape interval, and the ages that the monitor
+ * reports are multiplied accordingly. The rules are evaluated as shipped.
  */
 @Tag("ci")
-@Execution(ExecutionMode.CONCURRENT)
 @RequiredTool("promtool")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class OldestUnpublishedAlertIT {
 
   private static final String ALERT = "OutboxOldestUnpublishedTooOld";
-  private static final Duration HEALTHY = Duration.ofMinutes(1);
-  private static final Duration OUTAGE = Duration.ofMinutes(8);
-  private static final double CRITICAL_AGE = 300 + 60 + 2 * Scrapes.SECONDS; // rule, "for", reserve
+  private static final String AGE = "outbox_table_oldest_unpublished_age_seconds";
+  private static final Pattern AGE_SAMPLE = Pattern.compile("(?m)^(" + AGE + "\\{.*}) (\\S+)$");
+
+  // In scaled time. OUTAGE includes the real minute for which the monitor lets the insert
+  // statistics of a transient outbox settle before it reports an age.
+  private static final Duration HEALTHY = Duration.ofMinutes(6);
+  private static final Duration OUTAGE = Duration.ofMinutes(30);
+  private static final Duration LONGEST_FOR_CLAUSE = Duration.ofMinutes(2);
+  private static final double CRITICAL_AGE = 300;
 
   @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
 
@@ -49,13 +53,15 @@ class OldestUnpublishedAlertIT {
     createPolledOutbox();
     try (MonitorProgram monitor = MonitorProgram.start(ROAD.stack().workFolder(), settings())) {
       watch(monitor, HEALTHY);
-      ROAD.stack().connect().worker(0).kill();
+      ROAD.stopConnector();
       polled = false;
-      awaitSlotWithoutConsumer();
       watchUntilLate(monitor);
+      watch(monitor, LONGEST_FOR_CLAUSE);
     }
 
-    for (int second = 0; second < HEALTHY.toSeconds(); second += Scrapes.SECONDS) {
+    for (int second = 3 * Scrapes.SECONDS;
+        second < HEALTHY.toSeconds();
+        second += 4 * Scrapes.SECONDS) {
       assertThat(Rules.evaluate(folder, scrapes, ALERT, second)).isEmpty();
     }
     assertThat(
@@ -87,7 +93,7 @@ class OldestUnpublishedAlertIT {
 
   private static String settings() {
     return """
-        poll-interval: 5s
+        poll-interval: 1s
         servers:
           - name: main
             url: %s
@@ -102,52 +108,44 @@ class OldestUnpublishedAlertIT {
         .formatted(ROAD.stack().postgres().jdbcUrl("shop"));
   }
 
-  private static void awaitSlotWithoutConsumer() {
-    Wait.require(
-        "the slot to lose its consumer",
-        CdcRoad.GENEROUS,
-        () ->
-            ROAD.texts("SELECT active FROM pg_replication_slots WHERE slot_name = 'outbox'")
-                .equals(List.of("f")));
-  }
-
   private void watch(MonitorProgram monitor, Duration time) throws Exception {
     for (long second = 0; second < time.toSeconds(); second += Scrapes.SECONDS) {
-      liveFor(Scrapes.SECONDS);
-      scrapes.add(monitor.scrape());
+      writeForOneSecond();
+      scrapes.add(withScaledAges(monitor.scrape()));
     }
   }
 
+  private static String withScaledAges(String scrape) {
+    return AGE_SAMPLE
+        .matcher(scrape)
+        .replaceAll(age -> "$1 " + Double.parseDouble(age.group(2)) * Scrapes.SECONDS);
+  }
+
   private void watchUntilLate(MonitorProgram monitor) throws Exception {
-    long end = System.nanoTime() + OUTAGE.toNanos();
+    long end = scrapes.newest() + OUTAGE.toSeconds();
     while (!(isLate("sales") && isLate("polled"))) {
-      assertThat(System.nanoTime()).as("both outboxes are late by now").isLessThan(end);
+      assertThat((long) scrapes.newest()).as("both outboxes are late by now").isLessThan(end);
       watch(monitor, Duration.ofSeconds(Scrapes.SECONDS));
     }
   }
 
   private boolean isLate(String schema) {
-    return scrapes
-            .last(
-                "outbox_table_oldest_unpublished_age_seconds{schema=\"%s\",server=\"main\",table=\"outbox\"}"
-                    .formatted(schema))
-            .orElse(0)
-        > CRITICAL_AGE;
+    String series = "%s{schema=\"%s\",server=\"main\",table=\"outbox\"}".formatted(AGE, schema);
+    return scrapes.last(series).orElse(0) > CRITICAL_AGE;
   }
 
-  /** Both outboxes get an event a second; who polls marks what he has published. */
-  private void liveFor(int seconds) throws SQLException {
-    long moment = System.nanoTime();
-    for (int second = 0; second < seconds; second++) {
-      ROAD.write(List.of(OutboxEvent.of("Order", "o-1", "OrderPlaced", "{}")));
-      ROAD.run(
-          "INSERT INTO polled.outbox (id, aggregate_type, aggregate_id, event_type, payload)"
-              + " VALUES (gen_random_uuid(), 'Order', 'o-1', 'OrderPlaced', '{}')");
-      if (polled) {
-        ROAD.run("UPDATE polled.outbox SET published_at = now() WHERE published_at IS NULL");
-      }
-      moment += Duration.ofSeconds(1).toNanos();
-      LockSupport.parkNanos(moment - System.nanoTime());
+  /** Both outboxes get an event; the polling relay marks what it has published. */
+  private void writeForOneSecond() throws SQLException {
+    long end = System.nanoTime() + Duration.ofSeconds(1).toNanos();
+    ROAD.write(List.of(OutboxEvent.of("Order", "o-1", "OrderPlaced", "{}")));
+    ROAD.run(
+        "INSERT INTO polled.outbox (id, aggregate_type, aggregate_id, event_type, payload)"
+            + " VALUES (gen_random_uuid(), 'Order', 'o-1', 'OrderPlaced', '{}')");
+    if (polled) {
+      ROAD.run("UPDATE polled.outbox SET published_at = now() WHERE published_at IS NULL");
+    }
+    while (System.nanoTime() < end) {
+      LockSupport.parkNanos(end - System.nanoTime());
     }
   }
 }

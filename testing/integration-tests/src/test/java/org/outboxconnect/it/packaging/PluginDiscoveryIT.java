@@ -34,27 +34,33 @@ class PluginDiscoveryIT {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "4.1, service_load",
-    "4.2, service_load",
-    "4.3, service_load",
-    "4.4, service_load",
-    "4.4, hybrid_fail"
-  })
+  @CsvSource({"4.1, service_load", "4.2, service_load", "4.3, service_load", "4.4, service_load"})
   void should_find_every_plugin_with_its_version(String connect, String discovery)
       throws IOException {
     requireEveryPlugin(connect, discovery);
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "4.1, hybrid_fail", "4.1, hybrid_warn", "4.1, only_scan",
-    "4.2, hybrid_fail", "4.2, hybrid_warn", "4.2, only_scan",
-    "4.3, hybrid_fail", "4.3, hybrid_warn", "4.3, only_scan",
-    "4.4, hybrid_warn", "4.4, only_scan"
-  })
+  @CsvSource({"4.1, hybrid_fail", "4.4, hybrid_fail", "4.4, hybrid_warn", "4.4, only_scan"})
   @Tag("ci")
   void should_find_every_plugin_in_the_slower_modes_too(String connect, String discovery)
+      throws IOException {
+    requireEveryPlugin(connect, discovery);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "4.1, hybrid_warn",
+    "4.1, only_scan",
+    "4.2, hybrid_fail",
+    "4.2, hybrid_warn",
+    "4.2, only_scan",
+    "4.3, hybrid_fail",
+    "4.3, hybrid_warn",
+    "4.3, only_scan"
+  })
+  @Tag("soak")
+  void should_find_every_plugin_in_every_mode_on_every_version(String connect, String discovery)
       throws IOException {
     requireEveryPlugin(connect, discovery);
   }
