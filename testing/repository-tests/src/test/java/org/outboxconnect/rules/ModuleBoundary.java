@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What the main code of one module may know: the table of parts as a rule.
+ * What the main code of one module may know: docs/development/architecture.md as a rule.
  *
  * @param module path of the module in the repository
  * @param own its own packages; no other module has classes there
@@ -118,8 +118,8 @@ record ModuleBoundary(String module, String own, List<String> known) {
         .because(
             "[%s] is to know as little as it can; pass the value in instead, move the code to the"
                     .formatted(module)
-                + " module that may know the class, or change ModuleBoundary.ALL and the table of"
-                + " parts together");
+                + " module that may know the class, or change ModuleBoundary.ALL and"
+                + " docs/development/architecture.md");
   }
 
   private String[] allowed() {
