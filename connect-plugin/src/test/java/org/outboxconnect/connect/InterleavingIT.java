@@ -43,6 +43,7 @@ class InterleavingIT {
   }
 
   @Test
+  @Tag("ci")
   void should_relay_everything_in_order_in_500_interleavings() throws Exception {
     interleave(500, 0);
   }

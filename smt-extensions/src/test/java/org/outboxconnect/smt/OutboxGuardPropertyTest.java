@@ -147,7 +147,11 @@ class OutboxGuardPropertyTest {
   }
 
   private static Arbitrary<String> longText() {
-    return Arbitraries.strings().withChars("aé€\ud83d\ude00 \"").ofMaxLength(2_500);
+    // Repeating a short string is far cheaper for jqwik than generating each character.
+    return Combinators.combine(
+            Arbitraries.strings().withChars("aé€\ud83d\ude00 \"").ofMaxLength(10),
+            Arbitraries.integers().between(0, 250))
+        .as(String::repeat);
   }
 
   private static Arbitrary<String> headers() {

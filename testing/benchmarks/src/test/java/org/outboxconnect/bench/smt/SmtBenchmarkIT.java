@@ -16,7 +16,7 @@ import org.outboxconnect.bench.pairing.ResultsFile;
 import org.outboxconnect.bench.pairing.Side;
 
 /** That it measures what it says; how fast it was is no matter for a test. */
-@Tag("ci")
+@Tag("soak")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class SmtBenchmarkIT {
 

@@ -33,11 +33,16 @@ class PluginDiscoveryIT {
     pluginPath.close();
   }
 
+  @Test
+  void should_find_every_plugin_with_its_version() throws IOException {
+    requireEveryPlugin("4.4", "service_load");
+  }
+
   @ParameterizedTest
-  @CsvSource({"4.1, service_load", "4.2, service_load", "4.3, service_load", "4.4, service_load"})
-  void should_find_every_plugin_with_its_version(String connect, String discovery)
-      throws IOException {
-    requireEveryPlugin(connect, discovery);
+  @ValueSource(strings = {"4.1", "4.2", "4.3"})
+  @Tag("ci")
+  void should_find_every_plugin_on_older_workers(String connect) throws IOException {
+    requireEveryPlugin(connect, "service_load");
   }
 
   @ParameterizedTest
