@@ -111,9 +111,11 @@ class OutboxGuardPropertyTest {
                         .with("aggregate_id", key)
                         .with("event_type", event)
                         .with("payload", payload));
-    return Combinators.combine(texts, headers(), createdAt())
-        .as((row, headers, at) -> row.with("headers", headers).with("created_at", at).build())
-        .flatMap(row -> given().map(headers -> withHeaders(row, headers)));
+    // No flatMap: jqwik would cache a new generator for each row and search all of them each time.
+    return Combinators.combine(texts, headers(), createdAt(), given())
+        .as(
+            (row, headers, at, given) ->
+                withHeaders(row.with("headers", headers).with("created_at", at).build(), given));
   }
 
   private static SourceRecord withHeaders(SourceRecord row, Map<String, String> headers) {
@@ -147,11 +149,7 @@ class OutboxGuardPropertyTest {
   }
 
   private static Arbitrary<String> longText() {
-    // Repeating a short string is far cheaper for jqwik than generating each character.
-    return Combinators.combine(
-            Arbitraries.strings().withChars("aé€\ud83d\ude00 \"").ofMaxLength(10),
-            Arbitraries.integers().between(0, 250))
-        .as(String::repeat);
+    return Arbitraries.strings().withChars("aé€\ud83d\ude00 \"").ofMaxLength(2_500);
   }
 
   private static Arbitrary<String> headers() {

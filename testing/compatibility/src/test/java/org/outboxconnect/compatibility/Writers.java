@@ -79,7 +79,7 @@ final class Writers implements AutoCloseable {
               outbox,
               connection,
               count,
-              threads.scheduleWithFixedDelay(writeNext, 0, 20, TimeUnit.MILLISECONDS)));
+              threads.scheduleWithFixedDelay(writeNext, 0, 50, TimeUnit.MILLISECONDS)));
     }
   }
 

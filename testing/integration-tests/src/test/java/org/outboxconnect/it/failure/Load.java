@@ -18,12 +18,15 @@ import java.util.concurrent.TimeUnit;
 final class Load implements AutoCloseable {
 
   private static final Duration PAUSE = Duration.ofMillis(12);
+  private static final Duration IDLE_PAUSE = Duration.ofMillis(150);
+  private static final Duration FULL_RATE_FOR = Duration.ofSeconds(2);
 
   private final Plan plan;
   private final List<EventWriter> writers = new ArrayList<>();
   private final List<Future<?>> threads = new ArrayList<>();
   private final CountDownLatch stopped = new CountDownLatch(1);
   private final ExecutorService executor = Executors.newCachedThreadPool();
+  private volatile long fullRateUntil = System.nanoTime();
 
   Load(Plan plan, Database database, Ledger ledger, List<String> types) {
     this.plan = plan;
@@ -42,6 +45,14 @@ final class Load implements AutoCloseable {
                 return null;
               }));
     }
+  }
+
+  /**
+   * Keeps the writers at full rate for a moment, long enough for a fault that follows. Otherwise
+   * they slow down and leave the CPU to the servers that a fault has to restart.
+   */
+  void keepFullRate() {
+    fullRateUntil = System.nanoTime() + FULL_RATE_FOR.toNanos();
   }
 
   /** Throws what a writer has met with that is no outage. */
@@ -71,10 +82,14 @@ final class Load implements AutoCloseable {
     executor.shutdownNow();
   }
 
+  private Duration pause() {
+    return System.nanoTime() < fullRateUntil ? PAUSE : IDLE_PAUSE;
+  }
+
   private void write(int number) throws SQLException, InterruptedException {
     try (EventWriter writer = writers.get(number)) {
       int transaction = 0;
-      while (!stopped.await(PAUSE.toMillis(), TimeUnit.MILLISECONDS)) {
+      while (!stopped.await(pause().toMillis(), TimeUnit.MILLISECONDS)) {
         writer.run(plan.shape(number, transaction++));
       }
       for (int aggregate = 0; aggregate < writer.aggregates().size(); aggregate++) {

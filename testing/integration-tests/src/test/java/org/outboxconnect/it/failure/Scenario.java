@@ -128,6 +128,7 @@ final class Scenario implements AutoCloseable {
         PROGRESS,
         () -> {
           load.requireHealthy();
+          load.keepFullRate();
           return ledger.committedEvents() >= goal;
         });
   }
