@@ -29,7 +29,7 @@ import org.postgresql.PGConnection;
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class LostSlotChapterIT {
 
-  private static final Pattern PSQL = Pattern.compile("^ *(psql .*)$", Pattern.MULTILINE);
+  private static final Pattern PSQL = Pattern.compile("^ *(psql -v .*)$", Pattern.MULTILINE);
   private static final Pattern SQL = Pattern.compile("^((?:DO|SELECT) .*;)$", Pattern.MULTILINE);
   private static final String DELETE_ROWS = "-c outbox.keep_rows=false";
 
