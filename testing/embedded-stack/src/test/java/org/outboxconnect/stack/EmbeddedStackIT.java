@@ -67,6 +67,7 @@ class EmbeddedStackIT {
   }
 
   @Test
+  @Tag("soak") // in tier ci, ServerFaultsIT covers this
   void should_lead_the_workers_and_nobody_else_through_proxies_when_asked_to() throws Exception {
     try (EmbeddedStack stack = EmbeddedStack.builder().workersBehindProxies().start()) {
       long worker = stack.connect().worker(0).pid();

@@ -151,6 +151,7 @@ class ConnectClusterIT {
   }
 
   @Test
+  @Tag("soak") // in tier ci, ClusterFaultsIT covers this
   void should_move_the_task_when_its_worker_is_killed_and_take_the_worker_back() throws Exception {
     try (ConnectCluster cluster =
         cluster("moving-ticks")

@@ -32,6 +32,7 @@ import org.outboxconnect.stack.process.WorkFolder;
 class KafkaBrokerIT {
 
   @Test
+  @Tag("soak") // in tier ci, ServerFaultsIT covers this
   void should_keep_topics_and_records_when_killed_and_stopped_and_started_again() throws Exception {
     try (WorkFolder folder = WorkFolder.create();
         KafkaBroker broker = KafkaBroker.start(folder)) {

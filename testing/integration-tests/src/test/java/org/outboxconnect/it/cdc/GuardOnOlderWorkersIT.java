@@ -27,6 +27,7 @@ class GuardOnOlderWorkersIT {
   }
 
   @Nested
+  @Tag("soak")
   class When_the_worker_is_4_2 {
 
     @RegisterExtension static final CdcRoad ROAD = on("4.2");
@@ -38,6 +39,7 @@ class GuardOnOlderWorkersIT {
   }
 
   @Nested
+  @Tag("soak")
   class When_the_worker_is_4_3 {
 
     @RegisterExtension static final CdcRoad ROAD = on("4.3");

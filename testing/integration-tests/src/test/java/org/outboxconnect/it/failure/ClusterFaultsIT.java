@@ -34,6 +34,7 @@ class ClusterFaultsIT {
   }
 
   @Nested
+  @Tag("soak")
   class With_polling {
 
     @RegisterExtension static final CdcRoad ROAD = new CdcRoad(ClusterFaultsIT::withShortTimers);

@@ -72,7 +72,7 @@ class ExactlyOnceKillsIT {
       int hits = 0;
       int kills = 0;
       while (kills < least || (hits < hitsNeeded && kills < most)) {
-        hits += leavesUncommitted(uncommitted, committed) ? 1 : 0;
+        hits += leavesUncommitted(writer, uncommitted, committed) ? 1 : 0;
         kills++;
       }
       double rate = writer.rate();
@@ -91,7 +91,8 @@ class ExactlyOnceKillsIT {
   }
 
   /** Kills the worker in the middle of a transaction and starts it again. */
-  private static boolean leavesUncommitted(IsolatedReader uncommitted, IsolatedReader committed) {
+  private static boolean leavesUncommitted(
+      SteadyWriter writer, IsolatedReader uncommitted, IsolatedReader committed) {
     int before = committed.count();
     long start = committed.position();
     Wait.require(
@@ -106,8 +107,7 @@ class ExactlyOnceKillsIT {
     worker.kill();
     assertThat(worker.alive()).isFalse();
     long end = uncommitted.position();
-    worker.launch();
-    worker.awaitReady();
+    writer.pauseDuring(worker::start); // leaves the CPU to the worker
     Wait.require(
         "the end of the killed transaction",
         Duration.ofMinutes(2),

@@ -25,6 +25,7 @@ class PromotionIT {
   private static final List<OutboxMode> MODES = List.of(OutboxMode.TRANSIENT, OutboxMode.RETAINED);
 
   @Nested
+  @Tag("soak")
   class On_17 {
     @RegisterExtension static final CdcRoad ROAD = new CdcRoad(builder -> builder.postgres(17));
 

@@ -24,6 +24,7 @@ final class SteadyWriter implements AutoCloseable {
   private final Thread thread = new Thread(this::run, "steady-writer");
   private final long start = System.nanoTime();
   private volatile boolean closing;
+  private volatile boolean paused;
   private volatile Exception failure;
 
   private SteadyWriter(Connection service, String aggregateType, int perSecond) {
@@ -47,7 +48,9 @@ final class SteadyWriter implements AutoCloseable {
     try (service) {
       for (long moment = start; !closing; moment += pauseNanos) {
         LockSupport.parkNanos(moment - System.nanoTime());
-        writeOnce();
+        if (!paused) {
+          writeOnce();
+        }
       }
     } catch (SQLException | RuntimeException e) {
       failure = e; // or the test would take what was written before for all of it
@@ -69,6 +72,16 @@ final class SteadyWriter implements AutoCloseable {
     service.commit();
     synchronized (this) {
       events.forEach(event -> committed.add(event.id()));
+    }
+  }
+
+  /** Writes nothing while the action runs, and does not catch up afterwards. */
+  void pauseDuring(Runnable action) {
+    paused = true;
+    try {
+      action.run();
+    } finally {
+      paused = false;
     }
   }
 
