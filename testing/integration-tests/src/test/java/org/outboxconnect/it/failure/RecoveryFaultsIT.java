@@ -50,7 +50,7 @@ class RecoveryFaultsIT {
   void startAnew() throws SQLException {
     ROAD.removeRelay();
     runAdminScripts();
-    ROAD.create(ROAD.quickConnector().with("heartbeat.interval.ms", "500"));
+    ROAD.create(ROAD.packagedConnector().with("heartbeat.interval.ms", "500"));
   }
 
   @Test
@@ -79,6 +79,11 @@ class RecoveryFaultsIT {
     try (ByHand writers = ByHand.start(ROAD, "dropped")) {
       writers.write(20);
       writers.awaitAll();
+      // Without a stored offset, Debezium would create a new slot instead of failing.
+      Wait.require(
+          "a stored offset",
+          CdcRoad.GENEROUS,
+          () -> !ROAD.rest().offsets(CONNECTOR).path("offsets").isEmpty());
       cutOff();
       ROAD.run("SELECT pg_drop_replication_slot('outbox')");
       writers.write(20);
