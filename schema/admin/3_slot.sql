@@ -23,6 +23,7 @@ DECLARE
   name text;
   missing text[] := '{}';
   slot record;
+  creation refcursor;
 BEGIN
   SET LOCAL search_path = pg_catalog; -- from here on nothing that others have made is used
 
@@ -93,11 +94,17 @@ BEGIN
 
     FOREACH name IN ARRAY missing LOOP
       -- With the failover flag (17 and later) a standby that syncs slots takes it over.
-      EXECUTE CASE
+      --
+      -- A cursor, not a plain EXECUTE. If another transaction changes the catalog meanwhile, for example by
+      -- creating a temporary table, the function returns with a different current resource owner. EXECUTE then
+      -- fails with "snapshot reference is not owned by resource owner" (XX000); FETCH restores the owner.
+      OPEN creation FOR EXECUTE CASE
         WHEN current_setting('server_version_num')::integer >= 170000
         THEN 'SELECT pg_create_logical_replication_slot($1, ''pgoutput'', false, false, true)'
         ELSE 'SELECT pg_create_logical_replication_slot($1, ''pgoutput'')'
       END USING name;
+      FETCH creation INTO slot;
+      CLOSE creation;
     END LOOP;
     SET LOCAL ROLE outbox_owner;
     FOREACH home IN ARRAY marks_of LOOP
