@@ -1,5 +1,6 @@
 package org.outboxconnect.connect;
 
+import java.util.Comparator;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +13,10 @@ import org.jspecify.annotations.Nullable;
  */
 record Event(
     long position, String id, @Nullable String aggregateType, @Nullable String aggregateId) {
+
+  /** By position. The ID distinguishes events that share one after a sequence reset. */
+  static final Comparator<Event> ORDER =
+      Comparator.comparingLong(Event::position).thenComparing(Event::id);
 
   /** What events must share to wait for each other; as the query puts it together. */
   String aggregate() {

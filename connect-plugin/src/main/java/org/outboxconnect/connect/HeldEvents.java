@@ -4,12 +4,12 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.outboxconnect.connect.ParkedTable.Parked;
 import org.outboxconnect.connect.ParkedTable.State;
@@ -64,7 +64,7 @@ final class HeldEvents {
   private final ParkedTable table;
   private final boolean laterEventsWait;
   private final int mostAttempts;
-  private final NavigableMap<Long, Held> held = new TreeMap<>();
+  private final NavigableMap<Event, Held> held = new TreeMap<>(Event.ORDER);
   private final Map<String, Long> firstOfAggregate = new HashMap<>();
   private long nextLookNanos = System.nanoTime();
 
@@ -75,8 +75,8 @@ final class HeldEvents {
     this.mostAttempts = config.attempts();
   }
 
-  /** Their positions, to be left out when reading on. */
-  Collection<Long> positions() {
+  /** The events, to be left out when reading on. */
+  Collection<Event> events() {
     return held.keySet();
   }
 
@@ -99,7 +99,7 @@ final class HeldEvents {
    * been read by an earlier session, and comes first.
    */
   boolean isFull(ReadWindow window) {
-    return held.size() >= MOST && window.hasReached(held.lastKey());
+    return held.size() >= MOST && window.hasReached(held.lastKey().position());
   }
 
   /**
@@ -113,16 +113,15 @@ final class HeldEvents {
       return false;
     }
     nextLookNanos = System.nanoTime() + LOOK_NANOS;
-    Set<Long> there = new HashSet<>();
+    Set<Event> there = new TreeSet<>(Event.ORDER);
     for (Parked parked : table.load(buckets)) {
-      there.add(parked.event().position());
-      Held known = held.get(parked.event().position());
+      there.add(parked.event());
+      Held known = held.get(parked.event());
       if (known == null || (parked.state() == State.RELEASED && !known.onItsWay)) {
         hold(heldAs(parked));
       }
     }
-    boolean freed =
-        held.values().removeIf(one -> !one.onItsWay && !there.contains(one.event.position()));
+    boolean freed = held.values().removeIf(one -> !one.onItsWay && !there.contains(one.event));
     if (freed) {
       findFirsts();
     }
@@ -136,7 +135,7 @@ final class HeldEvents {
   }
 
   private void hold(Held one) {
-    boolean isNew = held.put(one.event.position(), one) == null;
+    boolean isNew = held.put(one.event, one) == null;
     if (laterEventsWait) {
       firstOfAggregate.merge(one.event.aggregate(), one.event.position(), Math::min);
     }
@@ -170,7 +169,7 @@ final class HeldEvents {
   List<EventRow> beginAttempts(List<EventRow> rows) throws SQLException {
     List<EventRow> begun = new ArrayList<>();
     for (EventRow row : rows) {
-      Held one = held.get(row.event().position());
+      Held one = held.get(row.event());
       if (one == null) {
         continue;
       }
@@ -188,7 +187,7 @@ final class HeldEvents {
 
   /** The event is sent; if it is held, nothing is done with it until its outcome is known. */
   void sent(Event event) {
-    Held one = held.get(event.position());
+    Held one = held.get(event);
     if (one != null) {
       one.onItsWay = true;
     }
@@ -207,7 +206,7 @@ final class HeldEvents {
   }
 
   private Held heldOrNew(Event event, int attempts, State state) {
-    Held known = held.get(event.position());
+    Held known = held.get(event);
     if (known != null) {
       return known;
     }
@@ -247,11 +246,10 @@ final class HeldEvents {
     if (held.isEmpty()) {
       return false;
     }
-    List<Event> freed =
-        events.stream().filter(event -> held.containsKey(event.position())).toList();
+    List<Event> freed = events.stream().filter(held::containsKey).toList();
     if (!freed.isEmpty()) {
       table.delete(freed);
-      freed.forEach(event -> held.remove(event.position()));
+      freed.forEach(held::remove);
       findFirsts();
     }
     return !freed.isEmpty();

@@ -47,6 +47,13 @@ final class Horizon {
     return position;
   }
 
+  /** Discards what was learned before the sequence was reset. */
+  void reset() {
+    position = Long.MIN_VALUE;
+    candidate = Long.MIN_VALUE;
+    writers = Set.of();
+  }
+
   /** Looks whether it has moved. */
   void look() throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(look)) {

@@ -1,6 +1,5 @@
 package org.outboxconnect.connect;
 
-import java.sql.Array;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -43,12 +42,16 @@ final class OutboxReader {
    */
   private static final String SENDABLE =
       """
-      position > ? AND position NOT IN (SELECT unnest(?::bigint[]))
+      position > ? AND (position, id) NOT IN (SELECT * FROM unnest(?::bigint[], ?::uuid[]))
       AND (position >= ((SELECT jsonb_object(?::text[], ?::bigint[]::text[]))
         ->> concat_ws(' ', aggregate_type, aggregate_id))::bigint) IS NOT TRUE
       AND %s = ANY (?)
       """
           .formatted(Buckets.ofColumn("aggregate_id"));
+
+  /** IS TRUE prevents a join, which could start by reading all unpublished rows. */
+  private static final String CHOSEN =
+      "position = ANY (?) AND (id IN (SELECT unnest(?::uuid[]))) IS TRUE";
 
   /**
    * So many rows at first, and twice as many after each batch that wasn't cut: all are rendered.
@@ -73,7 +76,7 @@ final class OutboxReader {
   OutboxReader(Connection connection, OutboxTable table, boolean createdAt) throws SQLException {
     this.connection = connection;
     this.sendable = connection.prepareStatement(rows(table, createdAt, SENDABLE));
-    this.chosen = connection.prepareStatement(rows(table, createdAt, "position = ANY (?)"));
+    this.chosen = connection.prepareStatement(rows(table, createdAt, CHOSEN));
   }
 
   private static String rows(OutboxTable table, boolean createdAt, String condition) {
@@ -85,20 +88,20 @@ final class OutboxReader {
    * The next events that may be sent.
    *
    * @param after position from which on to look
-   * @param except positions beyond it that are known already
+   * @param except events beyond it that are known already
    * @param waiting aggregates whose events have to wait, and from which position on
    * @param buckets those that are ours
    * @param most how many rows at most
    */
-  Batch read(long after, Long[] except, Map<String, Long> waiting, Integer[] buckets, int most)
+  Batch read(long after, List<Event> except, Map<String, Long> waiting, Integer[] buckets, int most)
       throws SQLException {
     int rowsWanted = Math.min(limit, most);
     sendable.setLong(1, after);
-    sendable.setArray(2, connection.createArrayOf("bigint", except));
-    sendable.setArray(3, connection.createArrayOf("text", waiting.keySet().toArray()));
-    sendable.setArray(4, connection.createArrayOf("bigint", waiting.values().toArray()));
-    sendable.setArray(5, connection.createArrayOf("integer", buckets));
-    sendable.setInt(6, rowsWanted);
+    setEvents(sendable, 2, except);
+    sendable.setArray(4, connection.createArrayOf("text", waiting.keySet().toArray()));
+    sendable.setArray(5, connection.createArrayOf("bigint", waiting.values().toArray()));
+    sendable.setArray(6, connection.createArrayOf("integer", buckets));
+    sendable.setInt(7, rowsWanted);
     List<EventRow> rows = rowsOf(sendable);
     boolean cut = bytesOf(rows) >= MOST_BYTES;
     limit = cut ? Math.max(1, rows.size()) : Math.min(most, 2 * rowsWanted);
@@ -115,11 +118,18 @@ final class OutboxReader {
     if (events.isEmpty()) {
       return List.of();
     }
-    Array positions =
-        connection.createArrayOf("bigint", events.stream().map(Event::position).toArray());
-    chosen.setArray(1, positions);
-    chosen.setInt(2, events.size());
+    setEvents(chosen, 1, events);
+    chosen.setInt(3, events.size());
     return rowsOf(chosen);
+  }
+
+  /** Binds the positions to parameter {@code index}, and the IDs to the next one. */
+  private void setEvents(PreparedStatement statement, int index, List<Event> events)
+      throws SQLException {
+    statement.setArray(
+        index, connection.createArrayOf("bigint", events.stream().map(Event::position).toArray()));
+    statement.setArray(
+        index + 1, connection.createArrayOf("uuid", events.stream().map(Event::id).toArray()));
   }
 
   private static List<EventRow> rowsOf(PreparedStatement statement) throws SQLException {

@@ -5,7 +5,7 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
-import org.apache.kafka.connect.errors.ConnectException;
+import java.util.Optional;
 import org.outboxconnect.connect.internal.PeekingSocketFactory;
 import org.postgresql.PGConnection;
 import org.slf4j.Logger;
@@ -26,6 +26,20 @@ final class OutboxSession implements AutoCloseable {
       WHERE published_at IS NULL AND position = ANY (?) AND (id IN (SELECT unnest(?::uuid[]))) IS TRUE
       """;
 
+  /**
+   * A commit waits for the disk and for synchronous standbys only if its transaction wrote WAL. An
+   * insert that is rolled back to a savepoint counts, and logical decoding discards it.
+   */
+  private static final String FLUSH =
+      """
+      BEGIN;
+      SAVEPOINT flush;
+      INSERT INTO %s (event_id, aggregate_type, aggregate_id, reason, state)
+      VALUES (gen_random_uuid(), '', '', '', 'parked');
+      ROLLBACK TO flush;
+      COMMIT
+      """;
+
   private static final Logger LOG = LoggerFactory.getLogger(OutboxSession.class);
 
   private final Connection connection;
@@ -42,16 +56,18 @@ final class OutboxSession implements AutoCloseable {
    * Opens the session.
    *
    * @throws SQLException if the database can't be reached, or is a standby
-   * @throws ConnectException if there's a pooler between, or no outbox
+   * @throws UnusableTableException if there's a pooler between, or no outbox
    */
   static OutboxSession open(PollingConfig config) throws SQLException {
     Connection connection = DatabaseSettings.connect(config, config.notifyEnabled());
     try {
-      List<Problem> problems = TableCheck.problems(connection, config);
+      List<Problem> problems = problems(connection, config);
       if (!problems.isEmpty()) {
-        throw problems.get(0).asException();
+        throw new UnusableTableException(problems.get(0));
       }
-      OutboxTable table = OutboxTable.find(connection, config.table()).orElseThrow();
+      OutboxTable table =
+          OutboxTable.find(connection, config.table())
+              .orElseThrow(() -> new UnusableTableException(TableCheck.NO_TABLE));
       if (config.notifyEnabled()) {
         try (Statement statement = connection.createStatement()) {
           statement.execute("LISTEN \"%s\"".formatted(table.channel()));
@@ -61,6 +77,35 @@ final class OutboxSession implements AutoCloseable {
     } catch (SQLException | RuntimeException e) {
       closeQuietly(connection);
       throw e;
+    }
+  }
+
+  private static List<Problem> problems(Connection connection, PollingConfig config)
+      throws SQLException {
+    try {
+      return TableCheck.problems(connection, config);
+    } catch (SQLException e) {
+      if (!Problem.concernsTable(e)) {
+        throw e;
+      }
+      return List.of(Problem.of(e)); // for example, dropped between two queries of the check
+    }
+  }
+
+  /**
+   * Repeats the checks of {@link #open}. A missing trigger only delays events, so it is logged.
+   *
+   * @throws UnusableTableException if a check fails, or the table was replaced
+   */
+  void verify(PollingConfig config) throws SQLException {
+    for (Problem problem : problems(connection, config)) {
+      if (!problem.key().equals(PollingConfig.NOTIFY_CONFIG)) {
+        throw new UnusableTableException(problem);
+      }
+      LOG.warn("Polling without notifications: {}", problem.text());
+    }
+    if (!OutboxTable.find(connection, config.table()).equals(Optional.of(table))) {
+      throw table.replaced();
     }
   }
 
@@ -92,10 +137,16 @@ final class OutboxSession implements AutoCloseable {
     }
   }
 
-  /** Only a transaction that has written something waits for the disk. */
   private void flush() throws SQLException {
     try (Statement statement = connection.createStatement()) {
-      statement.execute("SELECT pg_logical_emit_message(true, 'outbox-polling', '')");
+      try {
+        statement.execute(FLUSH.formatted(table.parked()));
+      } catch (SQLException e) {
+        if (Problem.concernsTable(e)) {
+          statement.execute("ROLLBACK"); // verify still needs the session
+        }
+        throw e;
+      }
     }
   }
 

@@ -42,6 +42,12 @@ record OutboxTable(long oid, String name, @Nullable String sequence, String park
     }
   }
 
+  /** The failure of a session that finds another table or sequence under these names. */
+  UnusableTableException replaced() {
+    return new UnusableTableException(
+        new Problem(PollingConfig.TABLE_CONFIG, "Table %s was replaced.".formatted(name)));
+  }
+
   /** The channel on which outbox_notify wakes the relay. */
   String channel() {
     return "outbox." + oid;

@@ -55,8 +55,15 @@ public final class PollingOutboxSource extends SourceConnector {
       it then logs an error and reads nothing new, of any aggregate, until some are released or \
       discarded.
 
-      Positions must never go back under a running task: stop the connector before `TRUNCATE … \
-      RESTART IDENTITY` or `setval`.
+      A running task continues after `TRUNCATE … RESTART IDENTITY`, `ALTER SEQUENCE … RESTART` and \
+      `setval`. Events are sent in the order of their positions, so let the relay catch up before \
+      you lower the sequence. If the sequence regains its previous value between a `setval` and the \
+      next poll, events with reused positions can arrive out of order and up to 10 seconds late.
+
+      Every 10 seconds, a task checks the table, its index, its sequence and the privileges again. \
+      If a check fails or the table is missing, the task logs a warning, sends nothing and retries \
+      for one minute. Then it fails with the cause. It continues with a table that is dropped and \
+      recreated within that minute.
 
       A failover keeps these promises with synchronous replication, for which the relay waits even \
       if writers don't. With asynchronous replication, events may have been sent whose \

@@ -1,6 +1,7 @@
 package org.outboxconnect.connect;
 
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -35,14 +36,31 @@ public final class PollingOutboxTask extends SourceTask {
   private static final Set<String> PASSING = Set.of("08", "53", "57", "58", "40");
 
   private final RelayCounters counters = new RelayCounters();
+  private final Duration checkInterval;
+  private final Duration gracePeriod;
   private PollingConfig config;
   private int index;
   private int count;
   private @Nullable Relay relay;
   private boolean isAway;
+  private boolean hasRelayed;
+  private @Nullable Long unusableSinceNanos;
 
   /** Called by Connect. */
-  public PollingOutboxTask() {}
+  public PollingOutboxTask() {
+    this(Duration.ofSeconds(10), Duration.ofMinutes(1));
+  }
+
+  /**
+   * Creates a task with other timers.
+   *
+   * @param checkInterval how often the table is checked and read from its first position
+   * @param gracePeriod how long a running task waits for its table to become usable again
+   */
+  PollingOutboxTask(Duration checkInterval, Duration gracePeriod) {
+    this.checkInterval = checkInterval;
+    this.gracePeriod = gracePeriod;
+  }
 
   @Override
   public void start(Map<String, String> settings) {
@@ -62,11 +80,17 @@ public final class PollingOutboxTask extends SourceTask {
   public synchronized @Nullable List<SourceRecord> poll() throws InterruptedException {
     try {
       if (relay == null) {
-        relay = Relay.open(config, Buckets.ofTask(index, count), counters);
+        relay = Relay.open(config, Buckets.ofTask(index, count), counters, checkInterval);
         LOG.info("Relaying {} as task {} of {}", DatabaseSettings.describe(config), index, count);
         isAway = false;
+        hasRelayed = true;
+        unusableSinceNanos = null;
       }
       return relay.next();
+    } catch (UnusableTableException e) {
+      closeRelay();
+      awaitTable(e.problem());
+      return null;
     } catch (SQLException e) {
       closeRelay();
       if (!isPassing(e)) {
@@ -75,6 +99,24 @@ public final class PollingOutboxTask extends SourceTask {
       warnOnce(e);
       TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
       return null;
+    }
+  }
+
+  /** Recreating a table and granting its privileges takes several transactions. */
+  private void awaitTable(Problem problem) throws InterruptedException {
+    if (!hasRelayed) {
+      throw problem.asException();
+    }
+    if (unusableSinceNanos == null) {
+      unusableSinceNanos = System.nanoTime();
+      LOG.warn(
+          "Relaying is suspended, retrying for {} seconds: {}",
+          gracePeriod.toSeconds(),
+          problem.text());
+    } else if (System.nanoTime() - unusableSinceNanos >= gracePeriod.toNanos()) {
+      throw problem.asException();
+    } else {
+      TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
     }
   }
 

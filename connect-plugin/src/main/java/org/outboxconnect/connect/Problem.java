@@ -24,10 +24,15 @@ record Problem(String key, String text) {
           case "28000" -> DatabaseSettings.USER_CONFIG;
           case "3D000" -> DatabaseSettings.NAME_CONFIG;
           default ->
-              state.startsWith("42") ? PollingConfig.TABLE_CONFIG : DatabaseSettings.HOST_CONFIG;
+              concernsTable(failure) ? PollingConfig.TABLE_CONFIG : DatabaseSettings.HOST_CONFIG;
         };
     String hint = state.equals("08P01") ? POOLER : "";
     return new Problem(key, "%s (SQLSTATE %s)%s".formatted(failure.getMessage(), state, hint));
+  }
+
+  /** Whether a statement failed on a missing object or privilege (SQLSTATE class 42). */
+  static boolean concernsTable(SQLException failure) {
+    return String.valueOf(failure.getSQLState()).startsWith("42");
   }
 
   ConnectException asException() {

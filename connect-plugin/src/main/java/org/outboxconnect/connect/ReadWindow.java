@@ -2,9 +2,9 @@ package org.outboxconnect.connect;
 
 import java.util.Collection;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.Set;
-import java.util.TreeMap;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * How far the table has been read, and what was read and is not marked as published yet. A row that
@@ -12,7 +12,7 @@ import java.util.TreeMap;
  */
 final class ReadWindow {
 
-  private final NavigableMap<Long, Event> known = new TreeMap<>();
+  private final NavigableSet<Event> known = new TreeSet<>(Event.ORDER);
   private long settled = Long.MIN_VALUE;
   private long last = Long.MIN_VALUE;
   private long reached = Long.MIN_VALUE;
@@ -32,9 +32,9 @@ final class ReadWindow {
     return settled < last || settled == Long.MIN_VALUE;
   }
 
-  /** Their positions beyond {@link #settled}, which the next query has to leave out. */
-  Set<Long> knownBeyond() {
-    return known.tailMap(settled, false).keySet();
+  /** Those beyond {@link #settled}, which the next query has to leave out. */
+  Stream<Event> knownBeyond() {
+    return known.stream().filter(event -> event.position() > settled);
   }
 
   /** Whether all rows that could be there up to this one have been read once. */
@@ -45,18 +45,17 @@ final class ReadWindow {
   /** Whether no earlier event of its aggregate is unread, or on its way. */
   boolean isNext(Event event) {
     return hasReached(event.position())
-        && known.headMap(event.position(), false).values().stream()
-            .noneMatch(event::isOfSameAggregate);
+        && known.headSet(event, false).stream().noneMatch(event::isOfSameAggregate);
   }
 
   /** These are known from now on. */
   void add(Event event) {
-    known.put(event.position(), event);
+    known.add(event);
   }
 
   /** These are marked, or held, and looked after elsewhere. */
   void remove(Collection<Event> events) {
-    events.forEach(event -> known.remove(event.position()));
+    events.forEach(known::remove);
   }
 
   /**
@@ -86,5 +85,11 @@ final class ReadWindow {
   void beginAnew() {
     rewind();
     reached = Long.MIN_VALUE;
+  }
+
+  /** Discards all positions after a sequence reset. Events in flight stay known. */
+  void reset() {
+    beginAnew();
+    last = Long.MIN_VALUE;
   }
 }

@@ -1,6 +1,7 @@
 package org.outboxconnect.connect;
 
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -8,6 +9,8 @@ import java.util.stream.Stream;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.smt.internal.guard.Violation;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Relays the events of some buckets as long as one session lives. When the session is lost, all
@@ -25,8 +28,7 @@ final class Relay implements AutoCloseable {
   /** Connect waits 5 seconds for all tasks of a worker. */
   private static final long LONGEST_FINISH_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  /** How soon events are found again that somebody has marked as unpublished. */
-  private static final long REWIND_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final Logger LOG = LoggerFactory.getLogger(Relay.class);
 
   private final PollingConfig config;
   private final RelayCounters counters;
@@ -36,15 +38,21 @@ final class Relay implements AutoCloseable {
   private final Outcomes outcomes = new Outcomes();
   private final ReadWindow window = new ReadWindow();
   private final Horizon horizon;
+  private final SequenceWatch sequence;
   private final HeldEvents held;
   private final OutboxReader reader;
   private final EventRecords records;
   private final List<Event> published = new ArrayList<>();
   private long nextHorizonNanos = System.nanoTime();
-  private long nextRewindNanos = System.nanoTime() + REWIND_NANOS;
+  private final long checkIntervalNanos;
+  private long nextCheckNanos;
 
   private Relay(
-      PollingConfig config, OutboxSession session, Buckets buckets, RelayCounters counters)
+      PollingConfig config,
+      OutboxSession session,
+      Buckets buckets,
+      RelayCounters counters,
+      Duration checkInterval)
       throws SQLException {
     this.config = config;
     this.counters = counters;
@@ -52,6 +60,9 @@ final class Relay implements AutoCloseable {
     this.buckets = buckets;
     this.pace = config.pace();
     this.horizon = new Horizon(session.connection(), session.table());
+    this.sequence = new SequenceWatch(session.connection(), session.table());
+    this.checkIntervalNanos = checkInterval.toNanos();
+    this.nextCheckNanos = System.nanoTime() + checkIntervalNanos;
     this.held =
         new HeldEvents(new ParkedTable(session.connection(), session.table()), config, counters);
     this.reader =
@@ -59,21 +70,44 @@ final class Relay implements AutoCloseable {
     this.records = new EventRecords(session.table(), config.rules(), config.headers(), outcomes);
   }
 
-  /** Opens a session and what lives on it. */
-  static Relay open(PollingConfig config, Buckets buckets, RelayCounters counters)
+  /**
+   * Opens a session and what lives on it.
+   *
+   * @param checkInterval how often the table is checked and read from its first position
+   */
+  static Relay open(
+      PollingConfig config, Buckets buckets, RelayCounters counters, Duration checkInterval)
       throws SQLException {
     OutboxSession session = OutboxSession.open(config);
     counters.sessions.increment();
     try {
-      return new Relay(config, session, buckets, counters);
+      return new Relay(config, session, buckets, counters, checkInterval);
     } catch (SQLException | RuntimeException e) {
       session.close();
+      if (e instanceof SQLException failure && Problem.concernsTable(failure)) {
+        throw new UnusableTableException(Problem.of(failure)); // changed since its check
+      }
       throw e;
     }
   }
 
-  /** The next records, or null if none came within a moment. */
+  /**
+   * The next records, or null if none came within a moment.
+   *
+   * @throws UnusableTableException if the table was dropped or replaced, or fails its check
+   */
   @Nullable List<SourceRecord> next() throws SQLException, InterruptedException {
+    try {
+      return poll();
+    } catch (SQLException e) {
+      if (Problem.concernsTable(e)) {
+        session.verify(config);
+      }
+      throw e;
+    }
+  }
+
+  private @Nullable List<SourceRecord> poll() throws SQLException, InterruptedException {
     settle(0);
     if (!hasRoom()) {
       settle(LONGEST_WAIT_MILLIS);
@@ -127,8 +161,14 @@ final class Relay implements AutoCloseable {
     if (config.notifyEnabled()) {
       session.forgetNotifications(); // the query will see what they tell of
     }
-    List<EventRow> rows = new ArrayList<>(held.beginAttempts(reader.read(held.due(window))));
+    List<EventRow> due = reader.read(held.due(window));
     OutboxReader.Batch batch = readOn();
+    // After the queries: a reset just before them makes them miss the first of the new rows.
+    if (sequence.wasReset()) {
+      restartFromFirstPosition();
+      return List.of();
+    }
+    List<EventRow> rows = new ArrayList<>(held.beginAttempts(due));
     rows.addAll(batch.rows());
     pace.read(!rows.isEmpty() || !published.isEmpty());
     if (!batch.last()) {
@@ -136,6 +176,14 @@ final class Relay implements AutoCloseable {
     }
     mark(!rows.isEmpty());
     return recordsOf(rows);
+  }
+
+  private void restartFromFirstPosition() throws SQLException {
+    LOG.info("The sequence of {} was reset; reading from the start", session.table().name());
+    horizon.reset();
+    window.reset();
+    held.refresh(buckets.owned(), true);
+    pace.hurry();
   }
 
   /**
@@ -155,9 +203,11 @@ final class Relay implements AutoCloseable {
     boolean freed = held.refresh(buckets.owned(), more);
     if (more || freed) {
       window.beginAnew();
-    } else if (System.nanoTime() - nextRewindNanos >= 0) {
-      window.rewind();
-      nextRewindNanos = System.nanoTime() + REWIND_NANOS;
+    }
+    if (System.nanoTime() - nextCheckNanos >= 0) {
+      session.verify(config);
+      window.rewind(); // finds rows that were unmarked, or written after an undetected setval
+      nextCheckNanos = System.nanoTime() + checkIntervalNanos;
     }
     if (window.isBehind() && System.nanoTime() - nextHorizonNanos >= 0) {
       horizon.look();
@@ -173,8 +223,7 @@ final class Relay implements AutoCloseable {
     OutboxReader.Batch batch =
         reader.read(
             window.settled(),
-            Stream.concat(window.knownBeyond().stream(), held.positions().stream())
-                .toArray(Long[]::new),
+            Stream.concat(window.knownBeyond(), held.events().stream()).toList(),
             held.waiting(),
             buckets.owned(),
             config.batchSize());

@@ -9,8 +9,16 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.postgresql.PGConnection;
 
-/** Whether the database has all that the relay needs, asked when it is set up and at each start. */
+/**
+ * Whether the database has all that the relay needs, checked at validation, at each start and
+ * periodically.
+ */
 final class TableCheck {
+
+  static final Problem NO_TABLE =
+      new Problem(
+          PollingConfig.TABLE_CONFIG,
+          "No such table for this login. [Hint: write schema.table; the outbox migrations create it]");
 
   private static final String RUN_ROLES =
       "[Hint: run schema/admin/1_roles.sql after all migrations, and make the login a member of outbox_poller]";
@@ -80,10 +88,7 @@ final class TableCheck {
     }
     Optional<OutboxTable> table = OutboxTable.find(connection, config.table());
     if (table.isEmpty()) {
-      return List.of(
-          new Problem(
-              PollingConfig.TABLE_CONFIG,
-              "No such table for this login. [Hint: write schema.table; the outbox migrations create it]"));
+      return List.of(NO_TABLE);
     }
     TableCheck check = new TableCheck(connection, table.get());
     return Stream.of(check.ofTable(), check.ofSequence(), check.ofParked(), check.ofTrigger(config))

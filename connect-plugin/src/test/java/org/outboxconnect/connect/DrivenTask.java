@@ -23,7 +23,7 @@ final class DrivenTask implements AutoCloseable {
   private static final Duration GENEROUS = Duration.ofSeconds(30);
 
   private final Metrics worker = new Metrics();
-  private final PollingOutboxTask task = new PollingOutboxTask();
+  private final PollingOutboxTask task;
   private final Set<SourceRecord> onTheirWay = Collections.newSetFromMap(new IdentityHashMap<>());
 
   DrivenTask(Map<String, String> settings) {
@@ -31,6 +31,11 @@ final class DrivenTask implements AutoCloseable {
   }
 
   DrivenTask(Map<String, String> settings, int index, int count) {
+    this(new PollingOutboxTask(), settings, index, count);
+  }
+
+  DrivenTask(PollingOutboxTask task, Map<String, String> settings, int index, int count) {
+    this.task = task;
     PollingOutboxSource connector = new PollingOutboxSource();
     connector.start(settings);
     Map<String, String> own = connector.taskConfigs(count).get(index);

@@ -70,6 +70,24 @@ class SurroundingsIT {
   }
 
   @Test
+  void should_show_nothing_to_other_slots_when_it_flushes_the_wal() throws Exception {
+    database.write("a", "1");
+    database.run(
+        "CREATE PUBLICATION neighbour FOR ALL TABLES",
+        "SELECT pg_create_logical_replication_slot('neighbour', 'pgoutput', true)");
+    try (DrivenTask task = new DrivenTask(database.settings())) {
+      task.await(1);
+
+      assertThat(
+              database.texts(
+                  "SELECT chr(get_byte(data, 0)) FROM pg_logical_slot_get_binary_changes('neighbour', NULL, NULL, 'proto_version', '1', 'publication_names', 'neighbour', 'messages', 'true')"))
+          .isEmpty();
+    } finally {
+      database.run("SELECT pg_drop_replication_slot('neighbour')");
+    }
+  }
+
+  @Test
   void should_relay_when_database_schema_and_table_have_odd_names() throws Exception {
     String name = "My shop?-$&a=%";
     String table = "\"Odd ?\".\"Out %s\"";
