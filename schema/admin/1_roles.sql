@@ -106,7 +106,9 @@ BEGIN
       WHERE relowner = former_owner
         AND (oid IN (outbox, parked)
              OR oid IN (SELECT inhrelid FROM pg_inherits WHERE inhparent = outbox)
-             OR relnamespace = ANY (homes) AND relname IN ('outbox_marks', 'outbox_partition_ends'))
+             OR relnamespace = ANY (homes) AND relname IN (
+               'outbox_marks', 'outbox_partition_ends', 'outbox_registry', 'outbox_shards', 'outbox_slots', 'outbox_fallback',
+               'outbox_heartbeat', 'outbox_status'))
     LOOP
       EXECUTE format('ALTER TABLE %s OWNER TO outbox_owner', name);
     END LOOP;
@@ -144,14 +146,28 @@ BEGIN
     EXECUTE format('GRANT SELECT, INSERT, UPDATE, DELETE ON %s TO outbox_housekeeper', name);
   END LOOP;
   FOR name IN
-    SELECT oid::regprocedure FROM pg_proc
-    WHERE pronamespace = ANY (homes) AND proowner = 'outbox_owner'::regrole AND proname IN (
-      'outbox_cleanup', 'outbox_mark_published', 'outbox_check_arguments', 'outbox_is_outbox', 'outbox_relay_obstacle',
-      'outbox_shard_obstacle', 'outbox_filter_obstacle', 'outbox_shard_name', 'outbox_shard_filter', 'outbox_confirmed',
-      'outbox_last_position', 'outbox_publication_entry', 'outbox_baseline', 'outbox_start_marks',
-      'outbox_release', 'outbox_discard', 'outbox_need_parked_table', 'outbox_parked_table')
+    SELECT oid::regclass FROM pg_class
+    WHERE relnamespace = ANY (homes) AND relname IN ('outbox_registry', 'outbox_status') AND relowner = 'outbox_owner'::regrole
   LOOP
-    EXECUTE format('GRANT EXECUTE ON FUNCTION %s TO outbox_housekeeper', name);
+    EXECUTE format('GRANT SELECT ON %s TO outbox_relay, outbox_poller, outbox_monitor, outbox_housekeeper', name);
+  END LOOP;
+  FOR name IN
+    SELECT format('GRANT EXECUTE ON FUNCTION %s TO %s', oid::regprocedure, grantees)
+    FROM pg_proc JOIN (VALUES
+      ('outbox_housekeeper', '{
+        outbox_cleanup, outbox_mark_published, outbox_mark_rows, outbox_entry, outbox_check_arguments, outbox_is_outbox,
+        outbox_relay_obstacle, outbox_shard_obstacle, outbox_filter_obstacle, outbox_shard_name, outbox_shard_filter,
+        outbox_confirmed, outbox_last_position, outbox_publication_entry, outbox_baseline, outbox_start_marks,
+        outbox_release, outbox_discard, outbox_need_parked_table, outbox_parked_table, outbox_clear_gap}'::name[]),
+      ('outbox_relay', '{
+        outbox_beat, outbox_note_gap, outbox_cdc_check, outbox_cdc_register, outbox_cdc_confirm, outbox_cdc_undecodable,
+        outbox_cdc_fallback, outbox_cdc_delivered, outbox_cdc_messages_until}'),
+      ('outbox_poller', '{outbox_polling_register}'),
+      ('outbox_relay, outbox_poller, outbox_monitor, outbox_housekeeper', '{outbox_read_status}')
+    ) AS privilege (grantees, functions) ON proname = ANY (functions)
+    WHERE pronamespace = ANY (homes) AND proowner = 'outbox_owner'::regrole
+  LOOP
+    EXECUTE name;
   END LOOP;
 
   PERFORM set_config('search_path', callers_path, true);

@@ -1,5 +1,5 @@
--- The publication "outbox", or that of setting outbox.publication_name: inserts into the outbox, nothing
--- else. Before the slot, because a slot decodes with the publication as it was when the event was
+-- The outbox's registered publication, or that of setting outbox.publication_name: inserts into the outbox and
+-- the heartbeat table, nothing else. Before the slot, because a slot decodes with the publication as it was when the event was
 -- written. May be repeated; for a further outbox it adds the table.
 --
 -- With setting outbox.shards = 3, the publications "outbox_3_0" to "outbox_3_2", each with a third of the
@@ -14,9 +14,11 @@ DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
   setting CONSTANT text := coalesce(nullif(pg_catalog.current_setting('outbox.table_name', true), ''), 'outbox');
   outbox CONSTANT regclass := pg_catalog.to_regclass(setting);
-  publication_name CONSTANT text :=
-    coalesce(nullif(pg_catalog.current_setting('outbox.publication_name', true), ''), 'outbox');
-  shards CONSTANT integer := coalesce(nullif(pg_catalog.current_setting('outbox.shards', true), ''), '1');
+  publication_name text := nullif(pg_catalog.current_setting('outbox.publication_name', true), '');
+  shards integer := nullif(pg_catalog.current_setting('outbox.shards', true), '');
+  home regnamespace;
+  registered record;
+  heartbeat regclass;
   publication pg_catalog.pg_publication;
   name text;
   filter text;
@@ -34,6 +36,20 @@ BEGIN
       HINT = 'Run migrations/outbox first, or set search_path or outbox.table_name to the schema that holds it.';
   END IF;
   SELECT relkind = 'p' INTO STRICT is_partitioned FROM pg_class WHERE oid = outbox;
+
+  -- The schema in which the migrations ran. A database can have several.
+  FOR home IN
+    SELECT pronamespace FROM pg_proc
+    WHERE proname = 'outbox_entry' AND proowner IN (to_regrole('outbox_owner'), (SELECT relowner FROM pg_class WHERE oid = outbox))
+  LOOP
+    EXECUTE format('SELECT * FROM %s.outbox_entry($1)', home) INTO registered USING outbox;
+    CONTINUE WHEN registered.outbox_table IS NULL;
+    publication_name := coalesce(publication_name, registered.publication_name);
+    shards := coalesce(shards, registered.shards);
+    heartbeat := to_regclass(home || '.outbox_heartbeat');
+  END LOOP;
+  publication_name := coalesce(publication_name, 'outbox');
+  shards := coalesce(shards, 1);
 
   -- PostgreSQL 14 knows no column lists. The columns left out are read by no relay, and decoding
   -- timestamps costs about a fifth of its throughput.
@@ -106,6 +122,13 @@ BEGIN
     ELSIF NOT publication.puballtables
           AND NOT EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = publication.oid AND prrelid = outbox) THEN
       EXECUTE format('ALTER PUBLICATION %I ADD TABLE %s %s%s', name, outbox, columns, ' WHERE ' || filter);
+    END IF;
+
+    IF heartbeat IS NOT NULL AND NOT EXISTS (
+      SELECT FROM pg_publication AS p
+      WHERE pubname = name AND (puballtables OR EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = p.oid AND prrelid = heartbeat)))
+    THEN
+      EXECUTE format('ALTER PUBLICATION %I ADD TABLE %s', name, heartbeat);
     END IF;
   END LOOP;
 

@@ -23,7 +23,10 @@ public enum SchemaScripts {
       "V1__outbox.sql",
       "V2__housekeeping.sql",
       "V3__partitions.sql",
-      "V4__polling.sql"),
+      "V4__polling.sql",
+      "V5__registry.sql",
+      "V6__slot_history.sql",
+      "V7__relays.sql"),
 
   /** Table {@code inbox}, its housekeeping and the tables of the consumer, for its database. */
   INBOX(

@@ -1,0 +1,484 @@
+-- What the relays tell the database, and what the database tells operators.
+--
+--   outbox_status     one row per outbox: its relay, the age of waiting events, and any problem
+--   outbox_set_relay  declares the relay of an outbox, and ends a switch between relays
+--   outbox_beat       writes a heartbeat
+--   outbox_cdc_…, outbox_polling_register  the only ways in which a connector's role can change the registry
+--
+-- Run it in one transaction, in the schema of V1. Then run the files in admin/ again: they grant the new
+-- privileges and publish the heartbeat table.
+
+CREATE TABLE outbox_heartbeat (
+  slot_name         text        NOT NULL,
+  beat_at           timestamptz NOT NULL,
+  lsn               pg_lsn      NOT NULL,
+  system_identifier bigint      NOT NULL,
+
+  CONSTRAINT outbox_heartbeat_pkey PRIMARY KEY (slot_name, beat_at, lsn)
+);
+
+COMMENT ON TABLE outbox_heartbeat IS
+  'Private: published rows that let a slot advance while its outboxes are idle. A slot that has confirmed lsn has been read up to beat_at.';
+
+DO $block$
+BEGIN
+  EXECUTE pg_catalog.replace($definitions$
+
+CREATE FUNCTION outbox_read_until(slot text) RETURNS timestamptz
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT max(beat.beat_at)
+  FROM outbox_home.outbox_heartbeat AS beat
+  JOIN pg_control_system() AS server USING (system_identifier)
+  JOIN pg_replication_slots AS s ON s.slot_name = slot AND s.database = current_database()
+  WHERE beat.slot_name = slot AND beat.lsn <= s.confirmed_flush_lsn
+$function$;
+
+COMMENT ON FUNCTION outbox_read_until(text) IS 'Private: the time of the newest heartbeat that a slot has confirmed.';
+
+CREATE FUNCTION outbox_beat(slot text DEFAULT 'outbox') RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  read_until CONSTANT timestamptz := outbox_home.outbox_read_until(slot);
+BEGIN
+  IF NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot AND database = current_database()) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'undefined_object',
+      MESSAGE = format('outbox_beat: slot "%s" does not exist in database %I.', slot, current_database()),
+      HINT = 'Pass the value of the connector''s slot.name.';
+  END IF;
+  DELETE FROM outbox_home.outbox_heartbeat WHERE slot_name = slot AND beat_at < read_until;
+  INSERT INTO outbox_home.outbox_heartbeat (slot_name, beat_at, lsn, system_identifier)
+  SELECT slot, clock_timestamp(), pg_current_wal_insert_lsn(), system_identifier FROM pg_control_system()
+  ON CONFLICT DO NOTHING;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_beat(text) IS
+  'Writes a heartbeat for a slot and prunes the older confirmed ones. OutboxCdcSource calls it; with Debezium''s own connector, call it from heartbeat.action.query.';
+
+CREATE FUNCTION outbox_is_published(outbox regclass, publication text) RETURNS boolean
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT EXISTS (
+    SELECT FROM pg_publication AS p
+    WHERE p.pubname = publication::name AND p.pubinsert
+      AND (p.puballtables OR EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = p.oid AND prrelid = outbox)))
+$function$;
+
+CREATE FUNCTION outbox_is_owned(outbox regclass) RETURNS boolean
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT EXISTS (SELECT FROM pg_class WHERE oid = outbox AND pg_has_role(relowner, 'USAGE'))
+$function$;
+
+CREATE FUNCTION outbox_set_relay(relay text, messages boolean DEFAULT NULL, outbox regclass DEFAULT 'outbox') RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+#variable_conflict use_variable
+DECLARE
+  abandoned text[];
+BEGIN
+  PERFORM outbox_home.outbox_check_arguments('outbox_set_relay'::text, 1, outbox);
+  IF relay IN ('cdc', 'polling', 'switching', 'unknown') IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('outbox_set_relay: expected cdc, polling, switching or unknown, found %L.', relay),
+      HINT = 'cdc is OutboxCdcSource. For Debezium''s own connector class, use unknown.';
+  END IF;
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  UPDATE outbox_home.outbox_registry AS entry
+  SET relay = relay,
+      relay_since = CASE WHEN entry.relay = relay THEN entry.relay_since ELSE now() END,
+      publication_entry = CASE WHEN relay IN ('cdc', 'switching') THEN entry.publication_entry END,
+      -- Open transactions can still commit messages after the function has changed.
+      messages_until = CASE
+        WHEN messages THEN 'infinity'
+        WHEN messages IS NULL AND entry.relay = relay THEN entry.messages_until
+        ELSE least(entry.messages_until, now() + interval '1 day') END
+  WHERE entry.outbox_table = outbox;
+  PERFORM outbox_home.outbox_regenerate(outbox);
+
+  -- Once OutboxCdcSource has left a slot, its records would make the slot look skipped or stalled.
+  abandoned := ARRAY(
+    SELECT shard.slot_name FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_slots AS known USING (slot_name)
+    WHERE known.relay_cluster IS NOT NULL
+    GROUP BY shard.slot_name
+    HAVING bool_or(shard.outbox_table = outbox) AND bool_and(shard.relay IN ('polling', 'unknown')));
+  UPDATE outbox_home.outbox_slots SET relay_publication = NULL, relay_cluster = NULL, relay_lsn = NULL WHERE slot_name = ANY (abandoned);
+  DELETE FROM outbox_home.outbox_heartbeat WHERE slot_name = ANY (abandoned);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_set_relay(text, boolean, regclass) IS
+  'Declares the relay of an outbox and regenerates its write functions. With polling or switching, every event stays in the table. messages => true declares that the relay reads logical decoding messages. The connectors of this project register themselves, but only this call ends switching.';
+
+CREATE FUNCTION outbox_polling_register(outbox regclass) RETURNS text
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  registered CONSTANT text := (outbox_home.outbox_entry(outbox)).relay;
+BEGIN
+  IF registered IS NULL THEN
+    RETURN NULL;
+  ELSIF NOT outbox_home.outbox_is_owned(outbox) THEN
+    RETURN format('%s does not belong to %I, so its relay cannot be registered. Run admin/1_roles.sql for it.', outbox, current_user);
+  ELSIF registered IN ('unknown', 'cdc') THEN
+    PERFORM outbox_home.outbox_set_relay(CASE registered WHEN 'cdc' THEN 'switching' ELSE 'polling' END::text, false, outbox);
+  END IF;
+  PERFORM outbox_home.outbox_prune_flags(outbox);
+  RETURN outbox_home.outbox_relay_problem(outbox);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_polling_register(regclass) IS 'Private: registers the polling relay, and returns a warning for its log or NULL.';
+
+-- Kinds of rows: the connector key of a problem that prevents streaming; "outbox" and "heartbeat" for the tables in
+-- the publication; "warning" and "gap" for the connector's log.
+CREATE FUNCTION outbox_cdc_check(slot text, publication text, OUT kind text, OUT detail text) RETURNS SETOF record
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  heartbeat CONSTANT regclass := $name$outbox_home.outbox_heartbeat$name$;
+  code CONSTANT text := outbox_home.outbox_slot_check(heartbeat, slot, publication, NULL::text);
+BEGIN
+  IF code NOT IN ('publication_incomplete', 'publication_unread', 'slot_unproven') THEN
+    RETURN QUERY SELECT split_part(code, '_', 1) || '.name', outbox_home.outbox_shard_obstacle(heartbeat, slot, publication, NULL::text);
+    RETURN;
+  END IF;
+  RETURN QUERY
+  SELECT 'heartbeat', heartbeat::text WHERE outbox_home.outbox_is_published(heartbeat, publication)
+  UNION ALL
+  SELECT 'outbox', home.nspname || '.' || class.relname
+  FROM outbox_home.outbox_registry
+  JOIN pg_class AS class ON class.oid = outbox_table
+  JOIN pg_namespace AS home ON home.oid = class.relnamespace
+  WHERE outbox_home.outbox_is_published(outbox_table, publication)
+  UNION ALL
+  SELECT finding.*
+  FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_registry AS entry USING (outbox_table),
+  LATERAL (VALUES
+    ('publication.name', CASE WHEN shard.publication_name <> publication
+      THEN format('the writers of %s rely on slot "%s" with publication "%s", not "%s"', outbox_table, slot, shard.publication_name, publication) END),
+    ('warning', CASE WHEN NOT outbox_home.outbox_is_owned(outbox_table)
+      THEN format('The fallback rows of %s cannot be published, because it does not belong to %I. Run admin/1_roles.sql for it.', outbox_table, current_user)
+      ELSE outbox_home.outbox_relay_problem(outbox_table) END),
+    ('gap', format('%s at %s: ', outbox_table, entry.possible_gap_at) || entry.possible_gap)) AS finding (kind, detail)
+  WHERE shard.slot_name = slot AND finding.detail IS NOT NULL
+    AND (shard.relay = 'cdc' OR outbox_home.outbox_is_published(outbox_table, shard.publication_name));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_check(text, text) IS 'Private: what OutboxCdcSource needs to know about its slot and publication. Changes nothing.';
+
+CREATE FUNCTION outbox_cdc_register(slot text, publication text, messages boolean) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  cluster CONSTANT text := outbox_home.outbox_cluster();
+  this_system CONSTANT bigint := (SELECT system_identifier FROM pg_control_system());
+  entry outbox_home.outbox_registry;
+  published_by text;
+BEGIN
+  -- An outbox that was never given a slot takes the one that reads it.
+  FOR entry IN
+    UPDATE outbox_home.outbox_registry SET slot_name = slot, publication_name = publication
+    WHERE relay = 'unknown' AND slot_name = 'outbox' AND shards = 1 AND slot <> 'outbox'
+      AND NOT EXISTS (SELECT FROM outbox_home.outbox_slots AS known WHERE known.slot_name = 'outbox')
+      AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = 'outbox' AND s.database = current_database())
+      AND outbox_home.outbox_is_owned(outbox_table)
+      AND outbox_home.outbox_slot_check(outbox_table, slot, publication, NULL::text) IS NULL
+    RETURNING *
+  LOOP
+    PERFORM outbox_home.outbox_regenerate(entry.outbox_table);
+  END LOOP;
+
+  IF EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND relay_cluster <> cluster) THEN
+    PERFORM outbox_home.outbox_note_gap(slot, 'the server was promoted, restored or upgraded, which can undo commits'::text);
+  END IF;
+  PERFORM outbox_home.outbox_note_slot_skip(slot);
+  PERFORM outbox_home.outbox_prove_slot(slot, publication, false);
+  INSERT INTO outbox_home.outbox_slots AS known (slot_name, relay_publication, relay_cluster, relay_lsn)
+  SELECT slot, publication, cluster, confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = slot
+  ON CONFLICT (slot_name) DO UPDATE
+  SET relay_publication = publication, relay_cluster = cluster, relay_lsn = excluded.relay_lsn
+  WHERE (known.relay_publication, known.relay_cluster) IS DISTINCT FROM (publication, cluster) OR known.relay_lsn IS NULL;
+
+  -- The rows of a restored dump are older than everything in this cluster's WAL.
+  UPDATE outbox_home.outbox_fallback SET lsn = '0/0', system_identifier = this_system
+  WHERE system_identifier <> this_system OR lsn > pg_current_wal_insert_lsn();
+
+  FOR entry IN
+    SELECT registered.* FROM outbox_home.outbox_registry AS registered JOIN outbox_home.outbox_shards AS shard USING (outbox_table)
+    WHERE shard.slot_name = slot AND outbox_home.outbox_is_owned(outbox_table)
+    ORDER BY outbox_table
+  LOOP
+    published_by := outbox_home.outbox_publication_entry(entry.outbox_table, entry.publication_name::name, entry.shards);
+    IF entry.publication_entry <> published_by THEN
+      UPDATE outbox_home.outbox_registry
+      SET publication_entry = published_by, possible_gap_at = clock_timestamp(),
+          possible_gap = format('publication "%s" was changed or recreated, which events written at that moment can miss', publication)
+      WHERE outbox_table = entry.outbox_table;
+    END IF;
+    CONTINUE WHEN NOT outbox_home.outbox_is_published(entry.outbox_table, publication);
+
+    IF entry.relay IN ('unknown', 'polling') OR entry.relay = 'cdc' AND messages <> (entry.messages_until = 'infinity') THEN
+      -- The other kind of relay may be registering at the same time.
+      PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+      PERFORM outbox_home.outbox_set_relay(
+        CASE WHEN (outbox_home.outbox_entry(entry.outbox_table)).relay IN ('unknown', 'cdc') THEN 'cdc' ELSE 'switching' END::text,
+        messages, entry.outbox_table);
+    END IF;
+    UPDATE outbox_home.outbox_registry SET publication_entry = published_by
+    WHERE outbox_table = entry.outbox_table AND publication_entry IS NULL;
+    -- From here on, outbox_status can count the rows that the slot has missed.
+    IF outbox_home.outbox_baseline(entry.outbox_table, entry.slot_name::name, entry.publication_name::name, entry.shards) IS NULL
+       AND outbox_home.outbox_relay_obstacle(entry.outbox_table, NULL::name, NULL::name, NULL::integer) IS NULL THEN
+      PERFORM outbox_home.outbox_start_marks(entry.outbox_table, entry.slot_name::name, entry.publication_name::name, entry.shards);
+    END IF;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_register(text, text, boolean) IS
+  'Private: registers OutboxCdcSource for the outboxes of its slot, and records what has changed behind its back.';
+
+CREATE FUNCTION outbox_cdc_confirm(slot text, lsn pg_lsn) RETURNS void
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT outbox_home.outbox_note_slot_skip(slot);
+  UPDATE outbox_home.outbox_slots
+  SET relay_lsn = greatest(relay_lsn, lsn, (SELECT confirmed_flush_lsn FROM pg_replication_slots AS s WHERE s.slot_name = slot))
+  WHERE slot_name = slot AND (relay_lsn >= lsn) IS NOT TRUE;
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_confirm(text, pg_lsn) IS 'Private: OutboxCdcSource calls it before it confirms an LSN to the slot.';
+
+CREATE FUNCTION outbox_cdc_undecodable(slot text) RETURNS void
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  UPDATE outbox_home.outbox_slots AS known SET undecodable_at = s.confirmed_flush_lsn, decodable_with = NULL
+  FROM pg_replication_slots AS s WHERE s.slot_name = slot AND known.slot_name = slot
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_undecodable(text) IS 'Private: records that decoding from the slot''s position has failed.';
+
+CREATE FUNCTION outbox_cdc_fallback(slot text, publication text, max_rows integer)
+RETURNS TABLE (schema_name name, table_name name, flag_lsn pg_lsn, row_position bigint, row_id uuid)
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+BEGIN
+  -- The connector calls this before it hands over new changes, and there is almost never a flag.
+  IF EXISTS (SELECT FROM outbox_home.outbox_fallback) THEN
+    RETURN QUERY
+    SELECT home.nspname, class.relname, flag.lsn, flag.position, flag.id
+    FROM outbox_home.outbox_shards AS served
+    JOIN pg_class AS class ON class.oid = served.outbox_table
+    JOIN pg_namespace AS home ON home.oid = class.relnamespace,
+    LATERAL (
+      SELECT * FROM outbox_home.outbox_fallback
+      WHERE outbox_table = served.outbox_table AND mod(shard_hash, served.shards) = served.shard
+      ORDER BY outbox_table, lsn, position LIMIT max_rows) AS flag
+    WHERE served.slot_name = slot AND served.relay <> 'polling' AND pg_has_role(class.relowner, 'USAGE')
+      AND outbox_home.outbox_is_published(served.outbox_table, publication)
+    ORDER BY flag.lsn, flag.position LIMIT max_rows;
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_fallback(text, text, integer) IS 'Private: the oldest fallback rows that the connector of a slot has to publish.';
+
+CREATE FUNCTION outbox_cdc_delivered(outbox regclass, lsns pg_lsn[], positions bigint[], ids uuid[]) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+BEGIN
+  EXECUTE format(
+    'WITH unflagged AS (
+       DELETE FROM %s AS flag USING unnest($2, $3, $4) AS given (lsn, position, id)
+       WHERE flag.outbox_table = $1 AND (flag.lsn, flag.position, flag.id) = (given.lsn, given.position, given.id)
+       RETURNING flag.position, flag.id)
+     DELETE FROM %s AS event USING unflagged WHERE (event.id, event.position) = (unflagged.id, unflagged.position)',
+    $name$outbox_home.outbox_fallback$name$, outbox)
+  USING outbox, lsns, positions, ids;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_delivered(regclass, pg_lsn[], bigint[], uuid[]) IS
+  'Private: deletes fallback rows that Kafka has acknowledged. It never deletes an unflagged row.';
+
+-- Every slot receives every message, and any role can write one.
+CREATE FUNCTION outbox_cdc_messages_until(slot text, publication text, prefix text) RETURNS timestamptz
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT max(CASE WHEN entry.slot_name = slot OR outbox_home.outbox_is_published(class.oid::regclass, publication)
+                  THEN coalesce(entry.messages_until, '1970-01-01') ELSE '-infinity' END)
+  FROM pg_class AS class
+  JOIN pg_namespace AS home ON home.oid = class.relnamespace
+  LEFT JOIN (
+    SELECT outbox_table, slot_name, greatest(messages_until, '1970-01-01') AS messages_until FROM outbox_home.outbox_registry
+  ) AS entry ON entry.outbox_table = class.oid
+  WHERE class.relkind IN ('r', 'p') AND prefix = concat('outbox.', home.nspname, '.', class.relname)
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_messages_until(text, text, text) IS
+  'Private: the latest commit time of a message with this prefix that writers may have emitted for the slot. -infinity if its table belongs to another relay, NULL if it names no table.';
+
+-- Unpublished rows up to the baseline were written before the slot could see them.
+CREATE FUNCTION outbox_missed_rows(outbox regclass) RETURNS bigint
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
+  missed bigint;
+BEGIN
+  EXECUTE format(
+    'SELECT count(*) FROM (
+       SELECT id, position FROM %s WHERE published_at IS NULL AND position <= $1
+       EXCEPT ALL SELECT id, position FROM %s WHERE outbox_table = $2) AS missed',
+    outbox, $name$outbox_home.outbox_fallback$name$)
+  INTO missed
+  USING outbox_home.outbox_baseline(outbox, entry.slot_name::name, entry.publication_name::name, entry.shards), outbox;
+  RETURN missed;
+END
+$function$;
+
+CREATE FUNCTION outbox_relay_problem(outbox regclass) RETURNS text
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  relay CONSTANT text := (outbox_home.outbox_entry(outbox)).relay;
+  obstacle text;
+  missed bigint;
+  is_used boolean;
+BEGIN
+  IF relay = 'switching' THEN
+    RETURN format('%s is switching between relays, so writers keep every row. End the switch with outbox_set_relay (docs/operations/switching-relays.md).', outbox);
+  ELSIF relay = 'polling' THEN
+    RETURN (
+      SELECT format('%s is polled, but slot "%s" still retains WAL for it, and may hold events that polling cannot see. Follow docs/operations/switching-relays.md.', outbox, slot_name)
+      FROM outbox_home.outbox_shards AS shard
+      WHERE outbox_table = outbox AND outbox_home.outbox_is_published(outbox, publication_name)
+        AND EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = shard.slot_name AND s.database = current_database())
+      LIMIT 1);
+  END IF;
+  obstacle := outbox_home.outbox_relay_obstacle(outbox, NULL::name, NULL::name, NULL::integer);
+  IF obstacle IS NOT NULL THEN
+    -- The migrations always create table outbox, also where only other outboxes are used.
+    EXECUTE format('SELECT (SELECT min(position) FROM %s WHERE published_at IS NULL) IS NOT NULL', outbox) INTO is_used;
+    RETURN CASE WHEN is_used OR relay = 'cdc' OR EXISTS (SELECT FROM pg_publication_rel WHERE prrelid = outbox) THEN format(
+      'Events of %s stay in the table, because %s. Follow docs/operations/slot-recovery.md.', outbox, obstacle) END;
+  END IF;
+  missed := outbox_home.outbox_missed_rows(outbox);
+  RETURN CASE WHEN missed > 0 THEN format(
+    '%s has %s unpublished rows that its slot may have missed. Resend them (docs/operations/slot-recovery.md).', outbox, missed) END;
+END
+$function$;
+
+CREATE FUNCTION outbox_read_status() RETURNS TABLE (
+  outbox_table text, relay text, slot_name text, publication_name text, shards integer, messages boolean,
+  max_event_age interval, fallback_rows bigint, problem text, possible_gap text, possible_gap_at timestamptz)
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+#variable_conflict use_column
+DECLARE
+  entry outbox_home.outbox_registry;
+  waiting_since timestamptz;
+  oldest_fallback timestamptz;
+  skip text;
+BEGIN
+  FOR entry IN
+    SELECT * FROM outbox_home.outbox_registry WHERE outbox_home.outbox_is_outbox(outbox_table) ORDER BY outbox_table::text
+  LOOP
+    waiting_since := NULL;
+    oldest_fallback := NULL;
+    fallback_rows := NULL;
+    IF NOT outbox_home.outbox_is_owned(entry.outbox_table) THEN
+      problem := format('%s does not belong to %I. Run admin/1_roles.sql for it.', entry.outbox_table, current_user);
+    ELSE
+      problem := outbox_home.outbox_relay_problem(entry.outbox_table);
+      EXECUTE format(
+        'SELECT count(*), min(created_at) FROM %s JOIN %s USING (id, position) WHERE outbox_table = $1 AND published_at IS NULL',
+        $name$outbox_home.outbox_fallback$name$, entry.outbox_table)
+      INTO fallback_rows, oldest_fallback USING entry.outbox_table;
+      IF entry.relay = 'polling' THEN
+        EXECUTE format('SELECT coalesce((SELECT created_at FROM %s WHERE published_at IS NULL ORDER BY position LIMIT 1), ''infinity'')',
+                       entry.outbox_table)
+        INTO waiting_since;
+      END IF;
+    END IF;
+
+    IF entry.relay <> 'polling' THEN
+      SELECT CASE WHEN count(read_until) = count(*) THEN min(read_until) END, min(outbox_home.outbox_slot_skip(slot_name))
+      INTO waiting_since, skip
+      FROM outbox_home.outbox_shards AS shard, LATERAL (SELECT coalesce(
+        outbox_home.outbox_read_until(shard.slot_name),
+        (SELECT min(beat_at) FROM outbox_home.outbox_heartbeat AS beat WHERE beat.slot_name = shard.slot_name),
+        CASE WHEN entry.relay <> 'unknown' THEN entry.relay_since END)) AS progress (read_until)
+      WHERE shard.outbox_table = entry.outbox_table;
+    ELSE
+      skip := NULL;
+    END IF;
+
+    outbox_table := entry.outbox_table::text;
+    relay := entry.relay;
+    slot_name := entry.slot_name;
+    publication_name := entry.publication_name;
+    shards := entry.shards;
+    messages := entry.messages_until = 'infinity';
+    waiting_since := least(waiting_since, oldest_fallback);
+    max_event_age := CASE
+      WHEN waiting_since >= clock_timestamp() THEN interval '0' ELSE clock_timestamp() - waiting_since END;
+    possible_gap := coalesce(skip, entry.possible_gap);
+    possible_gap_at := CASE WHEN skip IS NULL THEN entry.possible_gap_at ELSE now() END;
+    RETURN NEXT;
+  END LOOP;
+END
+$function$;
+
+CREATE VIEW outbox_status AS SELECT * FROM outbox_home.outbox_read_status();
+
+COMMENT ON VIEW outbox_status IS 'One row per outbox. Query it on the primary.';
+COMMENT ON COLUMN outbox_status.messages IS 'Whether <table>_emit writes logical decoding messages instead of rows.';
+COMMENT ON COLUMN outbox_status.max_event_age IS
+  'No undelivered event is older than this. Under CDC it is the age of the newest confirmed heartbeat, so it is a few seconds on an idle outbox. NULL if unknown.';
+COMMENT ON COLUMN outbox_status.fallback_rows IS 'Events that stayed in the table because no working slot existed.';
+COMMENT ON COLUMN outbox_status.problem IS 'What needs an operator now, and what to do. NULL if nothing does.';
+COMMENT ON COLUMN outbox_status.possible_gap IS 'The latest reason why events may have been lost. outbox_clear_gap resets it.';
+COMMENT ON FUNCTION outbox_is_published(regclass, text) IS 'Private: whether a publication contains a table.';
+COMMENT ON FUNCTION outbox_is_owned(regclass) IS 'Private: whether the current role has the privileges of the table''s owner.';
+COMMENT ON FUNCTION outbox_missed_rows(regclass) IS 'Private: part of outbox_status.';
+COMMENT ON FUNCTION outbox_relay_problem(regclass) IS 'Private: part of outbox_status.';
+COMMENT ON FUNCTION outbox_read_status() IS 'Private: part of outbox_status.';
+
+SELECT outbox_home.outbox_secure_objects(ARRAY[
+  'outbox_heartbeat', 'outbox_read_until', 'outbox_beat', 'outbox_is_published', 'outbox_is_owned', 'outbox_set_relay',
+  'outbox_polling_register', 'outbox_cdc_check', 'outbox_cdc_register', 'outbox_cdc_confirm', 'outbox_cdc_undecodable',
+  'outbox_cdc_fallback', 'outbox_cdc_delivered', 'outbox_cdc_messages_until', 'outbox_missed_rows', 'outbox_relay_problem',
+  'outbox_read_status', 'outbox_status']::text[]);
+
+$definitions$, 'outbox_home.', pg_catalog.quote_ident(current_schema()) || '.');
+END
+$block$;
