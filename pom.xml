@@ -48,8 +48,8 @@
     <kafka.floor.version>4.1.2</kafka.floor.version>
     <kafka.version>4.4.0</kafka.version>
     <!-- 3.6 loses COPY rows on a restart and fails on Connect 4.4. -->
-    <debezium.version>3.7.0.Final</debezium.version>
-    <!-- 42.7.13 brought a security fix; Debezium 3.7.0 still asks for that one. -->
+    <debezium.version>3.7.1.Final</debezium.version>
+    <!-- 42.7.13 brought a security fix; Debezium still asks for that one. -->
     <pgjdbc.version>42.7.14</pgjdbc.version>
     <!-- Binaries of io.zonky.test.postgres: the newest of each major, all of the same release day. -->
     <postgres14.version>14.23.0</postgres14.version>

@@ -45,6 +45,7 @@ final class OutboxSession implements AutoCloseable {
   private final Connection connection;
   private final OutboxTable table;
   private final PreparedStatement mark;
+  private final RelayRegistration registration = new RelayRegistration();
 
   private OutboxSession(Connection connection, OutboxTable table) throws SQLException {
     this.connection = connection;
@@ -73,7 +74,9 @@ final class OutboxSession implements AutoCloseable {
           statement.execute("LISTEN \"%s\"".formatted(table.channel()));
         }
       }
-      return new OutboxSession(connection, table);
+      OutboxSession session = new OutboxSession(connection, table);
+      session.registration.renew(connection, table);
+      return session;
     } catch (SQLException | RuntimeException e) {
       closeQuietly(connection);
       throw e;
@@ -107,6 +110,7 @@ final class OutboxSession implements AutoCloseable {
     if (!OutboxTable.find(connection, config.table()).equals(Optional.of(table))) {
       throw table.replaced();
     }
+    registration.renew(connection, table);
   }
 
   Connection connection() {

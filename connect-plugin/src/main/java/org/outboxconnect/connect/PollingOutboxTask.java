@@ -68,6 +68,7 @@ public final class PollingOutboxTask extends SourceTask {
     index = Integer.parseInt(settings.get(INDEX));
     count = Integer.parseInt(settings.get(COUNT));
     counters.showIn(context.pluginMetrics());
+    RelayRegistration.tryNow(config);
   }
 
   /**

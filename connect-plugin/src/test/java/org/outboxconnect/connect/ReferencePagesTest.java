@@ -2,9 +2,11 @@ package org.outboxconnect.connect;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.outboxconnect.testing.ReferencePage;
 
 /** Compares the committed reference page with the code, or writes it when asked to. */
@@ -22,12 +24,23 @@ class ReferencePagesTest {
           PollingOutboxSource.OVERVIEW_DOC,
           PollingConfig.CONFIG_DEF);
 
-  @Test
-  void should_equal_the_committed_page() {
-    assertThat(PAGE.file())
+  static List<ReferencePage> pages() {
+    return List.of(
+        PAGE,
+        new ReferencePage(
+            OutboxCdcSource.class,
+            "Source connector",
+            OutboxCdcSource.OVERVIEW_DOC,
+            new OutboxCdcSource().config()));
+  }
+
+  @ParameterizedTest
+  @MethodSource("pages")
+  void should_equal_the_committed_page(ReferencePage page) {
+    assertThat(page.file())
         .as("write it again with: %s", COMMAND)
         .exists()
         .content()
-        .isEqualTo(PAGE.markdown());
+        .isEqualTo(page.markdown());
   }
 }

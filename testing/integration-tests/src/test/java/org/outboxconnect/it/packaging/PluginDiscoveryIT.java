@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PluginDiscoveryIT {
 
   private static final String OURS = System.getProperty("outbox.version");
-  private static final String DEBEZIUM = "3.7.0.Final";
+  private static final String DEBEZIUM = "3.7.1.Final";
   private static final String SMT = "org.outboxconnect.smt.";
   private static final String HEADERS = SMT + "OutboxHeaders";
   private static final String CONNECTOR = "io.debezium.connector.postgresql.PostgresConnector";

@@ -1,0 +1,121 @@
+package org.outboxconnect.connect;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.apache.kafka.common.config.Config;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.connect.connector.Task;
+import org.apache.kafka.connect.source.ExactlyOnceSupport;
+import org.apache.kafka.connect.source.SourceConnector;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.CdcTask;
+import org.outboxconnect.connect.internal.cdc.CdcValidation;
+import org.outboxconnect.connect.internal.cdc.RecoveryWatch;
+import org.outboxconnect.smt.internal.plugin.PluginVersion;
+
+/**
+ * Relays outbox events from a replication slot. Debezium's PostgreSQL connector decodes the WAL;
+ * this class owns the settings, the checks and the resume position that delivery depends on.
+ */
+public final class OutboxCdcSource extends SourceConnector {
+
+  static final String OVERVIEW_DOC =
+      """
+      Relays the outboxes of a publication from a replication slot. It runs Debezium's PostgreSQL \
+      connector and accepts Debezium's keys, such as `database.sslmode` and `max.queue.size`. \
+      Start from [`outbox-cdc.json`](../../connector-configs/outbox-cdc.json).
+
+      **Settings.** The connector supplies every value that delivery depends on, and rejects a \
+      value that would drop or alter events. It also rejects `errors.tolerance=all`, \
+      `producer.override.acks` other than `all`, Debezium's column filters and masks, and a chain \
+      that routes no event. `guardrail.*`, `heartbeat.action.query`, `errors.max.retries` and \
+      `message.prefix.exclude.list` have no effect.
+
+      **Tables.** The publication decides what is relayed. An outbox that joins it needs no \
+      connector change. Changes of tables that lack the event columns are ignored.
+
+      **Checks.** Validation, every connection and every heartbeat check the server, role, slot and \
+      publication. The connector never creates a slot. If a check keeps failing for two heartbeat \
+      intervals, the task fails with the cause and the remedy. Once the checks pass again, the \
+      connector restarts the task. A lost connection is retried indefinitely.
+
+      **Resume position.** Streaming always starts at the slot. The stored offset only suppresses \
+      duplicates, and only if the slot contains its transaction (same ID and commit time). \
+      Otherwise the offset belongs to another WAL history, for example after a restore. The \
+      connector then reports a possible gap and sends everything in the slot. With \
+      `exactly.once.support=required` the task fails instead, until you delete the offsets.
+
+      **Fallback rows** are published before any newer change and then deleted. They can arrive \
+      twice, also under exactly-once. Rows from `outbox_append` are never resent or deleted.
+
+      **Logical decoding messages.** If the chain contains [`OutboxMessage`](OutboxMessage.md), \
+      `outbox_emit` writes messages. Otherwise it writes transient rows, and the connector ignores \
+      messages except for a day after such a change, while writers may still commit some.
+
+      Metrics, in the worker's group `plugins` with the tags `connector` and `task`: \
+      `sessions-opened-total`, `fallback-rows-total` and `possible-gaps-total`.
+      """;
+
+  /** Connect restarts a task, also a failed one, when its configuration changes. */
+  private static final String RESTART_KEY = "task.restart.id";
+
+  private volatile Map<String, String> taskSettings = Map.of();
+  private @Nullable RecoveryWatch watch;
+
+  /** Called by Connect. */
+  public OutboxCdcSource() {}
+
+  @Override
+  public void start(Map<String, String> settings) {
+    taskSettings = new HashMap<>(settings);
+    watch = RecoveryWatch.start(new CdcConfig(settings), this::restartTask);
+  }
+
+  private void restartTask() {
+    Map<String, String> changed = new HashMap<>(taskSettings);
+    changed.put(RESTART_KEY, UUID.randomUUID().toString());
+    taskSettings = changed;
+    context.requestTaskReconfiguration();
+  }
+
+  /** A slot has one reader. */
+  @Override
+  public List<Map<String, String>> taskConfigs(int maxTasks) {
+    return List.of(new HashMap<>(taskSettings));
+  }
+
+  @Override
+  public Config validate(Map<String, String> settings) {
+    return CdcValidation.validate(settings);
+  }
+
+  @Override
+  public ExactlyOnceSupport exactlyOnceSupport(Map<String, String> settings) {
+    return ExactlyOnceSupport.SUPPORTED;
+  }
+
+  @Override
+  public void stop() {
+    if (watch != null) {
+      watch.close();
+    }
+  }
+
+  @Override
+  public Class<? extends Task> taskClass() {
+    return CdcTask.class;
+  }
+
+  @Override
+  public ConfigDef config() {
+    return CdcConfig.definition();
+  }
+
+  @Override
+  public String version() {
+    return PluginVersion.current();
+  }
+}

@@ -1,0 +1,226 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Properties;
+import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigDef.Importance;
+import org.apache.kafka.common.config.ConfigDef.Range;
+import org.apache.kafka.common.config.ConfigDef.Validator;
+import org.apache.kafka.common.config.ConfigDef.Width;
+import org.apache.kafka.common.config.ConfigException;
+import org.jspecify.annotations.Nullable;
+
+/** The keys that the connector reads itself or gives another default than Debezium. */
+public final class CdcConfig {
+
+  static final String HOST = "database.hostname";
+  static final String DATABASE = "database.dbname";
+  static final String USER = "database.user";
+  static final String PASSWORD = "database.password";
+  static final String SLOT = "slot.name";
+  static final String PUBLICATION = "publication.name";
+  static final String MAX_BACKOFF = "retriable.restart.connector.wait.ms";
+  static final String HEARTBEAT_INTERVAL = "heartbeat.interval.ms";
+  private static final String PORT = "database.port";
+  private static final String TOPIC_PREFIX = "topic.prefix";
+  private static final Object REQUIRED = ConfigDef.NO_DEFAULT_VALUE;
+
+  private final Map<String, String> given = new HashMap<>();
+  private final AbstractConfig parsed;
+
+  /**
+   * Parses the settings.
+   *
+   * @throws ConfigException if a value is invalid, or would drop or alter events
+   */
+  public CdcConfig(Map<String, String> settings) {
+    given.putAll(settings);
+    given.values().removeIf(value -> value == null);
+    parsed = new AbstractConfig(definition(), given, false);
+  }
+
+  /** Returns a new definition, because Connect may add to it. */
+  public static ConfigDef definition() {
+    Validator text = new ConfigDef.NonEmptyString();
+    Group database = new Group(new ConfigDef(), "Database", Importance.HIGH);
+    database.add(
+        HOST, ConfigDef.Type.STRING, REQUIRED, text, "Host of the primary server, not a pooler.");
+    database.add(PORT, ConfigDef.Type.INT, 5432, Range.between(1, 65_535), "Port of the server.");
+    database.add(
+        DATABASE,
+        ConfigDef.Type.STRING,
+        REQUIRED,
+        matching("[^/?%+]+", "a name without / ? % +, which Debezium does not escape in its URL"),
+        "Database of the outboxes.");
+    database.add(
+        USER,
+        ConfigDef.Type.STRING,
+        REQUIRED,
+        text,
+        "Login role with REPLICATION, in role `outbox_relay`.");
+    database.add(PASSWORD, ConfigDef.Type.PASSWORD, null, null, "Password of that role.");
+    database.add(SLOT, ConfigDef.Type.STRING, "outbox", text, "Replication slot. It must exist.");
+    database.add(
+        PUBLICATION,
+        ConfigDef.Type.STRING,
+        "outbox",
+        text,
+        "Publication of the outboxes and heartbeats.");
+    database.add(
+        TOPIC_PREFIX,
+        ConfigDef.Type.STRING,
+        REQUIRED,
+        text,
+        "Names the stored offset and the heartbeat topic, not the event topics.");
+
+    Group tuning = new Group(database.keys, "Tuning", Importance.LOW);
+    tuning.add(
+        HEARTBEAT_INTERVAL,
+        ConfigDef.Type.INT,
+        5_000,
+        Range.atLeast(100),
+        "How often the connector repeats its checks and writes a heartbeat row.");
+    tuning.add(
+        MAX_BACKOFF,
+        ConfigDef.Type.LONG,
+        10_000L,
+        Range.atLeast(1),
+        "Longest backoff between reconnects.");
+    tuning.add(
+        "poll.interval.ms",
+        ConfigDef.Type.LONG,
+        75L,
+        Range.atLeast(1),
+        "How long Debezium waits when no change is available. Lower values use more idle CPU.");
+    tuning.add(
+        "max.batch.size",
+        ConfigDef.Type.INT,
+        8,
+        Range.atLeast(1),
+        "Debezium hands over this many events without waiting for `poll.interval.ms`.");
+    tuning.add(
+        "max.queue.size.in.bytes",
+        ConfigDef.Type.LONG,
+        134_217_728L,
+        Range.atLeast(0),
+        "Limits the memory of Debezium's queue while Kafka is slow.");
+    tuning.add(
+        "extended.headers.enabled",
+        ConfigDef.Type.BOOLEAN,
+        false,
+        null,
+        "Whether Debezium adds its `__debezium.context.*` headers to streamed events.");
+
+    OwnedSettings.addTo(new Group(database.keys, "Owned by the connector", Importance.LOW));
+    return database.keys;
+  }
+
+  /** Adds keys to one group of a definition. */
+  record Group(ConfigDef keys, String name, Importance importance) {
+    void add(
+        String key,
+        ConfigDef.Type type,
+        @Nullable Object fallback,
+        @Nullable Validator valid,
+        String doc) {
+      int order = keys.names().size();
+      keys.define(key, type, fallback, valid, importance, doc, name, order, Width.MEDIUM, key);
+    }
+  }
+
+  /** Accepts a missing value, too. */
+  static Validator matching(String pattern, String expected) {
+    return ConfigDef.LambdaValidator.with(
+        (key, value) -> {
+          if (value != null && !value.toString().matches(pattern)) {
+            throw new ConfigException(key, value, "expected " + expected);
+          }
+        },
+        () -> expected);
+  }
+
+  /** The settings as the user wrote them. */
+  Map<String, String> given() {
+    return given;
+  }
+
+  /** The settings for Debezium's connector and task. */
+  Map<String, String> forDebezium() {
+    Map<String, String> settings = new HashMap<>(given);
+    parsed
+        .values()
+        .forEach(
+            (key, value) -> {
+              if (value != null && !key.equals(PASSWORD)) {
+                settings.put(key, value.toString());
+              }
+            });
+    OwnedSettings.apply(settings);
+    return settings;
+  }
+
+  String jdbcUrl() {
+    return "jdbc:postgresql://" + address();
+  }
+
+  String address() {
+    return "%s:%d/%s".formatted(parsed.getString(HOST), parsed.getInt(PORT), database());
+  }
+
+  /** Debezium passes both prefixes to the driver, so the connector's own connection does too. */
+  Properties driverProperties() {
+    Properties properties = new Properties();
+    properties.setProperty("tcpKeepAlive", "true");
+    properties.setProperty("loginTimeout", "10");
+    for (String prefix : new String[] {"database.", "driver."}) {
+      parsed
+          .originalsWithPrefix(prefix)
+          .forEach((key, value) -> properties.setProperty(key, value.toString()));
+    }
+    properties.setProperty("ApplicationName", "outbox-cdc");
+    return properties;
+  }
+
+  String database() {
+    return parsed.getString(DATABASE);
+  }
+
+  String slot() {
+    return parsed.getString(SLOT);
+  }
+
+  String publication() {
+    return parsed.getString(PUBLICATION);
+  }
+
+  String topicPrefix() {
+    return parsed.getString(TOPIC_PREFIX);
+  }
+
+  /** Debezium's source partition, so that either connector class reads the other's offset. */
+  Map<String, String> sourcePartition() {
+    return Map.of("server", topicPrefix());
+  }
+
+  String heartbeatTopic() {
+    String name = given.getOrDefault("topic.heartbeat.name", "");
+    return name.isBlank()
+        ? given.getOrDefault("topic.heartbeat.prefix", "__debezium-heartbeat") + "." + topicPrefix()
+        : name;
+  }
+
+  Duration heartbeatInterval() {
+    return Duration.ofMillis(parsed.getInt(HEARTBEAT_INTERVAL));
+  }
+
+  Duration maxBackoff() {
+    return Duration.ofMillis(parsed.getLong(MAX_BACKOFF));
+  }
+
+  boolean requiresExactlyOnce() {
+    return "required".equalsIgnoreCase(given.getOrDefault("exactly.once.support", "").strip());
+  }
+}

@@ -1,0 +1,148 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Properties;
+import org.postgresql.Driver;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The connector's own connection, in autocommit. It never reconnects, so everything that is read
+ * through it describes one server.
+ */
+final class Database implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Database.class);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  /** Local commits: a standby that is down must not stop the relay. */
+  private static final String SESSION =
+      """
+      SET search_path = pg_catalog; SET default_transaction_isolation = 'read committed';
+      SET default_transaction_read_only = off; SET synchronous_commit = local; SET row_security = off;
+      SET statement_timeout = 0; SET lock_timeout = '10s'; SET idle_session_timeout = 0; SET jit = off
+      """;
+
+  /** The owner is checked because any role could create a function with this name. */
+  private static final String HOMES =
+      """
+      SELECT DISTINCT pronamespace::regnamespace::text FROM pg_proc
+      WHERE proname = 'outbox_cdc_check' AND pg_has_role(proowner, to_regrole('outbox_owner'), 'MEMBER')
+        AND has_function_privilege(oid, 'EXECUTE') AND has_schema_privilege(pronamespace, 'USAGE')
+      ORDER BY 1
+      """;
+
+  /** Reads one row of a result. */
+  interface RowMapper<T> {
+    T map(ResultSet row) throws SQLException;
+  }
+
+  /** Work that needs more time than other statements. */
+  interface Work<T> {
+    T run() throws SQLException;
+  }
+
+  private final Connection connection;
+  private List<String> homes = List.of();
+
+  private Database(Connection connection) {
+    this.connection = connection;
+  }
+
+  static Database open(CdcConfig config) throws SQLException {
+    Database database = new Database(connect(config, config.driverProperties()));
+    try {
+      database.timeOutAfter(TIMEOUT);
+      database.run(SESSION);
+      return database;
+    } catch (SQLException e) {
+      database.close();
+      throw e;
+    }
+  }
+
+  /** Throws unless the role may open a replication connection. */
+  static void tryReplication(CdcConfig config) throws SQLException {
+    Properties properties = config.driverProperties();
+    properties.setProperty("replication", "database");
+    properties.setProperty("preferQueryMode", "simple");
+    properties.setProperty("assumeMinServerVersion", "9.4");
+    connect(config, properties).close();
+  }
+
+  private static Connection connect(CdcConfig config, Properties properties) throws SQLException {
+    Connection connection = new Driver().connect(config.jdbcUrl(), properties);
+    if (connection == null) {
+      throw new SQLException("Invalid address " + config.address(), "08001");
+    }
+    return connection;
+  }
+
+  /** The quoted schemas in which the migrations ran, as {@link #findHomes()} last saw them. */
+  List<String> homes() {
+    return homes;
+  }
+
+  /** Returns whether they have changed. Each tenant schema may have run its own migrations. */
+  boolean findHomes() throws SQLException {
+    List<String> before = homes;
+    homes = query(HOMES, row -> row.getString(1));
+    return !homes.equals(before);
+  }
+
+  <T> List<T> query(String sql, RowMapper<T> mapper, Object... parameters) throws SQLException {
+    try (PreparedStatement statement = prepare(sql, parameters);
+        ResultSet rows = statement.executeQuery()) {
+      List<T> result = new ArrayList<>();
+      while (rows.next()) {
+        result.add(mapper.map(rows));
+      }
+      return result;
+    }
+  }
+
+  void run(String sql, Object... parameters) throws SQLException {
+    try (PreparedStatement statement = prepare(sql, parameters)) {
+      statement.execute();
+    }
+  }
+
+  /** Decoding takes as long as the slot's oldest transaction is large. */
+  <T> T whileDecoding(Work<T> work) throws SQLException {
+    timeOutAfter(Duration.ofHours(1));
+    T result = work.run();
+    timeOutAfter(TIMEOUT);
+    return result;
+  }
+
+  private void timeOutAfter(Duration silence) throws SQLException {
+    connection.setNetworkTimeout(Runnable::run, Math.toIntExact(silence.toMillis()));
+  }
+
+  private PreparedStatement prepare(String sql, Object... parameters) throws SQLException {
+    PreparedStatement statement = connection.prepareStatement(sql);
+    for (int i = 0; i < parameters.length; i++) {
+      statement.setObject(i + 1, parameters[i]);
+    }
+    return statement;
+  }
+
+  static String lsnText(long lsn) {
+    return "%X/%X".formatted(lsn >>> 32, lsn & 0xFFFF_FFFFL);
+  }
+
+  @Override
+  public void close() {
+    try {
+      connection.close();
+    } catch (SQLException e) {
+      LOG.debug("The connection was already closed", e);
+    }
+  }
+}

@@ -1,0 +1,117 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import java.lang.reflect.Proxy;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.apache.kafka.connect.source.SourceConnector;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.apache.kafka.connect.source.SourceTask;
+import org.apache.kafka.connect.source.SourceTaskContext;
+import org.apache.kafka.connect.storage.OffsetStorageReader;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One run of Debezium's task. It is loaded by name, so that the jar works with the Debezium version
+ * in its plugin folder, and loads without one.
+ */
+final class DebeziumStream implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(DebeziumStream.class);
+  private static final String CONNECTOR = "io.debezium.connector.postgresql.PostgresConnector";
+
+  private final SourceTask task;
+
+  private DebeziumStream(SourceTask task) {
+    this.task = task;
+  }
+
+  static SourceConnector connector() {
+    try {
+      return Class.forName(CONNECTOR)
+          .asSubclass(SourceConnector.class)
+          .getConstructor()
+          .newInstance();
+    } catch (ReflectiveOperationException | LinkageError e) {
+      throw new ConnectException(
+          "Cannot load Debezium's PostgreSQL connector. [Hint: install the full archive, or put the slim one into Debezium's plugin folder]",
+          e);
+    }
+  }
+
+  /**
+   * Starts streaming at the slot's position.
+   *
+   * @param offset what Debezium gets when it reads its offset, which it then confirms to the slot
+   */
+  static DebeziumStream start(
+      CdcConfig config, SourceTaskContext context, Supplier<@Nullable Map<String, Object>> offset) {
+    DebeziumStream stream;
+    try {
+      stream =
+          new DebeziumStream((SourceTask) connector().taskClass().getConstructor().newInstance());
+    } catch (ReflectiveOperationException e) {
+      throw new ConnectException("Cannot create Debezium's task", e);
+    }
+    try {
+      stream.task.initialize(withReader(context, new Reader(offset)));
+      stream.task.start(config.forDebezium());
+      return stream;
+    } catch (RuntimeException e) {
+      stream.close();
+      throw e;
+    }
+  }
+
+  /** A proxy, because the interface differs between Connect versions. */
+  private static SourceTaskContext withReader(SourceTaskContext context, Reader reader) {
+    return (SourceTaskContext)
+        Proxy.newProxyInstance(
+            SourceTaskContext.class.getClassLoader(),
+            new Class<?>[] {SourceTaskContext.class},
+            (proxy, method, arguments) ->
+                method.getName().equals("offsetStorageReader")
+                    ? reader
+                    : method.invoke(context, arguments));
+  }
+
+  private record Reader(Supplier<@Nullable Map<String, Object>> source)
+      implements OffsetStorageReader {
+    @Override
+    public <T> @Nullable Map<String, Object> offset(Map<String, T> partition) {
+      return source.get();
+    }
+
+    @Override
+    public <T> Map<Map<String, T>, @Nullable Map<String, Object>> offsets(
+        Collection<Map<String, T>> partitions) {
+      Map<Map<String, T>, @Nullable Map<String, Object>> offsets = new HashMap<>();
+      partitions.forEach(partition -> offsets.put(partition, source.get()));
+      return offsets;
+    }
+  }
+
+  List<SourceRecord> poll() throws InterruptedException {
+    List<SourceRecord> records = task.poll();
+    return records == null ? List.of() : records;
+  }
+
+  /** Makes Debezium read its offset and confirm it. */
+  void commit() throws InterruptedException {
+    task.commit();
+  }
+
+  @Override
+  public void close() {
+    try {
+      task.stop();
+    } catch (RuntimeException e) {
+      LOG.warn("Debezium's task did not stop cleanly", e);
+    }
+  }
+}

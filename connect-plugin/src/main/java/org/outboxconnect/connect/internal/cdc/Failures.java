@@ -1,0 +1,48 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.apache.kafka.connect.errors.RetriableException;
+
+/**
+ * Classifies a failure by its causes. Debezium wraps a lost connection in different exceptions,
+ * depending on when it happens, and retries only some of them.
+ */
+final class Failures {
+
+  /** Login, database, syntax or privilege, feature, data, corruption, and a missing WAL file. */
+  private static final String PERMANENT_STATES = "(28|3D|42|0A|22|XX).*|58P01";
+
+  private Failures() {}
+
+  /** The innermost one, because the driver also wraps errors of the server. */
+  static Optional<SQLException> sqlCause(Throwable failure) {
+    return causes(failure)
+        .filter(SQLException.class::isInstance)
+        .map(SQLException.class::cast)
+        .reduce((outer, inner) -> inner);
+  }
+
+  static boolean isTransient(Throwable failure) {
+    return sqlCause(failure)
+        .map(sql -> !String.valueOf(sql.getSQLState()).matches(PERMANENT_STATES))
+        .orElseGet(
+            () ->
+                causes(failure)
+                    .anyMatch(e -> e instanceof IOException || e instanceof RetriableException));
+  }
+
+  /** Whether pgoutput did not find the publication. A missing slot has the same SQLSTATE. */
+  static boolean isUndecodable(Throwable failure) {
+    return sqlCause(failure)
+        .filter(sql -> "42704".equals(sql.getSQLState()))
+        .filter(sql -> String.valueOf(sql.getMessage()).matches("(?s).*(publication |pgoutput).*"))
+        .isPresent();
+  }
+
+  private static Stream<Throwable> causes(Throwable failure) {
+    return Stream.iterate(failure, cause -> cause != null, Throwable::getCause).limit(20);
+  }
+}

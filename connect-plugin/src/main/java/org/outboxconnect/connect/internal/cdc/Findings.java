@@ -1,0 +1,108 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** The result of checking server, role, slot and publication. Checking changes nothing. */
+final class Findings {
+
+  private static final String SERVER =
+      """
+      SELECT CASE WHEN pg_is_in_recovery() THEN 'standby' WHEN rolreplication OR rolsuper THEN 'ok' ELSE 'role' END
+      FROM pg_roles WHERE rolname = current_user
+      """;
+  private static final String RECOVERY = "follow docs/operations/slot-recovery.md";
+
+  final List<Problem> problems = new ArrayList<>();
+
+  /** The outboxes in the publication, as schema.table. */
+  final List<String> outboxes = new ArrayList<>();
+
+  /** The homes that have a table in the publication. */
+  final Set<String> activeHomes = new LinkedHashSet<>();
+
+  final List<String> heartbeatHomes = new ArrayList<>();
+  final List<String> warnings = new ArrayList<>();
+  final List<String> gaps = new ArrayList<>();
+
+  private Findings() {}
+
+  /**
+   * Checks the database.
+   *
+   * @throws SQLException also for a standby, which may be promoted at any moment
+   */
+  static Findings of(Database database, CdcConfig config) throws SQLException {
+    String server = database.query(SERVER, row -> row.getString(1)).get(0);
+    if (server.equals("standby")) {
+      throw new SQLException("The server is a standby, but the relay needs the primary", "25006");
+    } else if (server.equals("role")) {
+      Database.tryReplication(config); // managed services grant it through a role of their own
+    }
+    Findings findings = new Findings();
+    database.findHomes();
+    for (String home : database.homes()) {
+      database
+          .query(
+              "SELECT kind, detail FROM %s.outbox_cdc_check(?::text, ?::text)".formatted(home),
+              row -> Map.entry(row.getString(1), row.getString(2)),
+              config.slot(),
+              config.publication())
+          .forEach(finding -> findings.add(home, finding.getKey(), finding.getValue()));
+    }
+    if (findings.problems.isEmpty()) {
+      findings.requireTables(database, config);
+    }
+    return findings;
+  }
+
+  private void add(String home, String kind, String detail) {
+    switch (kind) {
+      case "outbox" -> {
+        outboxes.add(detail);
+        activeHomes.add(home);
+      }
+      case "heartbeat" -> {
+        heartbeatHomes.add(home);
+        activeHomes.add(home);
+      }
+      case "warning" -> warnings.add(detail);
+      case "gap" -> gaps.add(detail);
+      default ->
+          problems.add(
+              new Problem(
+                  kind,
+                  detail,
+                  "compare the key with the view outbox_status; if it is right, " + RECOVERY));
+    }
+  }
+
+  private void requireTables(Database database, CdcConfig config) {
+    if (database.homes().isEmpty()) {
+      problems.add(
+          new Problem(
+              CdcConfig.USER,
+              "the role finds no outbox registry in database [%s]".formatted(config.database()),
+              "run all outbox migrations, then the files in schema/admin, and grant outbox_relay to the role"));
+    } else if (outboxes.isEmpty() || heartbeatHomes.isEmpty()) {
+      problems.add(
+          new Problem(
+              CdcConfig.PUBLICATION,
+              "publication [%s] does not publish the inserts of %s"
+                  .formatted(
+                      config.publication(), outboxes.isEmpty() ? "any outbox" : "outbox_heartbeat"),
+              "run schema/admin/2_publication.sql"));
+    }
+  }
+
+  Findings orThrow() {
+    if (!problems.isEmpty()) {
+      throw new Problem.Blocked(problems.get(0));
+    }
+    return this;
+  }
+}

@@ -1,0 +1,41 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import java.sql.SQLException;
+import org.apache.kafka.connect.errors.ConnectException;
+
+/**
+ * Something that prevents streaming until an operator acts.
+ *
+ * @param key the connector key that it concerns
+ */
+record Problem(String key, String cause, String remedy) {
+
+  static Problem of(SQLException failure) {
+    String state = String.valueOf(failure.getSQLState());
+    String cause = "%s (SQLSTATE %s)".formatted(failure.getMessage(), state);
+    return switch (state) {
+      case "28P01" -> new Problem(CdcConfig.PASSWORD, cause, "check the role and its password");
+      case "28000" -> new Problem(CdcConfig.USER, cause, "check the role and pg_hba.conf");
+      case "3D000" -> new Problem(CdcConfig.DATABASE, cause, "check the database name");
+      case "42501" ->
+          new Problem(
+              CdcConfig.USER,
+              cause,
+              "give the role REPLICATION and outbox_relay, and run schema/admin/1_roles.sql for each outbox");
+      default -> new Problem(CdcConfig.HOST, cause, "check the address and the server's log");
+    };
+  }
+
+  String text() {
+    return "%s: %s. [Hint: %s]".formatted(key, cause, remedy);
+  }
+
+  /** Thrown by a failed check, which {@link RecoveryWatch} can see too. */
+  static final class Blocked extends ConnectException {
+    private static final long serialVersionUID = 1;
+
+    Blocked(Problem problem) {
+      super("Cannot relay the outbox. " + problem.text());
+    }
+  }
+}

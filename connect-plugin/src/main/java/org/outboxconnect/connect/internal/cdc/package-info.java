@@ -1,0 +1,12 @@
+/**
+ * Internals of {@link org.outboxconnect.connect.OutboxCdcSource}; not API.
+ *
+ * <p>{@code CdcTask} opens one {@code Session} per connection to the database. A session checks the
+ * {@code Database}, decides where to resume ({@code Slot}), starts Debezium's task ({@code
+ * DebeziumStream}), and merges its changes ({@code ChangeFilter}) with the {@code FallbackRows}.
+ * Debezium is used only through Connect's API.
+ */
+@NullMarked
+package org.outboxconnect.connect.internal.cdc;
+
+import org.jspecify.annotations.NullMarked;
