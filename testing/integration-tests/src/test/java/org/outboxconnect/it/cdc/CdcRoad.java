@@ -159,7 +159,9 @@ public final class CdcRoad implements BeforeAllCallback, AfterAllCallback, TestW
 
   /** A connector beside the other one that relays nothing. */
   ConnectorFile idleConnector() {
-    return packagedConnector()
+    return debeziumConnector()
+        .without("table.exclude.list")
+        .without("heartbeat.action.query")
         .named(IDLE)
         .with("topic.prefix", IDLE)
         .with("slot.name", IDLE)
@@ -223,12 +225,18 @@ public final class CdcRoad implements BeforeAllCallback, AfterAllCallback, TestW
     }
     run(
         "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots",
-        "TRUNCATE outbox, outbox_marks");
+        "TRUNCATE outbox, outbox_marks, outbox_fallback, outbox_slots",
+        "SELECT outbox_set_relay('unknown', false), outbox_clear_gap()");
   }
 
   /** The packaged file with the folder of the secrets. */
   public ConnectorFile packagedConnector() {
     return packagedConnector("outbox-cdc.json");
+  }
+
+  /** The preset for Debezium's own class, which checks nothing and creates a missing slot. */
+  public ConnectorFile debeziumConnector() {
+    return packagedConnector("outbox-debezium.json");
   }
 
   /** The packaged file with a short retry backoff, for tests that break its connection. */
