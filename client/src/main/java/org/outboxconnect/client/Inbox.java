@@ -6,25 +6,33 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Savepoint;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
+import org.outboxconnect.client.internal.Durability;
 import org.outboxconnect.client.internal.Transactions;
 
 /**
  * Remembers which messages a consumer has applied, in the transaction that applies them: so a
  * message that is delivered twice has its effect once.
  *
- * <p>Immutable and safe for use by many threads. A {@link Connection} is not: it is used on the
- * calling thread only, and never kept, committed, rolled back or closed here.
+ * <p>Safe for use by many threads. A {@link Connection} is not: it is used on the calling thread
+ * only, and never kept, committed, rolled back or closed here.
  *
  * <p>{@link #apply(DataSource, UUID, InboxHandler)} does everything. {@link #apply(Connection,
  * UUID, InboxHandler)} and {@link #applyAll} are for a transaction of the caller, and {@link
  * #record} and {@link #recordAll} leave the effect to the caller as well.
+ *
+ * <p>If table {@code inbox} cannot detect duplicates, for example because its primary key is
+ * missing, every call throws {@link OutboxException} and the caller must roll back. If {@code
+ * synchronous_commit} is off, every call turns it on for the rest of the transaction, so that the
+ * message can be acknowledged as soon as the commit returns.
  */
 public final class Inbox {
 
@@ -32,11 +40,21 @@ public final class Inbox {
   private static final String GRANT =
       "GRANT INSERT, SELECT ON inbox to the role of this connection";
   private static final int MAX_NAME_LENGTH = 200;
+  private static final String INSERT = "INSERT INTO inbox (consumer, message_id) VALUES (?, ?)";
+  private static final String ON_CONFLICT = " ON CONFLICT (consumer, message_id) DO NOTHING";
   private static final String SQL =
-      "INSERT INTO inbox (consumer, message_id) VALUES (?, ?) ON CONFLICT DO NOTHING";
-  private static final String LIST_SQL = "SELECT * FROM inbox_record(?::text, ?::uuid[])";
+      "%s RETURNING %s, %s"
+          .formatted(INSERT + ON_CONFLICT, InboxChecks.TABLE_IDENTITY, Durability.EXPRESSION);
+
+  // The INSERT of no rows fails if the key is missing, which inbox_record would not notice.
+  private static final String LIST_SQL =
+      """
+      WITH needs_key AS (INSERT INTO inbox (consumer, message_id) SELECT NULL, NULL WHERE false %s)
+      SELECT %s, ARRAY(SELECT * FROM inbox_record(?::text, ?::uuid[])), %s"""
+          .formatted(ON_CONFLICT, InboxChecks.TABLE_IDENTITY, Durability.EXPRESSION);
 
   private final String consumer;
+  private final InboxChecks checks = new InboxChecks();
 
   private Inbox(String consumer) {
     this.consumer = consumer;
@@ -100,10 +118,38 @@ public final class Inbox {
     try (PreparedStatement statement = connection.prepareStatement(SQL)) {
       statement.setString(1, consumer);
       statement.setObject(2, messageId);
-      return statement.executeUpdate() == 1 ? InboxOutcome.FIRST_TIME : InboxOutcome.DUPLICATE;
+      try (ResultSet row = statement.executeQuery()) {
+        if (row.next()) {
+          checks.checkIfDue(connection, row.getString(1), what);
+          return InboxOutcome.FIRST_TIME;
+        }
+      }
+      checks.check(connection, what);
+      forceFlushAtCommit(connection, messageId);
+      return InboxOutcome.DUPLICATE;
     } catch (SQLException e) {
       throw explained(e, what, "table inbox");
     }
+  }
+
+  /**
+   * The row that made a message a duplicate may be visible but not yet flushed or replicated, and a
+   * commit waits for that only if its transaction wrote WAL. An insert that is rolled back writes
+   * WAL and needs no further privilege. {@code inbox_record} has the same effect by its failed
+   * insert.
+   */
+  private void forceFlushAtCommit(Connection connection, UUID messageId) throws SQLException {
+    long random = ThreadLocalRandom.current().nextLong();
+    Savepoint savepoint = connection.setSavepoint();
+    try (PreparedStatement statement = connection.prepareStatement(INSERT)) {
+      statement.setString(1, consumer);
+      statement.setObject(
+          2, new UUID(messageId.getMostSignificantBits(), random)); // same partition
+      statement.executeUpdate();
+    }
+    connection.rollback(savepoint);
+    connection.releaseSavepoint(savepoint);
+    Durability.require(connection);
   }
 
   /**
@@ -139,9 +185,16 @@ public final class Inbox {
     try (PreparedStatement statement = connection.prepareStatement(LIST_SQL)) {
       statement.setString(1, consumer);
       statement.setArray(2, connection.createArrayOf("uuid", fresh.toArray()));
-      try (ResultSet known = statement.executeQuery()) {
-        while (known.next()) {
-          fresh.remove(known.getObject(1, UUID.class));
+      try (ResultSet row = statement.executeQuery()) {
+        row.next();
+        Object[] duplicates = (Object[]) row.getArray(2).getArray();
+        if (duplicates.length == 0) {
+          checks.checkIfDue(connection, row.getString(1), what);
+        } else {
+          checks.check(connection, what); // inbox_record takes any conflict for a duplicate
+        }
+        for (Object duplicate : duplicates) {
+          fresh.remove((UUID) duplicate);
         }
       }
     } catch (SQLException e) {
@@ -276,6 +329,7 @@ public final class Inbox {
 
   private static OutboxException explained(SQLException e, String what, String uses)
       throws SQLException {
+    InboxChecks.refuseIfDefect(e, what);
     return ServerRefusal.explain(e, new Call(what, uses, MIGRATIONS, GRANT, List.of()));
   }
 }

@@ -15,6 +15,7 @@ final class Aside {
   private final KeyPolicy policy;
   private final Set<RecordPosition> positions = new HashSet<>();
   private final Map<Key, List<RecordPosition>> ofKey = new HashMap<>();
+  private final List<DeadLetter> redelivered = new ArrayList<>();
 
   Aside(KeyPolicy policy) {
     this.policy = policy;
@@ -29,6 +30,25 @@ final class Aside {
 
   void add(RecordPosition position, @Nullable String key) {
     positions.add(position);
+    addKey(position, key);
+  }
+
+  /** Adds a record of the batch that was dead-lettered at an earlier delivery. */
+  void addRedelivered(DeadLetter letter) {
+    positions.add(letter.record().position());
+    redelivered.add(letter);
+  }
+
+  boolean isEmpty() {
+    return positions.isEmpty() && ofKey.isEmpty();
+  }
+
+  List<DeadLetter> redelivered() {
+    return redelivered;
+  }
+
+  /** Makes later records of the key wait, without identifying the record at that position. */
+  void addKey(RecordPosition position, @Nullable String key) {
     if (key != null && policy == KeyPolicy.WAIT) {
       ofKey.computeIfAbsent(new Key(position.topic(), key), any -> new ArrayList<>()).add(position);
     }

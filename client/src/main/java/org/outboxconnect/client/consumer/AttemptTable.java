@@ -6,7 +6,10 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Optional;
 
-/** Table {@code inbox_attempt}: how often a record was tried on its own. */
+/**
+ * Table {@code inbox_attempt}: how often a record was tried on its own. Column {@code topic} holds
+ * {@code <topic>/<message id>}, because a recreated topic has other messages at the same offsets.
+ */
 final class AttemptTable {
 
   // Has to survive the process, not the server: the commit doesn't wait for the disk.
@@ -42,10 +45,12 @@ final class AttemptTable {
       UPDATE inbox_attempt SET attempts = attempts - 1, error = ?
       WHERE consumer = ? AND topic = ? AND partition = ? AND record_offset = ? AND attempts > 1""";
 
+  // Also the rows of other messages that once had this offset.
   private static final String DELETE =
       """
       DELETE FROM inbox_attempt
-      WHERE consumer = ? AND topic = ? AND partition = ? AND record_offset = ?""";
+      WHERE consumer = ? AND split_part(topic, '/', 1) = split_part(?, '/', 1)
+        AND partition = ? AND record_offset = ?""";
 
   private final String consumer;
 
@@ -66,11 +71,10 @@ final class AttemptTable {
    *
    * @param numberIfFirst its number if no attempt on this record is known
    */
-  Attempt start(Connection connection, RecordPosition position, int numberIfFirst)
-      throws SQLException {
+  Attempt start(Connection connection, Received record, int numberIfFirst) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(START)) {
-      bind(statement, 1, position);
-      bind(statement, 5, position);
+      bind(statement, 1, record);
+      bind(statement, 5, record);
       statement.setInt(9, numberIfFirst);
       try (ResultSet row = statement.executeQuery()) {
         row.next();
@@ -80,9 +84,9 @@ final class AttemptTable {
   }
 
   /** Notes how an attempt failed, and returns its number: 1 if its beginning was not noted. */
-  int fail(Connection connection, RecordPosition position, String error) throws SQLException {
+  int fail(Connection connection, Received record, String error) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(FAIL)) {
-      bind(statement, 1, position);
+      bind(statement, 1, record);
       statement.setString(5, error);
       try (ResultSet row = statement.executeQuery()) {
         row.next();
@@ -92,28 +96,27 @@ final class AttemptTable {
   }
 
   /** Notes that an attempt was broken off on request: as if it had not begun. */
-  int takeBack(Connection connection, RecordPosition position, Attempt attempt)
-      throws SQLException {
+  int takeBack(Connection connection, Received record, Attempt attempt) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(TAKE_BACK)) {
-      bind(statement, 1, position);
+      bind(statement, 1, record);
       statement.setString(5, attempt.lastError().orElse(null));
-      bind(statement, 6, position);
+      bind(statement, 6, record);
       return statement.executeUpdate();
     }
   }
 
   /** Forgets the attempts on a record, in the transaction that ends them. */
-  void delete(Connection connection, RecordPosition position) throws SQLException {
+  void delete(Connection connection, Received record) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(DELETE)) {
-      bind(statement, 1, position);
+      bind(statement, 1, record);
       statement.executeUpdate();
     }
   }
 
-  private void bind(PreparedStatement statement, int index, RecordPosition position)
-      throws SQLException {
+  private void bind(PreparedStatement statement, int index, Received record) throws SQLException {
+    RecordPosition position = record.position();
     statement.setString(index, consumer);
-    statement.setString(index + 1, position.topic());
+    statement.setString(index + 1, position.topic() + "/" + record.messageId());
     statement.setInt(index + 2, position.partition());
     statement.setLong(index + 3, position.offset());
   }

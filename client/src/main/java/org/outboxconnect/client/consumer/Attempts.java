@@ -4,6 +4,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.List;
 import org.outboxconnect.client.consumer.AttemptTable.Attempt;
+import org.outboxconnect.client.consumer.Effects.Alongside;
 
 /**
  * Tries a record on its own until it is applied or set aside. Each attempt is noted before it
@@ -36,33 +37,39 @@ final class Attempts {
    *
    * @param numberIfFirst number of this attempt if no other one is noted: 2 if the process is known
    *     to have ended with this record in work
+   * @param finish written in the transaction that applies or dead-letters the record
    */
-  void make(Received.WithMessage record, int numberIfFirst, Aside aside) {
+  void make(Received.WithMessage record, int numberIfFirst, Aside aside, Alongside finish) {
     Attempt attempt = start(record, numberIfFirst);
-    while (!isSettled(record, attempt, aside)) {
+    while (!isSettled(record, attempt, aside, finish)) {
       attempt = start(record, 1);
     }
   }
 
   private Attempt start(Received.WithMessage record, int numberIfFirst) {
-    return database.own(connection -> table.start(connection, record.position(), numberIfFirst));
+    return database.own(connection -> table.start(connection, record, numberIfFirst));
   }
 
   /** Makes the attempt; an orderly end takes it back, as that is no failure. */
-  private boolean isSettled(Received.WithMessage record, Attempt attempt, Aside aside) {
-    RecordPosition position = record.position();
+  private boolean isSettled(
+      Received.WithMessage record, Attempt attempt, Aside aside, Alongside finish) {
     try {
       if (attempt.number() > settings.attempts()) {
-        settingAside.accept(List.of(letter(record, attempt)), aside);
+        settingAside.accept(List.of(letter(record, attempt)), aside, finish);
       } else {
-        effects.apply(List.of(record), connection -> table.delete(connection, position));
+        effects.apply(
+            List.of(record),
+            connection -> {
+              table.delete(connection, record);
+              finish.write(connection);
+            });
       }
       return true;
-    } catch (Stopped asked) {
-      database.own(connection -> table.takeBack(connection, position, attempt));
-      throw asked;
+    } catch (Stopped | InboxConsumerException notTheRecordsFault) {
+      database.own(connection -> table.takeBack(connection, record, attempt));
+      throw notTheRecordsFault;
     } catch (HandlerFailure failure) {
-      return isGivenUp(record, failure, aside);
+      return isGivenUp(record, failure, aside, finish);
     }
   }
 
@@ -77,17 +84,18 @@ final class Attempts {
   }
 
   /** Goes on after a failure that is known to be this record's, as it was alone. */
-  void goOn(Received.WithMessage record, HandlerFailure failure, Aside aside) {
-    if (!isGivenUp(record, failure, aside)) {
-      make(record, 1, aside);
+  void goOn(Received.WithMessage record, HandlerFailure failure, Aside aside, Alongside finish) {
+    if (!isGivenUp(record, failure, aside, finish)) {
+      make(record, 1, aside, finish);
     }
   }
 
   /** Counts the failure; sets the record aside if it was the last, and otherwise pauses. */
-  private boolean isGivenUp(Received.WithMessage record, HandlerFailure failure, Aside aside) {
+  private boolean isGivenUp(
+      Received.WithMessage record, HandlerFailure failure, Aside aside, Alongside finish) {
     RecordPosition position = record.position();
     String error = Failures.describe(failure.reason());
-    int number = database.own(connection -> table.fail(connection, position, error));
+    int number = database.own(connection -> table.fail(connection, record, error));
     LOG.log(
         Level.WARNING,
         "{0} failed at attempt {1} of {2}: {3}",
@@ -101,7 +109,7 @@ final class Attempts {
       return false;
     }
     settingAside.accept(
-        List.of(new DeadLetter(record, DeadLetterReason.FAILED, error, number)), aside);
+        List.of(new DeadLetter(record, DeadLetterReason.FAILED, error, number)), aside, finish);
     return true;
   }
 }

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -28,7 +29,8 @@ final class Batch {
   private final List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
   private final Map<TopicPartition, Range> ranges = new LinkedHashMap<>();
   private final Map<TopicPartition, Long> ends;
-  private final Set<TopicPartition> fresh;
+  private final Map<TopicPartition, Long> checkpoints;
+  private final Map<TopicPartition, OptionalLong> rewinds = new ConcurrentHashMap<>();
   private final Set<TopicPartition> gone = new HashSet<>();
   private final Map<TopicPartition, Long> finishedTo = new ConcurrentHashMap<>();
   private final Semaphore turn = new Semaphore(0);
@@ -38,14 +40,14 @@ final class Batch {
   /**
    * @param ends the consumer's position after these records: behind the last one there may be marks
    *     of transactions
-   * @param fresh partitions of which it is not known what was left unfinished
+   * @param checkpoints the {@link Bookmark#checkpoint} of every assigned partition
    */
   Batch(
       Iterable<ConsumerRecord<byte[], byte[]>> records,
       Map<TopicPartition, Long> ends,
-      Set<TopicPartition> fresh) {
+      Map<TopicPartition, Long> checkpoints) {
     this.ends = Map.copyOf(ends);
-    this.fresh = Set.copyOf(fresh);
+    this.checkpoints = new HashMap<>(checkpoints);
     for (ConsumerRecord<byte[], byte[]> record : records) {
       this.records.add(record);
       ranges.merge(
@@ -53,6 +55,10 @@ final class Batch {
           new Range(record.offset(), record.offset() + 1),
           (known, next) -> new Range(known.first(), next.end()));
     }
+    ranges.forEach(
+        (partition, range) ->
+            this.checkpoints.put(
+                partition, Math.min(range.first(), checkpoints.getOrDefault(partition, 0L))));
   }
 
   List<ConsumerRecord<byte[], byte[]>> records() {
@@ -64,8 +70,26 @@ final class Batch {
     return ranges;
   }
 
-  Set<TopicPartition> fresh() {
-    return fresh;
+  /** All assigned partitions, including those without records in this batch. */
+  Set<TopicPartition> assigned() {
+    return checkpoints.keySet();
+  }
+
+  /** The least {@code finished_to} that the database has if it has lost nothing. */
+  long checkpoint(TopicPartition partition) {
+    return finishedTo.getOrDefault(partition, checkpoints.getOrDefault(partition, 0L));
+  }
+
+  /** Asks for a partition to be read again from this offset, or from its beginning. */
+  void rewind(TopicPartition partition, OptionalLong offset) {
+    rewinds.put(partition, offset);
+  }
+
+  /** The requested rewinds of partitions that are still assigned. */
+  Map<TopicPartition, OptionalLong> rewinds() {
+    Map<TopicPartition, OptionalLong> assigned = new HashMap<>(rewinds);
+    assigned.keySet().removeAll(gone);
+    return assigned;
   }
 
   /** Says that the commit of earlier offsets has ended, well or not. */

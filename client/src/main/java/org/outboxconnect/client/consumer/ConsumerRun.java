@@ -33,11 +33,13 @@ final class ConsumerRun {
    */
   boolean untilClosed() {
     try (Consumer<byte[], byte[]> consumer =
-        new KafkaConsumer<>(
-            settings.kafka().consumer(),
-            new ByteArrayDeserializer(),
-            new ByteArrayDeserializer())) {
-      return poll(consumer, new PollLoop(settings, consumer, worker, closing));
+            new KafkaConsumer<>(
+                settings.kafka().consumer(),
+                new ByteArrayDeserializer(),
+                new ByteArrayDeserializer());
+        TopicIdentities identities = new TopicIdentities(settings)) {
+      Bookmarks bookmarks = new Bookmarks(settings.name(), consumer, identities);
+      return poll(consumer, new PollLoop(settings, consumer, bookmarks, worker, closing));
     }
   }
 

@@ -7,6 +7,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.OutboxException;
 import org.outboxconnect.client.internal.RunningStatement;
 import org.outboxconnect.client.internal.SqlStates;
 import org.outboxconnect.client.internal.Transactions;
@@ -153,6 +154,10 @@ final class Database {
   }
 
   private static InboxConsumerException cantGoOn(Exception failure) {
+    if (failure.getClass() == OutboxException.class) { // an InboxDefect, with its own hint
+      return new InboxConsumerException(
+          "The inbox consumer cannot continue. " + failure.getMessage(), failure);
+    }
     return new InboxConsumerException(
         ("The inbox consumer can't use its tables: %s. [Hint: run schema/migrations/inbox, and"
                 + " grant what schema/README.md says to the role of the data source]")

@@ -34,6 +34,10 @@ import org.outboxconnect.client.Inbox;
  * with growing pauses, and is no attempt of any record. But a connection that breaks three times in
  * a row while the handler has it is a failure.
  *
+ * <p>Effects are on disk before their offset is committed, also with {@code
+ * synchronous_commit=off}. If the database is restored to an older state, or a topic is recreated,
+ * the consumer rewinds.
+ *
  * <p>{@link #close} is for any thread, {@link #run} for one call.
  */
 public final class InboxConsumer implements AutoCloseable {

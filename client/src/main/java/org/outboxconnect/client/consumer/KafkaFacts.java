@@ -43,6 +43,16 @@ final class KafkaFacts implements AutoCloseable {
 
   /** Connects, by the settings of a consumer or of an admin client. */
   static KafkaFacts of(Map<String, ?> settings) {
+    Admin admin = admin(settings);
+    try {
+      return new KafkaFacts(admin);
+    } catch (KafkaException e) {
+      admin.close(Duration.ZERO);
+      throw e;
+    }
+  }
+
+  static Admin admin(Map<String, ?> settings) {
     Map<String, Object> own = new HashMap<>(settings);
     // Left in, each would be warned of in the log.
     own.keySet()
@@ -50,13 +60,7 @@ final class KafkaFacts implements AutoCloseable {
             key ->
                 ConsumerConfig.configNames().contains(key)
                     && !AdminClientConfig.configNames().contains(key));
-    Admin admin = Admin.create(own);
-    try {
-      return new KafkaFacts(admin);
-    } catch (KafkaException e) {
-      admin.close(Duration.ZERO);
-      throw e;
-    }
+    return Admin.create(own);
   }
 
   /** How long a topic keeps its records. */

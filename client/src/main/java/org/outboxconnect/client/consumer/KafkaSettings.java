@@ -80,6 +80,10 @@ final class KafkaSettings {
     return consumer;
   }
 
+  boolean resetsToEarliest() {
+    return text(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest").equalsIgnoreCase("earliest");
+  }
+
   /** For a consumer that reads partitions of its choice. */
   Map<String, Object> reader() {
     Map<String, Object> reader = consumer();

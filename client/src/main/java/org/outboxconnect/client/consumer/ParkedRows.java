@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -13,11 +14,27 @@ final class ParkedRows {
   private static final String WHERE_IT =
       " WHERE consumer = ? AND topic = ? AND partition = ? AND record_offset = ?";
 
-  /** By the message as well: a topic that was made again has other records at the same offsets. */
+  /**
+   * By the message as well, because a recreated topic has other records at the same offsets. The
+   * row may have moved to any generation, see {@link ParkedTable#FIRST_GENERATION}.
+   */
   private static final String LOCK =
-      "SELECT 1 FROM inbox_parked"
-          + WHERE_IT
-          + " AND message_id IS NOT DISTINCT FROM ?::uuid FOR UPDATE";
+      """
+      SELECT parked.record_offset
+      FROM (SELECT ?::text, ?::text, ?::int4, ?::int8) AS wanted (consumer, topic, partition, record_offset),
+        LATERAL (
+          SELECT generate_series(%s, max(record_offset), %s) FROM inbox_parked
+          WHERE (consumer, topic, partition) = (wanted.consumer, wanted.topic, wanted.partition)
+            AND record_offset < 0
+          UNION ALL SELECT 0) AS generation (base),
+        LATERAL (
+          SELECT record_offset FROM inbox_parked
+          WHERE (consumer, topic, partition, record_offset)
+              = (wanted.consumer, wanted.topic, wanted.partition, wanted.record_offset + base)
+            AND message_id IS NOT DISTINCT FROM ?::uuid
+          FOR UPDATE) AS parked
+      LIMIT 1"""
+          .formatted(ParkedTable.FIRST_GENERATION, ParkedTable.GENERATION);
 
   /** A key lies in two partitions when the topic was given more of them. */
   private static final String EARLIER =
@@ -40,22 +57,28 @@ final class ParkedRows {
     this.consumer = consumer;
   }
 
-  /** Whether the record is set aside; if so, nobody else takes it until the transaction ends. */
-  boolean lock(Connection connection, RecordPosition position, @Nullable UUID message)
-      throws SQLException {
+  /** Locks the record's row until the transaction ends, and returns the row's position. */
+  Optional<RecordPosition> lock(
+      Connection connection, RecordPosition position, @Nullable UUID message) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(LOCK)) {
       bind(statement, 1, position);
       statement.setObject(5, message);
-      return hasRow(statement);
+      try (ResultSet row = statement.executeQuery()) {
+        return row.next()
+            ? Optional.of(
+                new RecordPosition(position.topic(), position.partition(), row.getLong(1)))
+            : Optional.empty();
+      }
     }
   }
 
   /** Whether an earlier record of the same key is set aside. */
-  boolean hasEarlier(Connection connection, Received record) throws SQLException {
+  boolean hasEarlier(Connection connection, Received record, RecordPosition row)
+      throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(EARLIER)) {
       ParkedTable.bindKeys(statement, consumer, Aside.Key.of(record).stream().toList());
-      statement.setInt(4, record.position().partition());
-      statement.setLong(5, record.position().offset());
+      statement.setInt(4, row.partition());
+      statement.setLong(5, row.offset());
       return hasRow(statement);
     }
   }

@@ -4,13 +4,44 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import org.apache.kafka.common.TopicPartition;
 
 /** Table {@code inbox_parked}, as the consumer uses it: which records are set aside. */
 final class ParkedTable {
+
+  /**
+   * A recreated topic reuses offsets, but the primary key allows one row per offset. Rows of the
+   * deleted topic therefore move to negative offsets, where they keep their order and precede all
+   * new records: the first time to {@code FIRST_GENERATION + offset}, and each further time one
+   * {@link #GENERATION} higher.
+   */
+  static final long FIRST_GENERATION = -(1L << 62);
+
+  static final long GENERATION = 1L << 48;
+
+  /** Moves the row at an offset, those after it, and those that were dead-lettered before it. */
+  private static final String MOVE =
+      """
+      WITH own AS (SELECT * FROM inbox_parked WHERE consumer = ? AND topic = ? AND partition = ?),
+      stale AS (SELECT * FROM own WHERE record_offset = ?)
+      UPDATE inbox_parked AS parked
+      SET record_offset = parked.record_offset + (
+        SELECT coalesce((max(record_offset) | (%s - 1)) + 1, %s) FROM own WHERE record_offset < 0)
+      FROM stale
+      WHERE (parked.consumer, parked.topic, parked.partition) = (stale.consumer, stale.topic, stale.partition)
+        AND parked.record_offset >= 0
+        AND (parked.record_offset >= stale.record_offset OR parked.parked_at <= stale.parked_at)"""
+          .formatted(GENERATION, FIRST_GENERATION);
 
   /**
    * For each topic and key of two arrays, its first row in each partition: one step in the index
@@ -37,9 +68,12 @@ final class ParkedTable {
   private static final String LOOK =
       WITH_FIRSTS
           + """
-          SELECT topic, message_key, partition, record_offset FROM firsts
+          SELECT topic, message_key, partition, record_offset,
+            NULL::uuid AS message_id, NULL AS reason, NULL AS error, 0 AS attempts
+          FROM firsts
           UNION ALL
-          SELECT parked.topic, NULL, parked.partition, parked.record_offset
+          SELECT parked.topic, message_key, parked.partition, record_offset,
+            message_id, reason, error, attempts
           FROM unnest(?::text[], ?::int4[], ?::int8[], ?::int8[])
             AS batch (topic, partition, first, after), LATERAL (
             SELECT * FROM inbox_parked
@@ -63,7 +97,10 @@ final class ParkedTable {
     this.policy = policy;
   }
 
-  /** What is set aside of these records and their keys. */
+  /**
+   * What is set aside of these records and their keys. Rows of other messages at the same offsets
+   * are moved out of the way.
+   */
   Aside look(Connection connection, List<Received> records, Map<TopicPartition, Range> ranges)
       throws SQLException {
     if (isEmpty(connection)) {
@@ -73,6 +110,8 @@ final class ParkedTable {
         policy == KeyPolicy.PASS
             ? List.of()
             : records.stream().map(Aside.Key::of).flatMap(Optional::stream).distinct().toList();
+    Aside aside = new Aside(policy);
+    List<RecordPosition> stale = new ArrayList<>();
     try (PreparedStatement statement = connection.prepareStatement(LOOK)) {
       bindKeys(statement, consumer, keys);
       statement.setArray(4, Positions.topics(connection, ranges.keySet()));
@@ -82,7 +121,22 @@ final class ParkedTable {
       statement.setArray(
           7, Positions.longs(connection, ranges.values().stream().map(Range::end).toList()));
       statement.setString(8, consumer);
-      return read(statement);
+      read(statement, records, aside, stale);
+    }
+    if (stale.isEmpty()) {
+      return aside;
+    }
+    move(connection, Collections.min(stale, Comparator.comparingLong(RecordPosition::offset)));
+    return look(connection, records, ranges);
+  }
+
+  private void move(Connection connection, RecordPosition stale) throws SQLException {
+    try (PreparedStatement statement = connection.prepareStatement(MOVE)) {
+      statement.setString(1, consumer);
+      statement.setString(2, stale.topic());
+      statement.setInt(3, stale.partition());
+      statement.setLong(4, stale.offset());
+      statement.executeUpdate();
     }
   }
 
@@ -104,15 +158,40 @@ final class ParkedTable {
     statement.setArray(3, Positions.texts(connection, keys.stream().map(Aside.Key::text).toList()));
   }
 
-  private Aside read(PreparedStatement statement) throws SQLException {
-    Aside aside = new Aside(policy);
+  private static void read(
+      PreparedStatement statement, List<Received> records, Aside aside, List<RecordPosition> stale)
+      throws SQLException {
+    Map<RecordPosition, Received> byPosition = new HashMap<>();
+    records.forEach(record -> byPosition.put(record.position(), record));
     try (ResultSet rows = statement.executeQuery()) {
       while (rows.next()) {
-        String topic = rows.getString(1);
-        aside.add(new RecordPosition(topic, rows.getInt(3), rows.getLong(4)), rows.getString(2));
+        RecordPosition position =
+            new RecordPosition(rows.getString(1), rows.getInt(3), rows.getLong(4));
+        String key = rows.getString(2);
+        Received record = byPosition.get(position);
+        if (rows.getString("reason") == null) { // the first row of a key
+          aside.addKey(position, key);
+        } else if (record != null) {
+          if (Objects.equals(record.key(), key)
+              && Objects.equals(record.messageId(), rows.getObject("message_id", UUID.class))) {
+            aside.addRedelivered(letter(record, rows));
+          } else {
+            stale.add(position);
+          }
+        }
       }
     }
-    return aside;
+  }
+
+  private static DeadLetter letter(Received record, ResultSet row) throws SQLException {
+    if (record instanceof Received.Unreadable) { // without an ID, the row may be another record's
+      return DeadLetter.untried(record);
+    }
+    return new DeadLetter(
+        record,
+        DeadLetterReason.valueOf(row.getString("reason").toUpperCase(Locale.ROOT)),
+        row.getString("error"),
+        row.getInt("attempts"));
   }
 
   /** Notes that these are set aside; those that are already stay as they are. */

@@ -5,9 +5,9 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.Consumer;
@@ -33,16 +33,24 @@ final class PollLoop implements ConsumerRebalanceListener {
   private static final Duration BUSY_WAIT = Duration.ofMillis(100);
   private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration AFTER_INTERRUPT = Duration.ofSeconds(5);
+  private static final Duration IDLE_CHECK = Duration.ofSeconds(10);
 
   private final Settings settings;
   private final Consumer<byte[], byte[]> consumer;
   private final Worker worker;
   private final Stop closing;
-  private final Set<TopicPartition> known = new HashSet<>();
+  private final Bookmarks bookmarks;
   private final Map<TopicPartition, OffsetAndMetadata> uncommitted = new HashMap<>();
   private @Nullable Batch inWork;
+  private long checkDueAt = System.nanoTime();
 
-  PollLoop(Settings settings, Consumer<byte[], byte[]> consumer, Worker worker, Stop closing) {
+  PollLoop(
+      Settings settings,
+      Consumer<byte[], byte[]> consumer,
+      Bookmarks bookmarks,
+      Worker worker,
+      Stop closing) {
+    this.bookmarks = bookmarks;
     this.settings = settings;
     this.consumer = consumer;
     this.worker = worker;
@@ -78,17 +86,36 @@ final class PollLoop implements ConsumerRebalanceListener {
     }
   }
 
+  /** Without records, an empty batch checks the database after an assignment and now and then. */
   private void begin(ConsumerRecords<byte[], byte[]> records) {
-    if (records.isEmpty()) {
+    if (!verifyPositions(records) || (records.isEmpty() && System.nanoTime() - checkDueAt < 0)) {
       return;
     }
+    checkDueAt = System.nanoTime() + IDLE_CHECK.toNanos();
     ifOurs(consumer.assignment(), each -> consumer.pause(List.of(each)));
     Map<TopicPartition, Long> ends = new HashMap<>();
     ifOurs(records.partitions(), each -> ends.put(each, consumer.position(each)));
-    Set<TopicPartition> fresh = new HashSet<>(records.partitions());
-    fresh.removeAll(known);
-    known.addAll(fresh);
-    start(new Batch(records, ends, fresh));
+    start(new Batch(records, ends, bookmarks.checkpoints()));
+  }
+
+  /** Returns false if the records must not be handled; they are then polled again. */
+  private boolean verifyPositions(ConsumerRecords<byte[], byte[]> records) {
+    try {
+      if (bookmarks.load()) {
+        checkDueAt = System.nanoTime();
+      }
+    } catch (RetriableException | UnknownMemberIdException | StaleMemberEpochException e) {
+      LOG.log(Level.WARNING, "Cannot read committed offsets, retrying: {0}", Failures.describe(e));
+      seekBack(records);
+      return false;
+    }
+    Set<TopicPartition> recreated = bookmarks.recreated();
+    if (!recreated.isEmpty()) {
+      seekBack(records);
+      uncommitted.keySet().removeAll(recreated);
+      ifOurs(recreated, each -> consumer.seekToBeginning(List.of(each)));
+    }
+    return recreated.isEmpty();
   }
 
   /** The worker prepares the batch while the offsets of the one before are committed. */
@@ -108,12 +135,13 @@ final class PollLoop implements ConsumerRebalanceListener {
 
   /** All partitions are paused, so there should be none; but none may be lost either. */
   private void putBack(ConsumerRecords<byte[], byte[]> records) {
+    seekBack(records);
+    ifOurs(records.partitions(), each -> consumer.pause(List.of(each)));
+  }
+
+  private void seekBack(ConsumerRecords<byte[], byte[]> records) {
     ifOurs(
-        records.partitions(),
-        each -> {
-          consumer.seek(each, records.records(each).get(0).offset());
-          consumer.pause(List.of(each));
-        });
+        records.partitions(), each -> consumer.seek(each, records.records(each).get(0).offset()));
   }
 
   /**
@@ -139,7 +167,27 @@ final class PollLoop implements ConsumerRebalanceListener {
     next.keySet().removeIf(ended::isWhole);
     next.forEach(
         (partition, offset) -> ifOurs(Set.of(partition), each -> consumer.seek(each, offset)));
+    ended.rewinds().forEach(this::rewind);
     ifOurs(consumer.assignment(), each -> consumer.resume(List.of(each)));
+  }
+
+  /** Returns to the position that the database has, or to the beginning if it has none. */
+  private void rewind(TopicPartition partition, OptionalLong finishedTo) {
+    LOG.log(
+        Level.WARNING,
+        "Inbox consumer [{0}] reads {1} again from {2}, because its database has lost committed"
+            + " transactions (restore or failover). Records that Kafka has deleted since are lost",
+        settings.name(),
+        partition,
+        finishedTo.isPresent() ? "offset " + finishedTo.getAsLong() : "the beginning");
+    uncommitted.remove(partition);
+    bookmarks.setCheckpoint(partition, finishedTo.orElse(0));
+    ifOurs(
+        Set.of(partition),
+        each ->
+            finishedTo.ifPresentOrElse(
+                offset -> consumer.seek(each, offset),
+                () -> consumer.seekToBeginning(List.of(each))));
   }
 
   private static void fail(Throwable failure) {
@@ -151,11 +199,13 @@ final class PollLoop implements ConsumerRebalanceListener {
   }
 
   private void noteFinished(Batch batch) {
-    batch.next().forEach((partition, next) -> uncommitted.put(partition, offset(next)));
-  }
-
-  private static OffsetAndMetadata offset(long next) {
-    return new OffsetAndMetadata(next);
+    batch
+        .next()
+        .forEach(
+            (partition, next) -> {
+              bookmarks.setCheckpoint(partition, batch.checkpoint(partition));
+              uncommitted.put(partition, bookmarks.offset(partition, next));
+            });
   }
 
   /**
@@ -184,6 +234,9 @@ final class PollLoop implements ConsumerRebalanceListener {
 
   @Override
   public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+    // The consumer protocol lists a partition for a moment after revoking it, so a stale
+    // bookmark may have been loaded.
+    bookmarks.forget(partitions);
     if (inWork != null) {
       ifOurs(partitions, each -> consumer.pause(List.of(each)));
     }
@@ -226,7 +279,7 @@ final class PollLoop implements ConsumerRebalanceListener {
   }
 
   private void forget(Collection<TopicPartition> partitions) {
-    known.removeAll(partitions);
+    bookmarks.forget(partitions);
     uncommitted.keySet().removeAll(partitions);
     if (inWork != null) {
       inWork.forget(partitions);

@@ -3,6 +3,7 @@ package org.outboxconnect.client.consumer;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.List;
+import org.outboxconnect.client.consumer.Effects.Alongside;
 
 /** Sends records to the dead-letter topic, and remembers that they are there. For one thread. */
 final class SettingAside {
@@ -26,8 +27,10 @@ final class SettingAside {
   /**
    * Sets all of them aside. In this order: a crash in between repeats a dead letter, of which only
    * one is redriven; the other order would lose one.
+   *
+   * @param alongside written in the same transaction; it makes the commit durable
    */
-  void accept(List<DeadLetter> letters, Aside aside) {
+  void accept(List<DeadLetter> letters, Aside aside, Alongside alongside) {
     if (letters.isEmpty()) {
       return;
     }
@@ -36,8 +39,9 @@ final class SettingAside {
         connection -> {
           parked.insert(connection, letters);
           for (DeadLetter letter : letters) {
-            attempts.delete(connection, letter.record().position());
+            attempts.delete(connection, letter.record());
           }
+          alongside.write(connection);
           return true;
         });
     letters.forEach(letter -> announce(letter, aside));

@@ -1,6 +1,9 @@
 package org.outboxconnect.client.consumer;
 
-/** Ends the work on a batch because somebody asked for it; what is finished stays so. */
+/**
+ * Ends the work on a batch, on request or because the database has lost transactions. What is
+ * finished stays so.
+ */
 final class Stopped extends RuntimeException {
 
   private static final long serialVersionUID = 1L;

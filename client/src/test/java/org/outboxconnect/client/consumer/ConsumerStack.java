@@ -58,7 +58,7 @@ final class ConsumerStack implements BeforeAllCallback {
     return source;
   }
 
-  /** A pool; commits don't wait for the disk: for tests in which the server doesn't fall. */
+  /** A pool whose sessions start with {@code synchronous_commit=off}. */
   DataSource quickDataSource() {
     return servers.pool;
   }

@@ -75,9 +75,9 @@ class ManyParkedIT {
 
     assertThat(aside.blocks(busy)).isTrue();
     assertThat(aside.blocks(other)).isFalse();
-    assertThat(rows.lock(connection, record("busy", ROWS).position(), null)).isTrue();
-    assertThat(rows.hasEarlier(connection, record("busy", 1))).isFalse();
-    assertThat(rows.hasEarlier(connection, record("busy", ROWS))).isTrue();
+    assertThat(rows.lock(connection, record("busy", ROWS).position(), null)).isPresent();
+    assertThat(rows.hasEarlier(connection, busy, new RecordPosition("t", 0, 1))).isFalse();
+    assertThat(rows.hasEarlier(connection, busy, new RecordPosition("t", 0, ROWS))).isTrue();
   }
 
   private static Received record(String key, long offset) {

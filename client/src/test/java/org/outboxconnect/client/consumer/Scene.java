@@ -17,6 +17,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
@@ -38,7 +39,7 @@ final class Scene implements AutoCloseable {
 
   private final ConsumerStack stack;
   private final String name = "scene-" + NUMBER.incrementAndGet();
-  private final KafkaProducer<byte[], byte[]> producer;
+  private KafkaProducer<byte[], byte[]> producer;
   private final List<RunningConsumer> running = new ArrayList<>();
   private volatile Exception notSent;
 
@@ -46,11 +47,20 @@ final class Scene implements AutoCloseable {
     this.stack = stack;
     stack.broker().createTopic(topic(), partitions);
     stack.broker().createTopic(deadLetterTopic(), 2);
-    producer =
-        new KafkaProducer<>(
-            Map.of("bootstrap.servers", stack.broker().bootstrapServers(), "linger.ms", 5),
-            new ByteArraySerializer(),
-            new ByteArraySerializer());
+    producer = newProducer();
+  }
+
+  private KafkaProducer<byte[], byte[]> newProducer() {
+    return new KafkaProducer<>(
+        Map.of("bootstrap.servers", stack.broker().bootstrapServers(), "linger.ms", 5),
+        new ByteArraySerializer(),
+        new ByteArraySerializer());
+  }
+
+  /** Replaces the producer, whose sequence numbers a recreated topic does not know. */
+  void reconnect() {
+    producer.close();
+    producer = newProducer();
   }
 
   String name() {
@@ -215,6 +225,12 @@ final class Scene implements AutoCloseable {
         () ->
             haveNotFailed()
                 && committed().values().stream().mapToLong(Long::longValue).sum() == records);
+  }
+
+  /** Sets the offset of partition 0 as kafka-consumer-groups does. */
+  void resetOffset(long offset) throws Exception {
+    var offsets = Map.of(new TopicPartition(topic(), 0), new OffsetAndMetadata(offset));
+    stack.admin().alterConsumerGroupOffsets(name, offsets).all().get();
   }
 
   int members() {

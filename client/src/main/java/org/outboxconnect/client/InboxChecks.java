@@ -1,0 +1,78 @@
+package org.outboxconnect.client;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.outboxconnect.client.internal.InboxDefect;
+
+/**
+ * Refuses an inbox table that cannot detect duplicates. A missing key fails the insert itself. The
+ * other defects need a catalog query that costs more than the insert, so it runs on the first use
+ * of each table, again every second, and before a message is reported as a duplicate. Thread-safe.
+ */
+final class InboxChecks {
+
+  /** An SQL expression that differs between servers, databases, schemas and table rewrites. */
+  static final String TABLE_IDENTITY =
+      """
+      pg_catalog.concat_ws(' ', pg_catalog.pg_postmaster_start_time(), pg_catalog.current_database(),
+        'inbox'::regclass::oid, pg_catalog.pg_relation_filenode('inbox'))""";
+
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+  private static final String ABORT =
+      "DO $$ BEGIN RAISE 'Table inbox cannot detect duplicates' USING ERRCODE = '55000'; END $$";
+
+  private final Set<String> checkedTables = ConcurrentHashMap.newKeySet();
+  private volatile long expiresAt = System.nanoTime();
+
+  /**
+   * Checks the table unless that was done recently.
+   *
+   * @param table the value of {@link #TABLE_IDENTITY}
+   */
+  void checkIfDue(Connection connection, String table, String what) throws SQLException {
+    long now = System.nanoTime();
+    if (now - expiresAt >= 0) {
+      checkedTables.clear();
+      expiresAt = now + INTERVAL.toNanos();
+    }
+    if (!checkedTables.contains(table)) {
+      check(connection, what);
+      checkedTables.add(table);
+    }
+  }
+
+  /** A defect aborts the transaction, so that the insert cannot commit without its effect. */
+  void check(Connection connection, String what) throws SQLException {
+    Optional<InboxDefect> defect = InboxDefect.find(connection);
+    if (defect.isPresent()) {
+      checkedTables.clear();
+      try (Statement statement = connection.createStatement()) {
+        statement.execute(ABORT);
+      } catch (SQLException aborted) {
+        throw refused(defect.get(), what, aborted);
+      }
+    }
+  }
+
+  /** Throws if the insert failed because of a defect. */
+  static void refuseIfDefect(SQLException e, String what) {
+    switch (String.valueOf(e.getSQLState())) {
+      // No index matches ON CONFLICT, or it is deferrable.
+      case "42P10", "55000" -> throw refused(InboxDefect.NO_KEY, what, e);
+      case "23505", "23P01" -> throw refused(InboxDefect.CONFLICTING_INDEX, what, e);
+      default -> {}
+    }
+  }
+
+  private static OutboxException refused(InboxDefect defect, String what, SQLException cause) {
+    return new OutboxException(
+        "Cannot %s, and the transaction must be rolled back: %s"
+            .formatted(what, defect.explanation()),
+        cause);
+  }
+}

@@ -1,0 +1,78 @@
+package org.outboxconnect.client.internal;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.Optional;
+
+/** A definition of table {@code inbox} under which it cannot detect duplicates correctly. */
+public enum InboxDefect {
+  /** The key is missing, on other columns, partial, invalid or deferrable. */
+  NO_KEY(
+      "has no valid, non-deferrable primary key on exactly (consumer, message_id), so duplicates"
+          + " could be applied or first deliveries skipped",
+      "drop any other primary key, delete duplicate rows, then run ALTER TABLE inbox ADD PRIMARY KEY"
+          + " (consumer, message_id)"),
+
+  /** Another index can reject a message that is not a duplicate. */
+  CONFLICTING_INDEX(
+      "or one of its partitions has a second unique index or constraint that is deferrable or"
+          + " does not cover both consumer and message_id, so first deliveries could be skipped",
+      "drop it and keep the primary key (consumer, message_id); \\d inbox in psql lists the indexes"),
+
+  /** Rows do not survive a crash. */
+  NOT_LOGGED(
+      "or one of its partitions is UNLOGGED or temporary, so a crash would empty it and duplicates"
+          + " would be applied",
+      "run ALTER TABLE … SET LOGGED, or drop the temporary table");
+
+  /**
+   * Locks no partition. A unique index on added columns only, such as a surrogate key, is accepted.
+   * {@code OFFSET 0} keeps each lookup an index scan.
+   */
+  private static final String QUERY =
+      """
+      SELECT CASE
+          WHEN bool_or(relation = 'inbox'::regclass AND is_key) IS NOT TRUE THEN 'NO_KEY'
+          WHEN bool_or(conflicts) THEN 'CONFLICTING_INDEX'
+          WHEN bool_or(persistence <> 'p') THEN 'NOT_LOGGED' END AS defect
+      FROM (
+        SELECT oid, (SELECT relpersistence FROM pg_catalog.pg_class WHERE oid = tables.oid)
+        FROM (SELECT 'inbox'::regclass::oid UNION ALL
+          SELECT inhrelid FROM pg_catalog.pg_inherits WHERE inhparent = 'inbox'::regclass) AS tables (oid)
+      ) AS tables (relation, persistence)
+      LEFT JOIN LATERAL (
+        SELECT key_columns = 2 AND indnkeyatts = 2 AND indisunique AND indisvalid AND indimmediate
+            AND indpred IS NULL AS is_key,
+          NOT indimmediate OR (key_columns < 2 AND added_columns < indnkeyatts) AS conflicts
+        FROM pg_catalog.pg_index, LATERAL (
+          SELECT count(*) FILTER (WHERE attname IN ('consumer', 'message_id')) AS key_columns,
+            count(*) FILTER (WHERE attname NOT IN ('consumer', 'message_id', 'received_at')) AS added_columns
+          FROM pg_catalog.pg_attribute
+          WHERE attrelid = indrelid AND attnum = ANY (indkey[0:indnkeyatts - 1])) AS columns
+        WHERE indrelid = relation AND (indisunique OR indisexclusion)
+        OFFSET 0) AS indexes ON true""";
+
+  private final String problem;
+  private final String remedy;
+
+  InboxDefect(String problem, String remedy) {
+    this.problem = problem;
+    this.remedy = remedy;
+  }
+
+  /** Examines the table that an INSERT on this connection would find. */
+  public static Optional<InboxDefect> find(Connection connection) throws SQLException {
+    try (PreparedStatement statement = connection.prepareStatement(QUERY);
+        ResultSet row = statement.executeQuery()) {
+      row.next();
+      return Optional.ofNullable(row.getString(1)).map(InboxDefect::valueOf);
+    }
+  }
+
+  /** The cause and the remedy, to follow a colon in an error message. */
+  public String explanation() {
+    return "table inbox %s. [Hint: %s]".formatted(problem, remedy);
+  }
+}

@@ -1,0 +1,129 @@
+package org.outboxconnect.client.consumer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The consumer's database returns to an older state while the group's offsets stay ahead. */
+@Tag("ci")
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class RestoredDatabaseIT {
+
+  @RegisterExtension static final ConsumerStack stack = new ConsumerStack();
+
+  private static final List<String> TABLES = List.of("inbox", "inbox_progress", "effect");
+
+  @AutoClose private final Scene scene = new Scene(stack, 1);
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 2})
+  void should_reapply_what_was_lost_at_the_next_start_without_a_new_record(int inBackup)
+      throws SQLException {
+    consumeAndRestore(inBackup);
+
+    scene.start(scene.builder());
+
+    scene.awaitEffects(4);
+    assertThat(scene.effects()).containsExactly("0", "1", "2", "3");
+  }
+
+  @Test
+  void should_stop_when_no_position_is_left_and_the_beginning_was_not_asked_for() throws Exception {
+    consumeAndRestore(0);
+    Map<String, Object> kafka = scene.kafka();
+    kafka.put("auto.offset.reset", "latest");
+
+    RunningConsumer refusing = RunningConsumer.start(scene.builder().kafka(kafka).build());
+    try (refusing) {
+      assertThat(refusing.failure())
+          .isInstanceOf(InboxConsumerException.class)
+          .hasMessageContainingAll(scene.topic() + "-0", "--reset-offsets");
+    }
+
+    scene.resetOffset(3);
+    scene.start(scene.builder().kafka(kafka));
+    scene.awaitCommitted(4);
+    assertThat(scene.effects()).as("the operator's offset is respected").containsExactly("3");
+  }
+
+  /** As in a failover to a lagging standby. With BATCH it falls between two batches. */
+  @ParameterizedTest
+  @EnumSource(TransactionPer.class)
+  void should_reapply_in_order_when_it_happens_while_running(TransactionPer transactionPer)
+      throws SQLException {
+    AtomicBoolean armed = new AtomicBoolean();
+    InboxListener restoresOnce =
+        new InboxListener() {
+          @Override
+          public void applied(int firstTime, int duplicates, Duration took) {
+            if (armed.getAndSet(false)) {
+              restore();
+            }
+          }
+        };
+    Map<String, Object> kafka = scene.kafka();
+    kafka.put("max.poll.records", 2);
+    send(0, 1);
+    scene.start(scene.builder().kafka(kafka).transactionPer(transactionPer).listener(restoresOnce));
+    scene.awaitCommitted(1);
+    backUp();
+    armed.set(true);
+
+    send(1, 5);
+
+    scene.awaitCommitted(5);
+    assertThat(armed).isFalse();
+    assertThat(scene.effects()).containsExactly("0", "1", "2", "3", "4");
+  }
+
+  private void consumeAndRestore(int inBackup) throws SQLException {
+    RunningConsumer running = scene.start(scene.builder());
+    send(0, inBackup);
+    scene.awaitCommitted(inBackup);
+    backUp();
+    send(inBackup, 4);
+    scene.awaitCommitted(4);
+    running.close();
+    restore();
+    assertThat(scene.effects()).hasSize(inBackup);
+  }
+
+  private void send(int from, int to) {
+    IntStream.range(from, to).forEach(value -> scene.send("a", "" + value));
+    scene.flush();
+  }
+
+  private static void backUp() throws SQLException {
+    for (String table : TABLES) {
+      stack.execute(
+          "DROP TABLE IF EXISTS backup_%1$s; CREATE TABLE backup_%1$s AS TABLE %1$s"
+              .formatted(table));
+    }
+  }
+
+  private static void restore() {
+    try {
+      for (String table : TABLES) {
+        stack.execute(
+            "TRUNCATE %1$s; INSERT INTO %1$s OVERRIDING SYSTEM VALUE TABLE backup_%1$s"
+                .formatted(table));
+      }
+    } catch (SQLException e) {
+      throw new AssertionError(e);
+    }
+  }
+}
