@@ -1,20 +1,22 @@
--- The replication slot "outbox", or that of setting outbox.slot_name. Before the first write: until it exists
+-- The outbox's registered slot, or that of setting outbox.slot_name. Before the first write: until it exists
 -- outbox_write keeps its rows in the table, where no CDC relay sees them. May be repeated.
 --
 -- A file of its own, because a slot can't be made in a transaction that has written. Waits for
 -- transactions that are open. Needs wal_level = logical, and a role that may replicate, or a superuser. The
 -- login must be a member of outbox_owner, also if it has changed to another role for this file.
--- The publication is "outbox", or that of setting outbox.publication_name. With setting outbox.shards = 3, the
--- slots "outbox_3_0" to "outbox_3_2", for the publications of the same names. If the names are not "outbox", the
--- functions must have been given the same ones: SELECT outbox_create(schema, table, slot, publication, shards).
+--
+-- Works on table "outbox", or on that of setting outbox.table_name. The settings outbox.publication_name and
+-- outbox.shards also default to its registered values. Three shards have the slots "outbox_3_0" to "outbox_3_2".
 
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
-  slot_name CONSTANT text := coalesce(nullif(pg_catalog.current_setting('outbox.slot_name', true), ''), 'outbox');
-  publication_name CONSTANT text :=
-    coalesce(nullif(pg_catalog.current_setting('outbox.publication_name', true), ''), 'outbox');
-  shards CONSTANT integer := coalesce(nullif(pg_catalog.current_setting('outbox.shards', true), ''), '1');
+  table_name CONSTANT text := nullif(pg_catalog.current_setting('outbox.table_name', true), '');
+  slot_name text := nullif(pg_catalog.current_setting('outbox.slot_name', true), '');
+  publication_name text := nullif(pg_catalog.current_setting('outbox.publication_name', true), '');
+  shards integer := nullif(pg_catalog.current_setting('outbox.shards', true), '');
+  outbox regclass;
+  registered record;
   callers_role CONSTANT name := current_user;
   marks_of regnamespace[];
   home regnamespace;
@@ -30,6 +32,30 @@ BEGIN
   SELECT array_agg(pronamespace::regnamespace) INTO marks_of
   FROM pg_proc JOIN pg_roles ON pg_roles.oid = proowner
   WHERE proname = 'outbox_slot_made' AND rolname = 'outbox_owner';
+
+  -- As outbox_owner, because the role that may replicate need not have access to the schema.
+  IF marks_of IS NOT NULL THEN
+    PERFORM set_config('search_path', replace(callers_path, '"$user"', quote_ident(callers_role)), true);
+    SET LOCAL ROLE outbox_owner;
+    outbox := pg_catalog.to_regclass(coalesce(table_name, 'outbox'));
+    SET LOCAL search_path = pg_catalog;
+    IF outbox IS NULL AND table_name IS NOT NULL THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'undefined_table',
+        MESSAGE = format('No table "%s" in database %I along search_path %s.', table_name, current_database(), callers_path),
+        HINT = 'Correct outbox.table_name or search_path.';
+    END IF;
+    FOR home IN SELECT pronamespace FROM pg_proc WHERE proname = 'outbox_entry' AND proowner = 'outbox_owner'::regrole LOOP
+      EXECUTE format('SELECT * FROM %s.outbox_entry($1)', home) INTO registered USING outbox;
+      slot_name := coalesce(slot_name, registered.slot_name);
+      publication_name := coalesce(publication_name, registered.publication_name);
+      shards := coalesce(shards, registered.shards);
+    END LOOP;
+    EXECUTE format('SET LOCAL ROLE %I', callers_role);
+  END IF;
+  slot_name := coalesce(slot_name, 'outbox');
+  publication_name := coalesce(publication_name, 'outbox');
+  shards := coalesce(shards, 1);
 
   IF shards < 1 THEN
     RAISE EXCEPTION USING

@@ -9,9 +9,9 @@ BEGIN
   WHILE outbox_resend(
     keep_rows   => coalesce(nullif(pg_catalog.current_setting('outbox.keep_rows', true), ''), 'true')::boolean,
     outbox      => coalesce(nullif(pg_catalog.current_setting('outbox.table_name', true), ''), 'outbox')::regclass,
-    slot        => coalesce(nullif(pg_catalog.current_setting('outbox.slot_name', true), ''), 'outbox')::name,
-    publication => coalesce(nullif(pg_catalog.current_setting('outbox.publication_name', true), ''), 'outbox')::name,
-    shards      => coalesce(nullif(pg_catalog.current_setting('outbox.shards', true), ''), '1')::integer) > 0
+    slot        => nullif(pg_catalog.current_setting('outbox.slot_name', true), '')::name,
+    publication => nullif(pg_catalog.current_setting('outbox.publication_name', true), '')::name,
+    shards      => nullif(pg_catalog.current_setting('outbox.shards', true), '')::integer) > 0
   LOOP
     COMMIT;
   END LOOP;

@@ -16,6 +16,7 @@ CREATE TABLE outbox_registry (
   relay_since       timestamptz NOT NULL DEFAULT now(),
   messages_until    timestamptz NOT NULL DEFAULT '-infinity',
   publication_entry text,
+  retired_after     bigint,
   possible_gap      text,
   possible_gap_at   timestamptz,
 
@@ -30,12 +31,15 @@ COMMENT ON COLUMN outbox_registry.relay IS
 COMMENT ON COLUMN outbox_registry.messages_until IS
   'infinity while the relay reads logical decoding messages, so that <table>_emit writes them. Otherwise the latest commit time of a message that the relay still accepts.';
 COMMENT ON COLUMN outbox_registry.publication_entry IS 'Private: outbox_publication_entry at the CDC relay''s last check.';
+COMMENT ON COLUMN outbox_registry.retired_after IS
+  'Private: set from recovery/retire_slot.sql until admin/3_slot.sql, while writers keep and flag every row. The last position before that.';
 COMMENT ON COLUMN outbox_registry.possible_gap IS 'The latest reason why events may have been skipped. outbox_clear_gap resets it.';
 
 CREATE TABLE outbox_slots (
   slot_name         text NOT NULL,
   decodable_with    oid,
   undecodable_at    pg_lsn,
+  in_repair         boolean NOT NULL DEFAULT false,
   relay_publication text,
   relay_cluster     text,
   relay_lsn         pg_lsn,
@@ -46,6 +50,7 @@ CREATE TABLE outbox_slots (
 COMMENT ON TABLE outbox_slots IS 'Private: what is known about each replication slot of an outbox.';
 COMMENT ON COLUMN outbox_slots.decodable_with IS 'The publication that is known to be older than every change in the slot.';
 COMMENT ON COLUMN outbox_slots.undecodable_at IS 'The confirmed_flush_lsn from which decoding failed. Void once the slot has moved.';
+COMMENT ON COLUMN outbox_slots.in_repair IS 'Keeps writers and OutboxCdcSource away until recovery/repair_slot.sql has finished.';
 COMMENT ON COLUMN outbox_slots.relay_publication IS 'The publication with which OutboxCdcSource reads the slot.';
 COMMENT ON COLUMN outbox_slots.relay_cluster IS 'outbox_cluster() at the relay''s last check.';
 COMMENT ON COLUMN outbox_slots.relay_lsn IS
@@ -59,13 +64,17 @@ CREATE TABLE outbox_fallback (
   id                uuid     NOT NULL,
   shard_hash        bigint   NOT NULL,
   system_identifier bigint   NOT NULL,
+  retained          boolean  NOT NULL DEFAULT false,
 
-  CONSTRAINT outbox_fallback_pkey PRIMARY KEY (outbox_table, lsn, position, id)
+  CONSTRAINT outbox_fallback_pkey PRIMARY KEY (outbox_table, position, id)
 );
+
+CREATE INDEX outbox_fallback_order ON outbox_fallback (outbox_table, lsn, position);
 
 COMMENT ON TABLE outbox_fallback IS
   'Private: flags the fallback rows, which are events that stayed in an outbox table because no working slot existed. OutboxCdcSource publishes and deletes them.';
 COMMENT ON COLUMN outbox_fallback.lsn IS 'The WAL position just after the insert. The row is published before any change from there on.';
+COMMENT ON COLUMN outbox_fallback.retained IS 'A RETAINED row that a retired or repaired slot did not deliver. It is marked as published instead of deleted.';
 COMMENT ON COLUMN outbox_fallback.system_identifier IS 'The cluster that the LSN belongs to.';
 
 -- The schema is written into every reference (see V3), so that search_path needs no schema in which other roles
@@ -101,6 +110,7 @@ BEGIN
       WHEN s.wal_status = 'lost' THEN 'slot_invalidated'
       WHEN s.confirmed_flush_lsn IS NULL THEN 'slot_incomplete'
       WHEN p.oid IS NULL THEN 'publication_missing'
+      WHEN known.in_repair THEN 'slot_in_repair'
       WHEN known.undecodable_at = s.confirmed_flush_lsn THEN 'slot_undecodable'
       WHEN filter IS NOT NULL AND outbox_home.outbox_filter_obstacle(outbox, publication, filter) IS NOT NULL
         THEN 'publication_filter'
@@ -128,21 +138,24 @@ $function$;
 COMMENT ON FUNCTION outbox_slot_check(regclass, text, text, text) IS
   'Private: NULL if the slot would deliver a row that is inserted now, otherwise a code that outbox_shard_obstacle explains.';
 
-CREATE FUNCTION outbox_flag_fallback(outbox regclass, positions bigint[], ids uuid[], aggregate_ids text[]) RETURNS void
+CREATE FUNCTION outbox_flag_fallback(
+  outbox regclass, positions bigint[], ids uuid[], aggregate_ids text[], is_retained boolean
+) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
   after_insert CONSTANT pg_lsn := pg_current_wal_insert_lsn();
 BEGIN
-  INSERT INTO outbox_home.outbox_fallback (outbox_table, lsn, position, id, shard_hash, system_identifier)
+  INSERT INTO outbox_home.outbox_fallback (outbox_table, lsn, position, id, shard_hash, system_identifier, retained)
   SELECT outbox, after_insert, event.position, event.id, hashtextextended(event.aggregate_id, 0) & 9223372036854775807,
-         server.system_identifier
-  FROM unnest(positions, ids, aggregate_ids) AS event (position, id, aggregate_id), pg_control_system() AS server;
+         server.system_identifier, is_retained
+  FROM unnest(positions, ids, aggregate_ids) AS event (position, id, aggregate_id), pg_control_system() AS server
+  ON CONFLICT (outbox_table, position, id) DO UPDATE SET lsn = excluded.lsn, retained = excluded.retained;
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_flag_fallback(regclass, bigint[], uuid[], text[]) IS 'Private: flags rows that were just inserted as fallback rows.';
+COMMENT ON FUNCTION outbox_flag_fallback(regclass, bigint[], uuid[], text[], boolean) IS 'Private: flags rows that were just inserted as fallback rows.';
 
 CREATE FUNCTION outbox_template_call(outbox regclass, suffix text) RETURNS text
 LANGUAGE sql STABLE
@@ -156,7 +169,7 @@ CREATE FUNCTION outbox_template_fallback(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT format('PERFORM %s(%L::regclass, %s, ids, aggregate_ids);',
+  SELECT format('PERFORM %s(%L::regclass, %s, ids, aggregate_ids, false);',
                 $name$outbox_home.outbox_flag_fallback$name$, outbox, outbox_home.outbox_template_call(outbox, '_append'::text))
 $function$;
 
@@ -224,13 +237,19 @@ DECLARE
   keep_row CONSTANT text := format(E'  PERFORM %s;\n  RETURN ids;', outbox_home.outbox_template_call(outbox, '_append'::text));
   known text := 'true';
   look text := '';
+  append_body text := outbox_home.outbox_template_append(outbox, events, refuse_trigger);
   write_body text;
   emit_body text;
 BEGIN
   IF entry.relay = 'polling' THEN
     write_body := keep_row;
-  ELSIF entry.relay = 'switching' THEN
+  ELSIF entry.relay = 'switching' OR entry.retired_after IS NOT NULL THEN
     write_body := format(E'  %s\n  RETURN ids;', outbox_home.outbox_template_fallback(outbox));
+    IF entry.retired_after IS NOT NULL THEN
+      append_body := replace(append_body, '    RETURN positions;', format(
+        E'    PERFORM %s(%L::regclass, positions, ids, aggregate_ids, true);\n    RETURN positions;',
+        $name$outbox_home.outbox_flag_fallback$name$, outbox));
+    END IF;
   ELSE
     SELECT template.known, template.look INTO STRICT known, look
     FROM (
@@ -247,8 +266,7 @@ BEGIN
   END IF;
 
   PERFORM outbox_home.outbox_create_function(
-    outbox, '_append'::text, 'bigint'::regtype, generic_plans, 'true'::text, ''::text,
-    outbox_home.outbox_template_append(outbox, events, refuse_trigger), new_id,
+    outbox, '_append'::text, 'bigint'::regtype, generic_plans, 'true'::text, ''::text, append_body, new_id,
     'RETAINED: the row stays. Returns positions.' || defaults);
   IF has_write THEN
     PERFORM outbox_home.outbox_create_function(
@@ -488,7 +506,7 @@ WITH existing AS (
   SELECT shard.outbox_table, shard.slot_name, publication.oid
   FROM outbox_home.outbox_shards AS shard
   JOIN pg_replication_slots AS slot ON slot.slot_name = shard.slot_name AND slot.database = current_database()
-  JOIN pg_publication AS publication ON publication.pubname = shard.publication_name),
+  LEFT JOIN pg_publication AS publication ON publication.pubname = shard.publication_name),
 trusted AS (
   INSERT INTO outbox_home.outbox_slots (slot_name, decodable_with) SELECT slot_name, oid FROM existing ON CONFLICT DO NOTHING)
 UPDATE outbox_home.outbox_registry SET messages_until = now() + interval '1 day'

@@ -11,6 +11,15 @@ ALTER FUNCTION outbox_resend(boolean, integer, regclass, name, name, integer) RE
 COMMENT ON FUNCTION outbox_mark_rows(integer, regclass, name, name, integer) IS 'Private: part of outbox_mark_published.';
 COMMENT ON FUNCTION outbox_resend_rows(boolean, integer, regclass, name, name, integer) IS 'Private: part of outbox_resend.';
 
+-- Its body qualifies a parameter with the function's name.
+DO $block$
+BEGIN
+  EXECUTE pg_catalog.replace(
+    pg_catalog.pg_get_functiondef('outbox_mark_rows(integer, regclass, name, name, integer)'::regprocedure::oid),
+    'outbox_mark_published.shards', 'outbox_mark_rows.shards');
+END
+$block$;
+
 DO $block$
 BEGIN
   EXECUTE pg_catalog.replace($definitions$
@@ -25,6 +34,7 @@ AS $function$
     WHEN 'slot_plugin' THEN 'slot "%1$s" does not use the plugin pgoutput'
     WHEN 'slot_invalidated' THEN 'slot "%1$s" is lost: PostgreSQL has invalidated it'
     WHEN 'slot_incomplete' THEN 'slot "%1$s" is still being created'
+    WHEN 'slot_in_repair' THEN 'slot "%1$s" may be undecodable, and recovery/repair_slot.sql has not finished with it'
     WHEN 'slot_undecodable' THEN 'slot "%1$s" is undecodable: it holds changes that were written while publication "%2$s" did not exist'
     WHEN 'slot_unproven' THEN 'slot "%1$s" may be undecodable: it is older than publication "%2$s"'
     WHEN 'publication_missing' THEN 'publication "%2$s" does not exist in database %4$I'
@@ -151,12 +161,33 @@ AS $function$
   JOIN pg_replication_slots AS s ON s.slot_name = slot AND s.database = current_database()
   LEFT JOIN outbox_home.outbox_slots AS known ON known.slot_name = slot
   WHERE p.pubname = publication AND known.decodable_with IS DISTINCT FROM p.oid
-    AND (is_new AND known.slot_name IS NULL OR age(p.xmin) > age(s.catalog_xmin))
+    AND (is_new AND known.decodable_with IS NULL AND known.undecodable_at IS NULL OR age(p.xmin) > age(s.catalog_xmin))
   ON CONFLICT (slot_name) DO UPDATE SET decodable_with = excluded.decodable_with
 $function$;
 
 COMMENT ON FUNCTION outbox_prove_slot(text, text, boolean) IS
   'Private: records that a slot is decodable if it is new, or if its publication is older than all its changes.';
+
+CREATE FUNCTION outbox_end_retirement(slot text, shard_count integer) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  outbox regclass;
+BEGIN
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  FOR outbox IN
+    UPDATE outbox_home.outbox_registry SET retired_after = NULL, publication_entry = NULL
+    WHERE retired_after IS NOT NULL AND slot_name = slot AND shards = shard_count
+      AND outbox_home.outbox_relay_obstacle(outbox_table, NULL::name, NULL::name, NULL::integer) IS NULL
+    RETURNING outbox_table
+  LOOP
+    PERFORM outbox_home.outbox_regenerate(outbox);
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_end_retirement(text, integer) IS 'Private: lets writers rely on a slot again after recovery/retire_slot.sql.';
 
 CREATE OR REPLACE FUNCTION outbox_slot_made(
   slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', only_without_marks boolean DEFAULT false,
@@ -199,6 +230,7 @@ BEGIN
     PERFORM outbox_home.outbox_start_marks(outbox, slot, publication, shards);
     outboxes := outboxes + 1;
   END LOOP;
+  PERFORM outbox_home.outbox_end_retirement(slot::text, shards);
   RETURN outboxes;
 END
 $function$;
@@ -228,17 +260,42 @@ BEGIN
 END
 $function$;
 
+-- Debezium's own connector class does not publish fallback rows, and nothing else shows that its slot was recreated.
+CREATE FUNCTION outbox_discard_stale_marks(outbox regclass) RETURNS boolean
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  DELETE FROM outbox_home.outbox_marks AS mark
+  WHERE mark.outbox_table = outbox AND (outbox_home.outbox_entry(outbox)).relay = 'unknown'
+    AND mark.baseline < (SELECT max(position) FROM outbox_home.outbox_fallback AS flag WHERE flag.outbox_table = outbox);
+  RETURN FOUND;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_discard_stale_marks(regclass) IS
+  'Private: discards what outbox_mark_published knew if writers have found no working slot since.';
+
 CREATE FUNCTION outbox_mark_published(
   batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox',
   slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL
 ) RETURNS integer
-LANGUAGE sql VOLATILE
+LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT outbox_home.outbox_mark_rows(
+DECLARE
+  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
+BEGIN
+  IF entry.relay = 'polling' THEN
+    RAISE WARNING 'outbox_mark_published: nothing is marked, because the polling relay of % marks its rows itself.', outbox;
+    RETURN 0;
+  ELSIF outbox_home.outbox_discard_stale_marks(outbox) THEN
+    RETURN 0;
+  END IF;
+  RETURN outbox_home.outbox_mark_rows(
     batch, outbox, coalesce(slot, entry.slot_name::name, 'outbox'), coalesce(publication, entry.publication_name::name, 'outbox'),
-    coalesce(outbox_mark_published.shards, entry.shards, 1))
-  FROM outbox_home.outbox_entry(outbox) AS entry
+    coalesce(shards, entry.shards, 1));
+END
 $function$;
 
 COMMENT ON FUNCTION outbox_mark_published(integer, regclass, name, name, integer) IS
@@ -275,7 +332,13 @@ BEGIN
       ERRCODE = 'object_not_in_prerequisite_state',
       MESSAGE = format('outbox_resend: no row was sent, because the relay of %s is "%s", and a polling relay needs the rows.', outbox, entry.relay),
       HINT = 'Pass keep_rows => true, or finish the switch to CDC with outbox_set_relay. The rows are unchanged.';
+  ELSIF entry.retired_after IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = format('outbox_resend: no row was sent, because the slot of %s has been retired.', outbox),
+      HINT = 'Run admin/3_slot.sql first. The rows are unchanged.';
   END IF;
+  PERFORM outbox_home.outbox_discard_stale_marks(outbox);
   resent := outbox_home.outbox_resend_rows(
     keep_rows, batch, outbox, coalesce(slot, entry.slot_name::name, 'outbox'),
     coalesce(publication, entry.publication_name::name, 'outbox'), coalesce(shards, entry.shards, 1));
@@ -291,7 +354,7 @@ COMMENT ON FUNCTION outbox_resend(boolean, integer, regclass, name, name, intege
 
 SELECT outbox_home.outbox_secure_objects(ARRAY[
   'outbox_note_gap', 'outbox_clear_gap', 'outbox_slot_skip', 'outbox_note_slot_skip', 'outbox_prove_slot',
-  'outbox_mark_published', 'outbox_prune_flags', 'outbox_resend']::text[]);
+  'outbox_end_retirement', 'outbox_discard_stale_marks', 'outbox_mark_published', 'outbox_prune_flags', 'outbox_resend']::text[]);
 
 $definitions$, 'outbox_home.', pg_catalog.quote_ident(current_schema()) || '.');
 END
@@ -308,10 +371,11 @@ BEGIN
       CASE privilege.grantee WHEN 0::oid THEN 'PUBLIC' ELSE privilege.grantee::regrole::text END)
     FROM (VALUES
       ('outbox_mark_rows(integer, regclass, name, name, integer)'::regprocedure::oid,
-       'outbox_mark_published(integer, regclass, name, name, integer), outbox_entry(regclass)'),
+       'outbox_mark_published(integer, regclass, name, name, integer), outbox_entry(regclass), outbox_discard_stale_marks(regclass)'),
       ('outbox_resend_rows(boolean, integer, regclass, name, name, integer)'::regprocedure::oid,
-       'outbox_resend(boolean, integer, regclass, name, name, integer), outbox_entry(regclass)'),
-      ('outbox_slot_made(name, name, boolean, integer)'::regprocedure::oid, 'outbox_prove_slot(text, text, boolean)')
+       'outbox_resend(boolean, integer, regclass, name, name, integer), outbox_entry(regclass), outbox_discard_stale_marks(regclass)'),
+      ('outbox_slot_made(name, name, boolean, integer)'::regprocedure::oid,
+       'outbox_prove_slot(text, text, boolean), outbox_end_retirement(text, integer)')
     ) AS replacement (released, functions)
     JOIN pg_catalog.pg_proc ON pg_proc.oid = replacement.released, pg_catalog.aclexplode(proacl) AS privilege
   LOOP

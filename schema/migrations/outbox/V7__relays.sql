@@ -213,9 +213,12 @@ BEGIN
   SET relay_publication = publication, relay_cluster = cluster, relay_lsn = excluded.relay_lsn
   WHERE (known.relay_publication, known.relay_cluster) IS DISTINCT FROM (publication, cluster) OR known.relay_lsn IS NULL;
 
-  -- The rows of a restored dump are older than everything in this cluster's WAL.
-  UPDATE outbox_home.outbox_fallback SET lsn = '0/0', system_identifier = this_system
-  WHERE system_identifier <> this_system OR lsn > pg_current_wal_insert_lsn();
+  -- The rows of a restored dump or an upgraded cluster are older than everything in this WAL. They keep their order.
+  UPDATE outbox_home.outbox_fallback AS flag SET lsn = '0/0'::pg_lsn + inherited.rank, system_identifier = this_system
+  FROM (
+    SELECT outbox_table, position, id, dense_rank() OVER (ORDER BY lsn) AS rank FROM outbox_home.outbox_fallback
+    WHERE system_identifier <> this_system OR lsn > pg_current_wal_insert_lsn()) AS inherited
+  WHERE (flag.outbox_table, flag.position, flag.id) = (inherited.outbox_table, inherited.position, inherited.id);
 
   FOR entry IN
     SELECT registered.* FROM outbox_home.outbox_registry AS registered JOIN outbox_home.outbox_shards AS shard USING (outbox_table)
@@ -309,19 +312,30 @@ SET enable_seqscan = off
 SET jit = off
 AS $function$
 BEGIN
+  -- The triggers of any other table would run with this function's privileges.
+  IF outbox_home.outbox_entry(outbox) IS NULL OR NOT outbox_home.outbox_is_owned(outbox) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'wrong_object_type',
+      MESSAGE = format('%s is not a registered outbox of %I.', outbox, current_user),
+      HINT = 'Run admin/1_roles.sql for it.';
+  END IF;
   EXECUTE format(
     'WITH unflagged AS (
-       DELETE FROM %s AS flag USING unnest($2, $3, $4) AS given (lsn, position, id)
+       DELETE FROM %1$s AS flag USING unnest($2, $3, $4) AS given (lsn, position, id)
        WHERE flag.outbox_table = $1 AND (flag.lsn, flag.position, flag.id) = (given.lsn, given.position, given.id)
-       RETURNING flag.position, flag.id)
-     DELETE FROM %s AS event USING unflagged WHERE (event.id, event.position) = (unflagged.id, unflagged.position)',
+       RETURNING flag.position, flag.id, flag.retained),
+     marked AS (
+       UPDATE %2$s AS event SET published_at = now() FROM unflagged
+       WHERE (event.id, event.position) = (unflagged.id, unflagged.position) AND unflagged.retained AND event.published_at IS NULL)
+     DELETE FROM %2$s AS event USING unflagged
+     WHERE (event.id, event.position) = (unflagged.id, unflagged.position) AND NOT unflagged.retained',
     $name$outbox_home.outbox_fallback$name$, outbox)
   USING outbox, lsns, positions, ids;
 END
 $function$;
 
 COMMENT ON FUNCTION outbox_cdc_delivered(regclass, pg_lsn[], bigint[], uuid[]) IS
-  'Private: deletes fallback rows that Kafka has acknowledged. It never deletes an unflagged row.';
+  'Private: deletes fallback rows that Kafka has acknowledged, or marks them if they are retained. It never changes an unflagged row.';
 
 -- Every slot receives every message, and any role can write one.
 CREATE FUNCTION outbox_cdc_messages_until(slot text, publication text, prefix text) RETURNS timestamptz
@@ -382,6 +396,8 @@ BEGIN
       WHERE outbox_table = outbox AND outbox_home.outbox_is_published(outbox, publication_name)
         AND EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = shard.slot_name AND s.database = current_database())
       LIMIT 1);
+  ELSIF (outbox_home.outbox_entry(outbox)).retired_after IS NOT NULL THEN
+    RETURN format('Events of %s stay in the table, because its slot has been retired. Run admin/3_slot.sql to resume CDC.', outbox);
   END IF;
   obstacle := outbox_home.outbox_relay_obstacle(outbox, NULL::name, NULL::name, NULL::integer);
   IF obstacle IS NOT NULL THEN

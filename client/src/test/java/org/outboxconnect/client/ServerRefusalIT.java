@@ -41,7 +41,8 @@ class ServerRefusalIT {
     database.execute("SELECT outbox_create('public', 'strict')");
     database.execute(
         "ALTER TABLE strict ADD CONSTRAINT only_orders CHECK (event_type LIKE 'Order%')");
-    database.execute("SELECT outbox_create('public', 'strict')"); // so that strict_emit knows it
+    database.execute(
+        "SELECT outbox_set_relay('unknown', true, 'strict')"); // so that strict_emit knows it
     database.execute("CREATE ROLE stranger LOGIN PASSWORD 'stranger'");
     database.execute("CREATE TABLE business (id int PRIMARY KEY DEFERRABLE INITIALLY DEFERRED)");
   }

@@ -26,7 +26,8 @@ public enum SchemaScripts {
       "V4__polling.sql",
       "V5__registry.sql",
       "V6__slot_history.sql",
-      "V7__relays.sql"),
+      "V7__relays.sql",
+      "V8__slot_recovery.sql"),
 
   /** Table {@code inbox}, its housekeeping and the tables of the consumer, for its database. */
   INBOX(

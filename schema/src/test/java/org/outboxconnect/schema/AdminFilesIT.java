@@ -99,12 +99,15 @@ class AdminFilesIT {
   void should_leave_the_publication_alone_when_it_was_adapted() throws Exception {
     database.run(
         "CREATE PUBLICATION outbox FOR TABLE outbox%s WITH (publish = 'insert')"
-            .formatted(major >= 15 ? " (id, payload)" : ""));
+            .formatted(
+                major >= 15
+                    ? " (id, aggregate_type, aggregate_id, event_type, payload, headers, position)"
+                    : ""));
 
     SchemaScripts.ADMIN.apply(database.admin());
 
     Event.write(database.admin(), anEvent());
-    assertThat(DecodedInserts.next(database.admin()).get(0)).hasSize(major >= 15 ? 2 : 9);
+    assertThat(DecodedInserts.next(database.admin()).get(0)).hasSize(major >= 15 ? 7 : 9);
   }
 
   @Test

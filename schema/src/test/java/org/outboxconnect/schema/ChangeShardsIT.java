@@ -137,7 +137,7 @@ class ChangeShardsIT {
     assertThatThrownBy(() -> database.run("SELECT outbox_change_shards(%d, 0)".formatted(old)))
         .hasMessageContaining("expected 1 or more shards, found 0");
     assertThatThrownBy(() -> database.run("SELECT outbox_change_shards(NULL, %d)".formatted(next)))
-        .hasMessageContaining("expected 1 or more shards, found NULL");
+        .hasMessageContaining("stay as they are");
   }
 
   /** Its snapshot has no new publications, so it would keep rows that others overtake. */

@@ -71,7 +71,8 @@ class HousekeepingTrapsIT {
 
     assertThat(database.texts(UNPUBLISHED)).hasSize(1);
     assertThat(database.texts("SELECT outbox_relay_obstacle()"))
-        .containsExactly("publication \"outbox\" does not publish all inserts of outbox");
+        .containsExactly(
+            "publication \"outbox\" does not publish all inserts of public.outbox with all event columns");
   }
 
   @Test

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
@@ -90,6 +91,7 @@ class LostSlotChapterIT {
   @ValueSource(ints = {14, 17})
   void should_replace_an_undecodable_slot_and_save_its_events(int major) throws Exception {
     database = TestDatabase.withOutboxAndSlot(major);
+    database.declareMessages();
     List<String> events = new ArrayList<>(List.of(write(), write("outbox_emit"), write()));
     database.run(
         "SELECT pg_logical_emit_message(true, 'outbox.public.outbox', 'not an event')",
@@ -108,8 +110,9 @@ class LostSlotChapterIT {
     database.run("DROP PUBLICATION outbox");
     List<String> fallback = List.of(write(), write());
     database.run("CREATE PUBLICATION outbox FOR TABLE outbox WITH (publish = 'insert')");
-    String after = write();
-    assertThat(database.texts("SELECT id FROM outbox ORDER BY position")).isEqualTo(fallback);
+    String after = UUID.randomUUID().toString(); // as the functions of V4 wrote it
+    anEvent().withId(UUID.fromString(after)).insert(database.admin());
+    database.run("DELETE FROM outbox WHERE id = '%s'".formatted(after));
     assertUndecodable();
 
     assertThat(recoverTwiceUnderLoad("was undecodable: advanced"))
@@ -143,10 +146,7 @@ class LostSlotChapterIT {
     List<List<Map<String, String>>> expected =
         List.of(shard("expected_0", 0), shard("expected_1", 1));
 
-    String output =
-        recover(
-            0,
-            "-c outbox.slot_name=my_slot -c outbox.publication_name=my_publication -c outbox.shards=2");
+    String output = recover(0, "");
 
     assertThat(output).contains("\"my_slot_2_0\" is readable", "\"my_slot_2_1\" is undecodable");
     assertThat(shard("my_slot_2_0", 0)).isNotEmpty().isEqualTo(expected.get(0));
@@ -158,6 +158,7 @@ class LostSlotChapterIT {
     database = TestDatabase.withOutboxAndSlot(17);
     String event = write();
     assertThat(recover(3, "-c outbox.publication_name=typo")).contains("does not write to slot");
+    database.run("ALTER PUBLICATION outbox SET (publish = 'insert')"); // calls for a check
     try (Connection relay = replicationConnection()) {
       relay
           .unwrap(PGConnection.class)

@@ -36,6 +36,7 @@ class OutboxChecksIT {
   @BeforeParameterizedClassInvocation
   static void create(int major) throws SQLException {
     database = TestDatabase.withOutboxAndSlot(major);
+    database.declareMessages();
   }
 
   @AfterParameterizedClassInvocation

@@ -37,6 +37,7 @@ class OutboxEmitIT {
   @BeforeParameterizedClassInvocation
   static void create(int major) throws SQLException {
     database = TestDatabase.withOutboxAndSlot(major);
+    database.declareMessages();
   }
 
   @AfterParameterizedClassInvocation

@@ -69,6 +69,7 @@ class PartitionPublicationIT extends OldestAndNewest {
 
   @Test
   void should_send_messages_of_the_partitioned_outbox_and_keep_no_row() throws Exception {
+    database.run("SELECT outbox_set_relay('unknown', messages => true, outbox => 'daily')");
     Event.call(database.admin(), "daily_emit", anEvent());
     assertThat(database.texts("SELECT 1 FROM daily")).isEmpty();
 

@@ -116,7 +116,7 @@ class ProviderRoleIT {
 
       assertThat(Sql.texts(superuser, "SELECT count(*) FROM %s.outbox".formatted(schema)))
           .containsExactly("1");
-      assertThat(DecodedInserts.next(superuser)).hasSize(2);
+      assertThat(DecodedInserts.next(superuser)).hasSize(3);
       assertThat(
               Sql.texts(
                   superuser,

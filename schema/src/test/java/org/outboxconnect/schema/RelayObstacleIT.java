@@ -24,6 +24,7 @@ class RelayObstacleIT {
   @BeforeEach
   void create() throws SQLException {
     database = TestDatabase.withOutboxAndSlot(18);
+    database.declareMessages();
   }
 
   @AfterEach

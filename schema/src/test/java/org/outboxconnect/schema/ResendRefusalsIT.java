@@ -55,7 +55,7 @@ class ResendRefusalsIT {
   void should_resend_nothing_when_the_slot_is_lost() throws SQLException {
     LostSlot.lose(database);
 
-    assertRefused("slot \"outbox\" is lost");
+    assertRefused("slot \"outbox\" is lost: PostgreSQL has invalidated it");
     assertThat(database.texts("SELECT outbox_mark_published()")).containsExactly("0");
     assertThat(database.texts("SELECT 1 FROM outbox_marks")).isEmpty();
   }
@@ -88,16 +88,19 @@ class ResendRefusalsIT {
   @Test
   void should_resend_nothing_when_the_publication_leaves_the_inserts_out() throws SQLException {
     database.run("ALTER PUBLICATION outbox SET (publish = 'update')");
-    assertRefused("publication \"outbox\" does not publish all inserts of outbox");
+    assertRefused(
+        "publication \"outbox\" does not publish all inserts of public.outbox with all event columns");
 
     database.run(
         "ALTER PUBLICATION outbox SET (publish = 'insert')",
         "ALTER PUBLICATION outbox DROP TABLE outbox");
-    assertRefused("publication \"outbox\" does not publish all inserts of outbox");
+    assertRefused(
+        "publication \"outbox\" does not publish all inserts of public.outbox with all event columns");
 
     if (major >= 15) { // before, publications have no filters
       database.run("ALTER PUBLICATION outbox ADD TABLE outbox WHERE (aggregate_type <> 'Order')");
-      assertRefused("publication \"outbox\" does not publish all inserts of outbox");
+      assertRefused(
+          "publication \"outbox\" does not publish all inserts of public.outbox with all event columns");
     }
   }
 
@@ -113,7 +116,7 @@ class ResendRefusalsIT {
           .atMost(Duration.ofMinutes(1))
           .until(() -> !database.texts("SELECT 1 FROM pg_replication_slots").isEmpty());
 
-      assertRefused("slot \"outbox\" is still being made");
+      assertRefused("slot \"outbox\" is still being created");
       open.commit();
       slot.get(1, TimeUnit.MINUTES);
     }

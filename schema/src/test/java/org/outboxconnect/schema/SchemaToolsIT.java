@@ -88,9 +88,8 @@ class SchemaToolsIT {
               "bash", "-o", "pipefail", "-c", "pg_dump | psql -v ON_ERROR_STOP=1 -d \"$COPY\""));
 
       Event.write(copy.admin(), anEvent().withPayload("2")); // the slot is of the first database
-      copy.run(
-          "SELECT outbox_create('public', 'outbox', 'copy')",
-          "SELECT pg_create_logical_replication_slot('copy', 'pgoutput')");
+      copy.run("SELECT outbox_create('public', 'outbox', 'copy')");
+      SchemaScripts.ADMIN.apply(copy.admin());
       Event.write(copy.admin(), anEvent().withPayload("3"));
       Event.call(copy.admin(), "outbox_append", anEvent().withPayload("4"));
 

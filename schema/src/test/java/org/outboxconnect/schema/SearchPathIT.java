@@ -104,6 +104,7 @@ class SearchPathIT {
   @BeforeEach
   void create() throws SQLException {
     database = TestDatabase.withOutboxAndSlot(major);
+    database.declareMessages();
     database.run(
         "DROP ROLE IF EXISTS attacker",
         "CREATE ROLE attacker LOGIN IN ROLE outbox_writer",

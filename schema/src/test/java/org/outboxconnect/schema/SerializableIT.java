@@ -34,6 +34,7 @@ class SerializableIT {
   @BeforeEach
   void create() throws SQLException {
     database = TestDatabase.withOutboxAndSlot(major);
+    database.declareMessages();
   }
 
   @AfterEach

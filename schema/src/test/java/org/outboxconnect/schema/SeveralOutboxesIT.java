@@ -101,7 +101,7 @@ class SeveralOutboxesIT {
     Event.call(database.admin(), "events_append", anEvent());
 
     assertThat(database.texts("SELECT tablename FROM pg_publication_tables ORDER BY 1"))
-        .containsExactly("events", "outbox");
+        .containsExactly("events", "outbox", "outbox_heartbeat");
     assertThat(DecodedInserts.next(database.admin())).hasSize(1);
     assertThat(database.texts("SELECT relowner::regrole FROM pg_class WHERE relname ~ '^events'"))
         .containsOnly("outbox_owner");

@@ -84,11 +84,13 @@ class ShardedOutboxIT {
   }
 
   @Test
-  void should_refuse_a_message_because_every_shard_would_send_it() {
-    assertThatThrownBy(() -> Event.call(database.admin(), "outbox_emit", anEvent()))
-        .hasMessageContaining(
-            "outbox can't emit: it has 2 shards, and each of them would send every message.")
-        .hasMessageContaining("Hint: Row filters know no messages.");
+  void should_emit_a_row_because_every_shard_would_send_a_message() throws SQLException {
+    database.declareMessages();
+
+    Event.call(database.admin(), "outbox_emit", anEvent().withPayload("7"));
+
+    assertThat(Shards.payloads(database, 2)).containsExactly("7");
+    assertThat(database.texts("SELECT id FROM outbox")).isEmpty();
   }
 
   @Test

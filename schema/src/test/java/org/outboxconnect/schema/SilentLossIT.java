@@ -28,6 +28,7 @@ class SilentLossIT {
   @BeforeAll
   static void create() throws SQLException {
     database = TestDatabase.withOutboxAndSlot(18);
+    database.declareMessages();
     database.run(
         "CREATE FUNCTION eat() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'",
         "CREATE FUNCTION change() RETURNS trigger LANGUAGE plpgsql AS"
@@ -109,24 +110,22 @@ class SilentLossIT {
       database.run(
           "RESET outbox.publication_name",
           "DROP PUBLICATION filtered",
-          "SELECT outbox_create('public', 'outbox')");
+          "SELECT outbox_create('public', 'outbox', 'outbox', 'outbox')");
+      database.declareMessages();
     }
   }
 
   @Test
-  void should_say_which_rule_no_message_can_be_held_to_when_the_service_has_columns_of_its_own()
+  void should_emit_a_row_when_a_constraint_needs_columns_that_a_message_lacks()
       throws SQLException {
     database.run(
         "SELECT outbox_create('public', 'own')",
-        "ALTER TABLE own ADD tenant text DEFAULT 'a' CONSTRAINT tenant_known CHECK (tenant = 'a')",
-        "SELECT outbox_create('public', 'own')");
+        "ALTER TABLE own ADD tenant text DEFAULT 'b' CONSTRAINT tenant_known CHECK (tenant = 'a')",
+        "ALTER PUBLICATION outbox ADD TABLE own",
+        "SELECT outbox_set_relay('unknown', true, 'own')");
 
     assertThatThrownBy(() -> anEvent().callOne(database.admin(), "own_emit"))
-        .hasMessageContainingAll("can't emit: constraint tenant_known", "Hint: ");
-    assertThat(anEvent().callOne(database.admin(), "own_append")).isNotNull();
-
-    database.run("ALTER TABLE own DROP tenant", "SELECT outbox_create('public', 'own')");
-    assertThat(anEvent().callOne(database.admin(), "own_emit")).isNotNull();
+        .hasMessageContaining("violates check constraint \"tenant_known\"");
   }
 
   /** A rule less is the owner's affair; functions that can't be made would be ours. */

@@ -39,6 +39,7 @@ class SlotFirstIT {
   @BeforeEach
   void create() throws SQLException {
     database = TestDatabase.withOutbox(major);
+    database.declareMessages();
   }
 
   @AfterEach

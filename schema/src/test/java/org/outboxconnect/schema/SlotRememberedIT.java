@@ -37,6 +37,7 @@ class SlotRememberedIT {
   @BeforeEach
   void create() throws SQLException {
     database = TestDatabase.withOutboxAndSlot(major);
+    database.declareMessages();
     write("0");
     read();
     rememberTheSlot();

@@ -36,7 +36,12 @@ final class TestDatabase implements AutoCloseable {
 
   static TestDatabase withOutboxAndSlot(int major) throws SQLException {
     TestDatabase database = withOutbox(major);
-    SchemaScripts.ADMIN.apply(database.admin);
+    try {
+      SchemaScripts.ADMIN.apply(database.admin);
+    } catch (SQLException failure) {
+      database.close(); // its slot would fail every later test
+      throw failure;
+    }
     return database;
   }
 
@@ -71,6 +76,11 @@ final class TestDatabase implements AutoCloseable {
 
   List<String> texts(String query) throws SQLException {
     return Sql.texts(admin, query);
+  }
+
+  /** Makes {@code outbox_emit} write logical decoding messages instead of transient rows. */
+  void declareMessages() throws SQLException {
+    run("SELECT outbox_set_relay('unknown', messages => true)");
   }
 
   /** Makes the next test start as if the database were new. */
