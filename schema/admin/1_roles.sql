@@ -120,7 +120,9 @@ BEGIN
              AND proname IN (outbox_name || '_write', outbox_name || '_append', outbox_name || '_emit')
     ) AS kind (is_of_table)
     WHERE proowner IN (former_owner, 'outbox_owner'::regrole)
-      AND (is_of_table OR pronamespace = ANY (homes) AND starts_with(proname, 'outbox_'))
+      AND (is_of_table OR pronamespace = ANY (homes) AND starts_with(proname, 'outbox_')
+           -- The write functions of another outbox have to keep the owner of their table.
+           AND NOT starts_with(prosrc, '-- Made by outbox_create'))
   LOOP
     EXECUTE format('ALTER ROUTINE %s OWNER TO outbox_owner', name);
     IF is_write_function THEN
