@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 final class DebeziumStream implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(DebeziumStream.class);
-  private static final String CONNECTOR = "io.debezium.connector.postgresql.PostgresConnector";
+  static final String CONNECTOR = "io.debezium.connector.postgresql.PostgresConnector";
 
   private final SourceTask task;
 

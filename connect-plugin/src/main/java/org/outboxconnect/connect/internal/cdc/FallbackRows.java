@@ -5,6 +5,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
@@ -30,6 +31,7 @@ final class FallbackRows {
   private static final int ROWS_PER_POLL = 32;
 
   private static final int MAX_IN_FLIGHT = 1_024;
+  private static final int MAX_REMEMBERED = 10_000;
 
   private final Database database;
   private final Slot slot;
@@ -37,7 +39,10 @@ final class FallbackRows {
   private final RowReader reader;
   private final Deque<Flag> waiting = new ArrayDeque<>();
   private final Set<Flag> inFlight = new HashSet<>();
-  private long walEnd;
+  private final Map<String, Flag> sent = new HashMap<>();
+  private long sentCommittedBefore;
+  private Slot.Moment queriedAt = new Slot.Moment(0, 0);
+  private long queriedForTransaction;
 
   /** Every flag that matters to a change before this LSN is known. */
   private long knownUntil;
@@ -49,10 +54,16 @@ final class FallbackRows {
     this.reader = new RowReader(database, config);
   }
 
-  /** Whether rows must be sent before the change at this LSN. */
-  boolean areDueBefore(long lsn) throws SQLException {
-    if (!isFirstDue(lsn) && lsn >= knownUntil) {
+  /** Whether rows must be sent before this change. */
+  boolean areDueBefore(Position change) throws SQLException {
+    long lsn = change.lsn();
+    // Its own transaction may have flags too. Overlooking one of those only causes a duplicate.
+    boolean committedSinceQuery =
+        change.commitMicros() >= queriedAt.micros()
+            && change.transactionId() != queriedForTransaction;
+    if (!isFirstDue(lsn) && (lsn >= knownUntil || committedSinceQuery)) {
       query();
+      queriedForTransaction = change.transactionId();
     }
     return isFirstDue(lsn);
   }
@@ -63,7 +74,7 @@ final class FallbackRows {
 
   /** The end of the WAL before the latest query. */
   long walEnd() {
-    return walEnd;
+    return queriedAt.lsn();
   }
 
   /** Makes the next change query again. */
@@ -72,8 +83,8 @@ final class FallbackRows {
   }
 
   private void query() throws SQLException {
-    walEnd = slot.walEnd();
-    knownUntil = walEnd;
+    queriedAt = slot.now();
+    knownUntil = queriedAt.lsn();
     int limit = FLAGS_PER_QUERY + inFlight.size();
     List<Flag> flags = new ArrayList<>();
     for (String home : database.homes()) {
@@ -118,29 +129,45 @@ final class FallbackRows {
     }
     Map<Flag, SourceRecord> rows = reader.read(table, due, position);
     inFlight.addAll(rows.keySet());
+    if (sent.size() > MAX_REMEMBERED) {
+      sent.clear(); // costs at most a duplicate
+    }
+    rows.keySet().forEach(flag -> sent.put(flag.id(), flag));
+    sentCommittedBefore = queriedAt.lsn();
     // The others were resent, polled or deleted in the meantime.
     delete(due.stream().filter(flag -> !rows.containsKey(flag)).toList());
     return due.stream().filter(rows::containsKey).map(rows::get).toList();
   }
 
-  /** The flag of a fallback row that the slot did see, so that it is not sent a second time. */
-  @Nullable Flag claim(SourceRecord insert) {
-    if (waiting.isEmpty()
-        || !(insert.value() instanceof Struct change)
+  /**
+   * The slot contains a fallback row too if its transaction committed after the slot was created.
+   *
+   * @return null if the row was already sent from the table; otherwise the event, with its flag
+   */
+  @Nullable SourceRecord deduplicate(SourceRecord event, Position position) {
+    if (position.commitLsn() > sentCommittedBefore) {
+      sent.clear();
+    }
+    if ((waiting.isEmpty() && sent.isEmpty())
+        || !(event.value() instanceof Struct change)
         || !(change.get("after") instanceof Struct row)
         || row.schema().field("id") == null) {
+      return event;
+    }
+    String table = ChangeFilter.tableOf(change);
+    Flag copy = sent.remove(String.valueOf(row.get("id")));
+    if (copy != null && copy.table().plainName().equals(table) && position.lsn() < copy.lsn()) {
       return null;
     }
     for (Iterator<Flag> flags = waiting.iterator(); flags.hasNext(); ) {
       Flag flag = flags.next();
-      if (flag.id().equals(row.get("id"))
-          && ChangeFilter.tableOf(change).equals(flag.table().plainName())) {
+      if (flag.id().equals(row.get("id")) && flag.table().plainName().equals(table)) {
         flags.remove();
         inFlight.add(flag);
-        return flag;
+        return new Flag.FlaggedRecord(event, flag);
       }
     }
-    return null;
+    return event;
   }
 
   /** Deletes the rows that Kafka has acknowledged, and returns their number. */

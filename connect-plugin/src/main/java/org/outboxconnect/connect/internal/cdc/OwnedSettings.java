@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.regex.PatternSyntaxException;
 import org.apache.kafka.common.config.ConfigDef;
 
 /** The settings that delivery depends on: their values, and the overrides that are rejected. */
@@ -67,6 +68,7 @@ final class OwnedSettings {
     settings.keySet().removeIf(IGNORED.asMatchPredicate());
     OWNED.forEach(owned -> settings.put(owned.key, owned.value));
     settings.remove("slot.stream.params");
+    settings.put("connector.class", DebeziumStream.CONNECTOR); // selects its service providers
     settings.merge(
         MESSAGE_PREFIXES, "outbox\\..*", (own, ours) -> own.isBlank() ? ours : own + "," + ours);
     // Debezium's heartbeats carry offsets that name no transaction, which Slot needs.
@@ -113,17 +115,17 @@ final class OwnedSettings {
       for (String kind : List.of("include", "exclude")) {
         String key = level + "." + kind + ".list";
         String patterns = settings.getOrDefault(key, "");
-        outboxes.stream()
-            .filter(outbox -> !patterns.isBlank())
-            .filter(outbox -> matches(patterns, level, outbox) != kind.equals("include"))
-            .findFirst()
-            .ifPresent(
-                outbox ->
-                    problems.add(
-                        new Problem(
-                            key,
-                            "it leaves out the outbox [%s]".formatted(outbox),
-                            "remove it; the publication decides which outboxes are relayed")));
+        String remedy = "remove it; the publication decides which outboxes are relayed";
+        try {
+          outboxes.stream()
+              .filter(outbox -> !patterns.isBlank())
+              .filter(outbox -> matches(patterns, level, outbox) != kind.equals("include"))
+              .limit(1)
+              .map(outbox -> new Problem(key, "it leaves out the outbox [" + outbox + "]", remedy))
+              .forEach(problems::add);
+        } catch (PatternSyntaxException e) {
+          problems.add(new Problem(key, "it is not a list of regular expressions", remedy));
+        }
       }
     }
     return problems;

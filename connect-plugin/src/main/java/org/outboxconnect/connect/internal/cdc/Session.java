@@ -115,7 +115,7 @@ final class Session implements AutoCloseable {
       if (filter.isNew(changes.getFirst()) && database.findHomes()) {
         fallback.invalidate();
       }
-      if (fallback.areDueBefore(position.lsn())) {
+      if (fallback.areDueBefore(position)) {
         return records.isEmpty() ? fallback.take(position.lsn(), last) : records;
       }
       SourceRecord record = convert(changes.removeFirst(), position);
@@ -147,11 +147,7 @@ final class Session implements AutoCloseable {
       // Confirming a change's own LSN keeps its transaction, which commits after it.
       case HEARTBEAT ->
           filter.heartbeat(position.stamped(source, id, Math.max(startLsn, position.lsn())));
-      case EVENT -> {
-        Flag flag = fallback.claim(change);
-        SourceRecord event = withOffset(change, position);
-        yield flag == null ? event : new Flag.FlaggedRecord(event, flag);
-      }
+      case EVENT -> fallback.deduplicate(withOffset(change, position), position);
       case NOT_A_ROW ->
           filter.unlessForeignMessage(withOffset(change, position), position, fallback.walEnd());
     };

@@ -121,17 +121,22 @@ final class Slot {
     return position.get(0);
   }
 
-  /** The end of the WAL. It throws if Debezium's stream comes from another server. */
-  long walEnd() throws SQLException {
-    List<Long> end =
+  /** The end of the WAL, and the server's clock. */
+  record Moment(long lsn, long micros) {}
+
+  /** Throws if Debezium's stream comes from another server. */
+  Moment now() throws SQLException {
+    List<Moment> now =
         database.query(
-            "SELECT pg_current_wal_insert_lsn() - '0/0' FROM pg_replication_slots WHERE slot_name = ?::name AND active",
-            row -> row.getLong(1),
+            """
+            SELECT pg_current_wal_insert_lsn() - '0/0', (extract(epoch FROM now()) * 1000000)::bigint
+            FROM pg_replication_slots WHERE slot_name = ?::name AND active""",
+            row -> new Moment(row.getLong(1), row.getLong(2)),
             config.slot());
-    if (end.isEmpty()) {
+    if (now.isEmpty()) {
       throw new InactiveException(config.slot());
     }
-    return end.get(0);
+    return now.get(0);
   }
 
   /** The stream has ended, or is not this server's. */

@@ -1,0 +1,143 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.outboxconnect.connect.internal.cdc.DrivenCdcTask.range;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Test;
+import org.outboxconnect.schema.SchemaScripts;
+
+/** Which changes become events. */
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class CapturedEventsIT {
+
+  private CdcDatabase database;
+
+  @BeforeEach
+  void create() throws SQLException {
+    database = new CdcDatabase();
+  }
+
+  @AfterEach
+  void drop() throws SQLException {
+    database.close();
+  }
+
+  @Test
+  void should_relay_outboxes_that_are_added_while_it_runs() throws Exception {
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      task.await(0);
+      database.run(
+          "CREATE SCHEMA my_schema; CREATE SCHEMA tenant_a; CREATE SCHEMA \"tenant b\"",
+          "SELECT outbox_create('my_schema', 'my_table'), outbox_create('tenant_a', 'outbox')");
+      try (Connection tenant = database.connect()) {
+        CdcDatabase.run(tenant, "SET search_path = \"tenant b\"");
+        SchemaScripts.OUTBOX.apply(tenant);
+      }
+      int written = 0;
+      for (String table : List.of("my_schema.my_table", "tenant_a.outbox", "\"tenant b\".outbox")) {
+        database.write(table + "_write", written + 1, written + 5); // not yet published
+        database.install("SET outbox.table_name = '%s'".formatted(table));
+        database.write(table + "_write", written + 6, written + 15);
+        written += 15;
+      }
+
+      assertThat(task.await(45)).isEqualTo(range(1, 45));
+      assertThat(task.count("sessions-opened-total")).isOne();
+      assertThat(database.texts("SELECT concat(relay, problem) FROM outbox_status"))
+          .containsExactly("cdc", "cdc", "cdc");
+    }
+  }
+
+  @Test
+  void should_advance_an_idle_slot_without_messages_and_ignore_other_tables() throws Exception {
+    database.run(
+        "CREATE TABLE orders (id integer)",
+        "ALTER PUBLICATION outbox ADD TABLE orders",
+        "SELECT pg_create_logical_replication_slot('neighbour', 'pgoutput')");
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      database.run("INSERT INTO orders VALUES (1)");
+      database.write("outbox_emit", 1, 10);
+      String end = database.texts("SELECT pg_current_wal_insert_lsn()").get(0);
+
+      task.pollUntil(
+          () ->
+              database.has(
+                  "SELECT 1 FROM pg_replication_slots WHERE confirmed_flush_lsn > '%s'"
+                      .formatted(end)));
+      assertThat(task.await(10)).isEqualTo(range(1, 10));
+      assertThat(database.texts("SELECT payload FROM outbox")).isEmpty();
+      assertThat(
+              database.texts(
+                  "SELECT DISTINCT chr(get_byte(data, 0)) FROM pg_logical_slot_peek_binary_changes('neighbour',"
+                      + " NULL, NULL, 'proto_version', '1', 'publication_names', 'outbox', 'messages', 'true')"))
+          .contains("I")
+          .doesNotContain("M");
+    }
+  }
+
+  @Test
+  void should_deliver_its_own_messages_also_after_the_chain_has_stopped_reading_them()
+      throws Exception {
+    database.run(
+        "SELECT outbox_create('public', 'other', 'other', 'other')",
+        "SELECT outbox_set_relay('unknown', true, 'other')");
+    database.install("SET outbox.table_name = other");
+    Map<String, String> withMessages =
+        database.settings(
+            "transforms", "message,outbox",
+            "transforms.message.type", "org.outboxconnect.smt.OutboxMessage");
+    Map<String, Object> offset;
+    try (DrivenCdcTask task = new DrivenCdcTask(withMessages)) {
+      database.write("other_emit", 101, 101);
+      database.write("outbox_emit", 1, 2);
+
+      assertThat(task.await(2)).containsExactly(1, 2);
+      assertThat(task.messages).isEqualTo(2);
+      offset = task.storedOffset;
+    }
+    database.write("outbox_emit", 3, 4);
+
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings(), offset)) {
+      database.write("outbox_emit", 5, 5);
+
+      assertThat(task.await(3)).containsExactly(3, 4, 5);
+      assertThat(database.status("messages")).isEqualTo("f");
+    }
+  }
+
+  @Test
+  void should_ignore_messages_that_no_write_function_can_have_emitted() throws Exception {
+    database.run(
+        "SELECT pg_logical_emit_message(true, 'outbox.public.outbox', '{\"id\":\"' || gen_random_uuid()"
+            + " || '\",\"aggregate_type\":\"order\",\"aggregate_id\":\"1\",\"event_type\":\"Placed\",\"headers\":{},\"payload\":101}')",
+        "SELECT pg_logical_emit_message(true, 'outbox.junk', 'x')");
+    database.write("outbox_write", 1, 1);
+
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      assertThat(task.await(1)).containsExactly(1);
+    }
+  }
+
+  @Test
+  void should_take_over_an_outbox_that_was_never_given_its_slot() throws Exception {
+    database.dropSlots();
+    database.run("DELETE FROM outbox_slots");
+    database.install("SET outbox.slot_name = shop");
+    database.write("outbox_write", 1, 2);
+
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings("slot.name", "shop"))) {
+      database.write("outbox_write", 3, 3);
+
+      assertThat(task.await(3)).containsExactly(1, 2, 3);
+      assertThat(database.status("concat(slot_name, ' ', fallback_rows)")).isEqualTo("shop 0");
+    }
+  }
+}

@@ -1,0 +1,156 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.stack.postgres.PostgresServer;
+import org.outboxconnect.stack.process.Wait;
+import org.outboxconnect.stack.process.WorkFolder;
+
+/** An installed database for one test, on a server that ends with the JVM. */
+final class CdcDatabase implements AutoCloseable {
+
+  private static final Map<Integer, PostgresServer> SERVERS = new HashMap<>();
+  private static final AtomicInteger NUMBER = new AtomicInteger();
+
+  private final String name = "cdc_" + NUMBER.incrementAndGet();
+  private final PostgresServer server;
+  private final Connection admin;
+
+  CdcDatabase() throws SQLException {
+    this(18);
+  }
+
+  CdcDatabase(int major) throws SQLException {
+    if (!SERVERS.containsKey(major)) {
+      SERVERS.put(major, startWithTemplate(major));
+    }
+    server = SERVERS.get(major);
+    try (Connection postgres = server.connect()) {
+      run(postgres, "CREATE DATABASE " + name + " TEMPLATE migrated");
+    }
+    admin = connect();
+    install();
+  }
+
+  private static PostgresServer startWithTemplate(int major) throws SQLException {
+    PostgresServer server = PostgresServer.builder().major(major).start(WorkFolder.create());
+    server.createDatabase("migrated");
+    try (Connection template = server.dataSource("migrated").getConnection()) {
+      SchemaScripts.OUTBOX.apply(template);
+      SchemaScripts.ROLES.apply(template);
+      run(template, "CREATE ROLE relay LOGIN REPLICATION PASSWORD 'secret' IN ROLE outbox_relay");
+    }
+    return server;
+  }
+
+  PostgresServer server() {
+    return server;
+  }
+
+  Connection connect() throws SQLException {
+    return server.dataSource(name).getConnection();
+  }
+
+  /** Runs the admin files, after the given SET statements. */
+  void install(String... settings) throws SQLException {
+    try (Connection connection = connect()) {
+      run(connection, settings);
+      SchemaScripts.ADMIN.apply(connection);
+    }
+  }
+
+  /** The settings of outbox-cdc.json that the connector reads, with short intervals. */
+  Map<String, String> settings(String... keysAndValues) {
+    Map<String, String> settings = new HashMap<>();
+    settings.put("database.hostname", server.host());
+    settings.put("database.port", Integer.toString(server.port()));
+    settings.put("database.dbname", name);
+    settings.put("database.user", "relay");
+    settings.put("database.password", "secret");
+    settings.put("topic.prefix", name);
+    settings.put("transforms", "outbox");
+    settings.put("transforms.outbox.type", "io.debezium.transforms.outbox.EventRouter");
+    settings.put("heartbeat.interval.ms", "200");
+    settings.put("poll.interval.ms", "10");
+    for (int i = 0; i < keysAndValues.length; i += 2) {
+      settings.put(keysAndValues[i], keysAndValues[i + 1]);
+    }
+    return settings;
+  }
+
+  /** Writes the numbers as payloads, in one transaction. */
+  void write(String function, int first, int last) throws SQLException {
+    write(admin, function, first, last);
+  }
+
+  static void write(Connection connection, String function, int first, int last)
+      throws SQLException {
+    run(
+        connection,
+        "SELECT %s('order', 'a' || n %% 7, 'Placed', to_jsonb(n)) FROM generate_series(%d, %d) AS n"
+            .formatted(function, first, last));
+  }
+
+  void run(String... statements) throws SQLException {
+    run(admin, statements);
+  }
+
+  static void run(Connection connection, String... statements) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      for (String sql : statements) {
+        statement.execute(sql);
+      }
+    }
+  }
+
+  List<String> texts(String query) throws SQLException {
+    try (Statement statement = admin.createStatement();
+        ResultSet rows = statement.executeQuery(query)) {
+      List<String> texts = new ArrayList<>();
+      while (rows.next()) {
+        texts.add(rows.getString(1));
+      }
+      return texts;
+    }
+  }
+
+  boolean has(String query) throws SQLException {
+    return !texts(query).isEmpty();
+  }
+
+  String status(String column) throws SQLException {
+    return texts(
+            "SELECT %s FROM outbox_status WHERE outbox_table = 'public.outbox'".formatted(column))
+        .get(0);
+  }
+
+  /** Also while a connector reads them. */
+  void dropSlots() {
+    Wait.require(
+        "the slots to be dropped",
+        DrivenCdcTask.TIMEOUT,
+        () -> {
+          run(
+              "SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots",
+              "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT active");
+          return !has("SELECT 1 FROM pg_replication_slots");
+        });
+  }
+
+  @Override
+  public void close() throws SQLException {
+    dropSlots();
+    admin.close();
+    try (Connection postgres = server.connect()) {
+      run(postgres, "DROP DATABASE " + name + " WITH (FORCE)");
+    }
+  }
+}

@@ -1,0 +1,123 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.sql.SQLException;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.config.ConfigValue;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.outboxconnect.connect.OutboxCdcSource;
+
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class CdcValidationIT {
+
+  private static CdcDatabase database;
+
+  @BeforeAll
+  static void create() throws SQLException {
+    database = new CdcDatabase();
+    database.run(
+        "CREATE ROLE no_replication LOGIN PASSWORD 'secret' IN ROLE outbox_relay",
+        "CREATE ROLE no_relay LOGIN REPLICATION PASSWORD 'secret'",
+        "CREATE PUBLICATION empty",
+        "CREATE PUBLICATION other_service FOR TABLE outbox, outbox_heartbeat",
+        "SELECT outbox_create('public', 'released', 'released', 'released')",
+        "CREATE PUBLICATION released FOR TABLE released",
+        "SELECT pg_create_logical_replication_slot('released', 'pgoutput')");
+  }
+
+  @AfterAll
+  static void drop() throws SQLException {
+    database.close();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          table.include.list                     | outbox         | public.outbox
+          table.exclude.list                     | a,.*box        | public.outbox
+          schema.include.list                    | sales          | public.outbox
+          schema.exclude.list                    | PUBLIC         | public.outbox
+          table.include.list                     | (              | regular expression
+          column.exclude.list                    | .*.headers     | columns
+          column.truncate.to.9.chars             | .*.payload     | columns
+          skipped.operations                     | c,u,d,t        | every insert is an event
+          snapshot.mode                          | when_needed    | no_data
+          slot.drop.on.stop                      | true           | undelivered
+          slot.stream.params                     | messages=false | filter
+          lsn.flush.mode                         | connector_and_driver | acknowledged
+          publication.autocreate.mode            | filtered       | disabled
+          event.processing.failure.handling.mode | skip           | skip an event
+          heartbeat.interval.ms                  | 0              | at least
+          errors.tolerance                       | all            | quarantine
+          producer.override.acks                 | 1              | broker failure
+          transforms                             | ''             | routes
+          database.dbname                        | shop?ssl=false | URL
+          database.dbname                        | missing        | does not exist
+          database.password                      | wrong          | password
+          database.user                          | no_replication | REPLICATION
+          database.user                          | no_relay       | outbox_relay
+          slot.name                              | missing        | does not exist
+          publication.name                       | missing        | does not exist
+          publication.name                       | empty          | rely on slot
+          publication.name                       | other_service  | rely on slot
+          max.queue.size                         | 1              | max.queue.size
+          """)
+  void should_reject_a_value_on_its_key(String key, String value, String reason) {
+    Map<String, String> errors = errors(key, value);
+
+    assertThat(errors).containsOnlyKeys(key);
+    assertThat(errors.get(key)).contains(reason);
+  }
+
+  @Test
+  void should_reject_a_publication_without_heartbeats() {
+    assertThat(errors("slot.name", "released", "publication.name", "released"))
+        .hasEntrySatisfying(
+            "publication.name",
+            error -> assertThat(error).contains("outbox_heartbeat", "2_publication.sql"));
+  }
+
+  @Test
+  void should_reject_a_chain_whose_smts_miss_the_events() {
+    assertThat(
+            errors(
+                "transforms", "outbox,guard",
+                "transforms.guard.type", "OutboxGuard",
+                "transforms.outbox.predicate", "insert",
+                "transforms.outbox.negate", "true",
+                "predicates.insert.type", "org.outboxconnect.smt.IsOutboxInsert"))
+        .containsOnlyKeys("transforms", "transforms.outbox.predicate");
+  }
+
+  @Test
+  void should_accept_the_harmless_settings_of_a_file_for_debezium() {
+    assertThat(
+            errors(
+                "table.include.list", ".*\\.outbox",
+                "guardrail.collections.max", "1",
+                "skipped.operations", "none",
+                "snapshot.mode", "NO_DATA",
+                "message.prefix.exclude.list", "(?s).*",
+                "heartbeat.action.query", "SELECT 1",
+                "errors.tolerance", "none"))
+        .isEmpty();
+  }
+
+  private static Map<String, String> errors(String... overrides) {
+    return new OutboxCdcSource()
+        .validate(database.settings(overrides)).configValues().stream()
+            .filter(value -> !value.errorMessages().isEmpty())
+            .collect(
+                Collectors.toMap(ConfigValue::name, value -> value.errorMessages().toString()));
+  }
+}

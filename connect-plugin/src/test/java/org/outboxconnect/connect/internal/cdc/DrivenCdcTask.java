@@ -1,0 +1,137 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.metrics.Metrics;
+import org.apache.kafka.common.metrics.PluginMetrics;
+import org.apache.kafka.common.metrics.internals.PluginMetricsImpl;
+import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.apache.kafka.connect.source.SourceTaskContext;
+import org.apache.kafka.connect.storage.OffsetStorageReader;
+import org.outboxconnect.smt.OutboxMessage;
+
+/** Runs the task as a worker does, on the test's thread, with the offset in a field. */
+final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, OffsetStorageReader {
+
+  static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  final List<SourceRecord> events = new ArrayList<>();
+  final List<Integer> payloads = new ArrayList<>();
+  int heartbeats;
+  int messages;
+  Map<String, Object> storedOffset;
+
+  /** Whether offsets are confirmed to the slot; false is a worker that crashes before it can. */
+  boolean confirms = true;
+
+  private final Metrics metrics = new Metrics();
+  private final Map<String, String> settings;
+  private final CdcTask task = new CdcTask();
+
+  DrivenCdcTask(Map<String, String> settings) {
+    this(settings, null);
+  }
+
+  DrivenCdcTask(Map<String, String> settings, Map<String, ?> offset) {
+    this.settings = settings;
+    this.storedOffset = offset == null ? null : new HashMap<>(offset);
+    task.initialize(this);
+    task.start(settings);
+  }
+
+  static List<Integer> range(int first, int last) {
+    return IntStream.rangeClosed(first, last).boxed().toList();
+  }
+
+  /** Returns all payloads so far, once there are this many and a later heartbeat has arrived. */
+  List<Integer> await(int count) throws Exception {
+    pollUntil(() -> payloads.size() >= count);
+    int before = heartbeats;
+    pollUntil(() -> heartbeats > before);
+    return payloads;
+  }
+
+  void pollUntil(Callable<Boolean> condition) throws Exception {
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
+    while (!condition.call()) {
+      if (System.nanoTime() - deadline > 0) {
+        throw new AssertionError("Timed out with the payloads " + payloads);
+      }
+      poll();
+    }
+  }
+
+  private void poll() throws InterruptedException {
+    List<SourceRecord> records = task.poll();
+    for (SourceRecord record : records) {
+      collect(record);
+      task.commitRecord(record, null);
+      storedOffset = new HashMap<>(record.sourceOffset());
+    }
+    if (confirms && !records.isEmpty()) {
+      task.commit();
+    }
+  }
+
+  private void collect(SourceRecord record) {
+    if (record.topic().startsWith("__debezium-heartbeat.")) {
+      heartbeats++;
+      return;
+    }
+    SourceRecord change = new OutboxMessage<SourceRecord>().apply(record);
+    messages += change.topic().equals(record.topic()) ? 0 : 1;
+    events.add(change);
+    payloads.add(
+        Integer.valueOf(((Struct) change.value()).getStruct("after").getString("payload")));
+  }
+
+  long count(String name) {
+    return metrics.metrics().values().stream()
+        .filter(metric -> metric.metricName().name().equals(name))
+        .mapToLong(metric -> (Long) metric.metricValue())
+        .findFirst()
+        .orElseThrow();
+  }
+
+  @Override
+  public Map<String, String> configs() {
+    return settings;
+  }
+
+  @Override
+  public OffsetStorageReader offsetStorageReader() {
+    return this;
+  }
+
+  @Override
+  public PluginMetrics pluginMetrics() {
+    return new PluginMetricsImpl(metrics, Map.of("task", "0"));
+  }
+
+  @Override
+  public <T> Map<String, Object> offset(Map<String, T> partition) {
+    return storedOffset;
+  }
+
+  @Override
+  public <T> Map<Map<String, T>, Map<String, Object>> offsets(
+      Collection<Map<String, T>> partitions) {
+    throw new UnsupportedOperationException("The task has one partition");
+  }
+
+  @Override
+  public void close() {
+    Map<String, Object> stored = storedOffset;
+    storedOffset = confirms ? stored : null;
+    task.stop();
+    storedOffset = stored;
+    metrics.close();
+  }
+}

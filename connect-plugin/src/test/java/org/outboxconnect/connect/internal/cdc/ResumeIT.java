@@ -1,0 +1,150 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.outboxconnect.connect.internal.cdc.DrivenCdcTask.range;
+
+import java.io.StringReader;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.outboxconnect.stack.process.Wait;
+import org.postgresql.PGConnection;
+
+/** Where streaming resumes. The fault model restores and promotes real servers. */
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class ResumeIT {
+
+  private CdcDatabase database;
+
+  @BeforeEach
+  void create() throws SQLException {
+    database = new CdcDatabase();
+  }
+
+  @AfterEach
+  void drop() throws SQLException {
+    database.close();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, false", "3, false", "4, false", "6, false", "5, true"})
+  void should_resume_right_after_the_stored_offset_when_the_slot_is_behind_it(
+      int delivered, boolean isDebeziums) throws Exception {
+    database.write("outbox_write", 1, 3);
+    try (Connection connection = database.connect()) {
+      connection
+          .unwrap(PGConnection.class)
+          .getCopyAPI()
+          .copyIn( // these rows share one LSN
+              "COPY outbox (id, aggregate_type, aggregate_id, event_type, payload) FROM STDIN (FORMAT csv)",
+              new StringReader(
+                  range(4, 7).stream()
+                      .map("%1$032d,order,a,Placed,%1$d\n"::formatted)
+                      .collect(Collectors.joining())));
+    }
+    Map<String, Object> offset = unconfirmedOffset(7, delivered);
+    if (isDebeziums) {
+      offset.keySet().removeIf(key -> key.startsWith("outbox_"));
+    }
+
+    try (DrivenCdcTask task = new DrivenCdcTask(exactlyOnce(), offset)) {
+      assertThat(task.await(7 - delivered)).isEqualTo(range(delivered + 1, 7));
+      assertThat(database.status("possible_gap")).isNull();
+    }
+  }
+
+  @Test
+  void should_send_the_whole_slot_and_report_a_gap_when_the_offset_is_from_another_history()
+      throws Exception {
+    Map<String, Object> offset = offsetOfAnotherHistory();
+
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings(), offset)) {
+      assertThat(task.await(4)).isEqualTo(range(1, 4));
+      assertThat(database.status("possible_gap")).contains("another WAL history");
+      assertThat(task.count("possible-gaps-total")).isOne();
+    }
+  }
+
+  @Test
+  void should_fail_under_exactly_once_until_an_offset_from_another_history_is_deleted()
+      throws Exception {
+    Map<String, Object> offset = offsetOfAnotherHistory();
+
+    assertThatThrownBy(() -> new DrivenCdcTask(exactlyOnce(), offset))
+        .hasMessageContainingAll("another WAL history", "delete its offsets");
+    try (DrivenCdcTask task = new DrivenCdcTask(exactlyOnce())) {
+      assertThat(task.await(4)).isEqualTo(range(1, 4));
+    }
+  }
+
+  @Test
+  void should_ignore_the_offset_of_another_slot() throws Exception {
+    database.run("SELECT pg_create_logical_replication_slot('second', 'pgoutput')");
+    database.write("outbox_write", 1, 2);
+    database.write("outbox_write", 3, 4);
+    Map<String, Object> offset = unconfirmedOffset(4, 4);
+
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings("slot.name", "second"), offset)) {
+      assertThat(task.await(4)).isEqualTo(range(1, 4));
+    }
+  }
+
+  @Test
+  void should_report_a_slot_that_was_recreated_by_hand_and_mark_no_row_that_it_missed()
+      throws Exception {
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      task.await(0);
+      database.dropSlots();
+      database.write("outbox_append", 100, 100);
+      database.run(
+          "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')",
+          "SELECT outbox_mark_published()");
+      database.write("outbox_append", 1, 1);
+      assertThat(task.await(1)).containsExactly(1);
+      database.write("outbox_append", 2, 2);
+
+      task.pollUntil(() -> database.has("SELECT 1 WHERE outbox_mark_published() > 0"));
+      assertThat(database.texts("SELECT payload FROM outbox WHERE published_at IS NOT NULL"))
+          .containsExactly("2");
+      assertThat(database.status("possible_gap")).contains("recreated or advanced");
+      assertThat(database.status("problem")).contains("may have missed");
+    }
+  }
+
+  private Map<String, String> exactlyOnce() {
+    return database.settings("exactly.once.support", "required");
+  }
+
+  /** A restored server reuses LSNs and transaction IDs, but not the commit time. */
+  private Map<String, Object> offsetOfAnotherHistory() throws Exception {
+    database.write("outbox_write", 1, 2);
+    database.write("outbox_write", 3, 4);
+    Map<String, Object> offset = unconfirmedOffset(4, 4);
+    offset.put("ts_usec", (Long) offset.get("ts_usec") - 1);
+    return offset;
+  }
+
+  /** What a worker has stored if it crashed before it could confirm anything. */
+  private Map<String, Object> unconfirmedOffset(int written, int delivered) throws Exception {
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      task.confirms = false;
+      task.await(written);
+      return new HashMap<>(task.events.get(delivered - 1).sourceOffset());
+    } finally {
+      Wait.require(
+          "the slot to be released",
+          DrivenCdcTask.TIMEOUT,
+          () -> !database.has("SELECT 1 FROM pg_replication_slots WHERE active"));
+    }
+  }
+}

@@ -1,0 +1,106 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Test;
+import org.outboxconnect.stack.process.Wait;
+
+/** A task fails where retrying cannot help, and only there. */
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class TaskFailuresIT {
+
+  @Test
+  @SuppressWarnings("try") // the watch works in the background
+  void should_fail_without_creating_a_dropped_slot_and_be_restarted_once_it_is_back()
+      throws Exception {
+    AtomicInteger restarts = new AtomicInteger();
+    try (CdcDatabase database = new CdcDatabase();
+        RecoveryWatch watch =
+            RecoveryWatch.start(new CdcConfig(database.settings()), restarts::incrementAndGet);
+        DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      task.await(0);
+      database.dropSlots();
+
+      assertFails(task, "slot \"outbox\" does not exist", "slot-recovery.md");
+      assertThat(database.texts("SELECT 1 FROM pg_replication_slots")).isEmpty();
+      assertThat(restarts).hasValue(0);
+      database.install();
+      Wait.require("the restart", DrivenCdcTask.TIMEOUT, () -> restarts.get() == 1);
+    }
+  }
+
+  @Test
+  void should_fail_when_the_slot_is_invalidated() throws Exception {
+    try (CdcDatabase database = new CdcDatabase()) {
+      database.server().set("max_slot_wal_keep_size", "1MB");
+      Wait.require(
+          "the slot to be invalidated",
+          DrivenCdcTask.TIMEOUT,
+          () -> {
+            database.run("CREATE TABLE t (); DROP TABLE t", "SELECT pg_switch_wal()", "CHECKPOINT");
+            return database.has("SELECT 1 FROM pg_replication_slots WHERE wal_status = 'lost'");
+          });
+      database.server().set("max_slot_wal_keep_size", "-1");
+
+      try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+        assertFails(task, "invalidated", "slot-recovery.md");
+      }
+    }
+  }
+
+  @Test
+  void should_fail_when_the_role_loses_replication_while_it_runs() throws Exception {
+    try (CdcDatabase database = new CdcDatabase()) {
+      database.run("CREATE ROLE demoted LOGIN REPLICATION PASSWORD 'secret' IN ROLE outbox_relay");
+      try (DrivenCdcTask task = new DrivenCdcTask(database.settings("database.user", "demoted"))) {
+        task.await(0);
+        database.run("ALTER ROLE demoted NOREPLICATION");
+
+        assertFails(task, "database.user", "REPLICATION");
+      }
+    }
+  }
+
+  @Test
+  void should_fail_and_make_writers_keep_rows_when_the_slot_is_undecodable() throws Exception {
+    try (CdcDatabase database = new CdcDatabase(17)) {
+      database.run("DROP PUBLICATION outbox");
+      database.write("outbox_write", 1, 5);
+      database.install();
+
+      try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+        assertFails(task, "is undecodable", "slot-recovery.md");
+      }
+      database.write("outbox_write", 6, 10);
+      assertThat(database.status("concat(fallback_rows, ' ', problem)"))
+          .startsWith("10 ")
+          .contains("is undecodable");
+    }
+  }
+
+  /** Debezium opens several connections, and gives up on some failures between two of them. */
+  @Test
+  void should_retry_whichever_connection_fails_while_debezium_starts() throws Exception {
+    try (CdcDatabase database = new CdcDatabase()) {
+      database.write("outbox_write", 1, 1);
+      FailingSockets.failEachInTurn();
+      try (DrivenCdcTask task =
+          new DrivenCdcTask(
+              database.settings(
+                  "driver.socketFactory", FailingSockets.class.getName(),
+                  "driver.sslmode", "disable",
+                  "retriable.restart.connector.wait.ms", "1"))) {
+        assertThat(task.await(1)).containsExactly(1);
+        assertThat(FailingSockets.failures()).isGreaterThan(5);
+      }
+    }
+  }
+
+  private static void assertFails(DrivenCdcTask task, String... parts) {
+    assertThatThrownBy(() -> task.pollUntil(() -> false)).hasMessageContainingAll(parts);
+  }
+}
