@@ -13,6 +13,8 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.stack.process.Wait;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class CdcPathIT {
@@ -23,6 +25,11 @@ class CdcPathIT {
 
   @BeforeAll
   static void writeSomeEventsBeforeTheConnectorExists() throws Exception {
+    ROAD.run("SELECT pg_drop_replication_slot('outbox')");
+    ROAD.write(List.of(eventWithOddText("Fallback.v1-x_y")));
+    try (Connection superuser = ROAD.superuser()) {
+      SchemaScripts.ADMIN.apply(superuser);
+    }
     for (int i = 0; i < EARLY_EVENTS; i++) {
       ROAD.write(List.of(event("Early", "early-" + i, "{}")));
     }
@@ -86,31 +93,42 @@ class CdcPathIT {
     }
   }
 
-  @Test
-  void should_put_exactly_these_bytes_on_the_topic() throws Exception {
+  private static OutboxEvent eventWithOddText(String aggregateType) {
     UUID id = UUID.fromString("0199f000-0000-7000-8000-000000000001");
-    OutboxEvent event =
-        OutboxEvent.builder()
-            .id(id)
-            .aggregateType("Bytes.v1-x_y")
-            .aggregateId("Bestellung \"7\" ä€😀")
-            .eventType("OrderPlaced")
-            .payloadJson(
-                "{\"total\":1.10,\"big\":9007199254740993,\"more\":1234567890123456789,\"a\":[],\"n\":null,\"t\":\"ä€😀 \\\"q\\\"\"}")
-            .header("traceparent", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
-            .header("tracestate", "vendor=1")
-            .header("baggage", "user=a%20b+c")
-            .header("schemaVersion", "007")
-            .build();
+    return OutboxEvent.builder()
+        .id(id)
+        .aggregateType(aggregateType)
+        .aggregateId("Bestellung \"7\" ä€😀")
+        .eventType("OrderPlaced")
+        .payloadJson(
+            "{\"total\":1.10,\"big\":9007199254740993,\"more\":1234567890123456789,\"a\":[],\"n\":null,\"t\":\"ä€😀 \\\"q\\\"\"}")
+        .header("traceparent", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
+        .header("tracestate", "vendor=1")
+        .header("baggage", "user=a%20b+c")
+        .header("schemaVersion", "007")
+        .build();
+  }
 
-    ROAD.write(List.of(event));
+  @Test
+  void should_put_exactly_these_bytes_on_the_topic_also_for_a_fallback_row() throws Exception {
+    assertBytesOn("Fallback.v1-x_y.events");
+    Wait.require(
+        "the fallback row to be deleted",
+        CdcRoad.GENEROUS,
+        () -> ROAD.texts("SELECT id FROM outbox").isEmpty());
 
-    try (TopicReader reader = ROAD.reader("Bytes.v1-x_y.events")) {
+    ROAD.write(List.of(eventWithOddText("Bytes.v1-x_y")));
+
+    assertBytesOn("Bytes.v1-x_y.events");
+  }
+
+  private static void assertBytesOn(String topic) {
+    try (TopicReader reader = ROAD.reader(topic)) {
       assertThat(reader.await(1))
           .singleElement()
           .satisfies(
               record -> {
-                assertThat(record.topic()).isEqualTo("Bytes.v1-x_y.events");
+                assertThat(record.topic()).isEqualTo(topic);
                 assertThat(TopicReader.key(record)).isEqualTo("Bestellung \"7\" ä€😀");
                 assertThat(TopicReader.value(record))
                     .isEqualTo(

@@ -34,7 +34,7 @@ class EventRouterTrapsIT {
   @Test
   void should_stop_without_the_guard_and_warn_once_with_it_when_truncates_are_captured()
       throws Exception {
-    ConnectorFile captured = ROAD.packagedConnector().with("skipped.operations", "none");
+    ConnectorFile captured = ROAD.debeziumConnector().with("skipped.operations", "none");
     ROAD.run("ALTER PUBLICATION outbox SET (publish = 'insert, truncate')");
     // The control: EventRouter alone.
     ROAD.reconfigure(captured.with("transforms", "outbox").without("transforms.outbox.predicate"));
@@ -103,15 +103,15 @@ class EventRouterTrapsIT {
   /** Anybody who may connect can emit it. The control is the pattern that everybody writes. */
   @Test
   void should_keep_a_message_away_when_its_prefix_has_a_line_end() throws Exception {
-    String everything = ROAD.packagedConnector().value("message.prefix.exclude.list");
+    String everything = ROAD.debeziumConnector().value("message.prefix.exclude.list");
     assertThat(everything).isEqualTo("(?s).*");
-    ROAD.reconfigure(ROAD.packagedConnector().with("message.prefix.exclude.list", ".*"));
+    ROAD.reconfigure(ROAD.debeziumConnector().with("message.prefix.exclude.list", ".*"));
 
     ROAD.run("SELECT pg_logical_emit_message(true, E'outbox.\\nx', 'hostile')");
     write("Behind");
     assertThat(ROAD.awaitFailure()).contains("message").doesNotContain("hostile");
 
-    ROAD.reconfigure(ROAD.packagedConnector());
+    ROAD.reconfigure(ROAD.debeziumConnector());
     try (TopicReader events = ROAD.reader("Behind.events")) {
       assertThat(events.await(1)).hasSize(1); // it stands behind the message in the WAL
     }
@@ -119,7 +119,7 @@ class EventRouterTrapsIT {
 
   /** Neither Connect nor the broker makes topics. */
   private static ConnectorFile topicsByHand() {
-    ConnectorFile connector = ROAD.packagedConnector();
+    ConnectorFile connector = ROAD.debeziumConnector();
     for (String key : connector.keys()) {
       if (key.startsWith("topic.creation.") || key.startsWith("heartbeat.")) {
         connector = connector.without(key); // a heartbeat would wait for its topic first

@@ -17,8 +17,6 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.OutboxEvent;
@@ -26,11 +24,8 @@ import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.connect.ConnectorFile;
-import org.outboxconnect.stack.process.Wait;
 
-/**
- * The whole road on databases and schemas with odd names, and the names that Debezium can't take.
- */
+/** The pipeline on a database and a schema with odd names. */
 @Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class OddNamesPathIT {
@@ -92,35 +87,6 @@ class OddNamesPathIT {
           .append(service, OutboxEvent.of("Odd", "1", mode.name(), "\"%s\"".formatted(mode)));
       service.commit();
     }
-  }
-
-  /** Why {@code ConnectorCheck} refuses these names: nothing says that no event will arrive. */
-  @ParameterizedTest
-  @CsvSource({"one?x, one", "tw%6F, two", "three+x, three x"})
-  void should_run_on_another_database_when_the_name_means_something_in_a_url(
-      String name, String reached) throws Exception {
-    install(reached);
-    freeTheSlot();
-    install(name);
-
-    ROAD.create(on(name));
-
-    Wait.require(
-        "the connector on [%s]".formatted(reached),
-        CdcRoad.GENEROUS,
-        () ->
-            ROAD.texts(
-                    "SELECT DISTINCT datname FROM pg_stat_activity WHERE usename = '%s'"
-                        .formatted(CdcRoad.RELAY))
-                .equals(List.of(reached)));
-    assertThat(ROAD.rest().status(CdcRoad.CONNECTOR).running()).isTrue();
-  }
-
-  @Test
-  void should_be_refused_before_it_is_made_when_the_name_has_a_slash() throws Exception {
-    install("four/x");
-
-    assertThat(ROAD.rest().validate(on("four/x")).path("error_count").asInt()).isPositive();
   }
 
   private static ConnectorFile on(String database) {

@@ -125,22 +125,6 @@ class OutboxGuardFailIT {
     ROAD.run("ALTER PUBLICATION outbox DROP TABLE orders", "DROP TABLE orders");
   }
 
-  /**
-   * Debezium's guardrail counts the tables that fit, and doesn't ask whether they are published.
-   */
-  @Test
-  void should_fail_at_start_when_another_schema_has_a_table_of_that_name_and_run_when_one_is_named()
-      throws Exception {
-    ROAD.reconfigure(ROAD.packagedConnector());
-    assertThat(ROAD.awaitFailure()).contains("Guardrail limit exceeded: 2 tables");
-
-    ROWS.insert("AfterGuardrail", "{}");
-    assertThat(ROAD.reconfigure(packaged()).running()).isTrue();
-    try (TopicReader events = ROAD.reader("AfterGuardrail.events")) {
-      assertThat(events.await(1)).hasSize(1);
-    }
-  }
-
   @Test
   void should_take_the_second_of_two_colliding_topics_aside_where_the_broker_stops_the_task()
       throws Exception {
@@ -178,7 +162,7 @@ class OutboxGuardFailIT {
   /** Each time one key differs from the packaged file, none of them one of the chain's. */
   @Test
   void should_need_one_key_when_prefix_schema_or_table_is_renamed() throws Exception {
-    ConnectorFile packaged = ROAD.packagedConnector();
+    ConnectorFile packaged = ROAD.debeziumConnector().without("table.exclude.list");
     ROAD.run(
         "ALTER PUBLICATION outbox ADD TABLE shop.outbox, sales.messages",
         "GRANT USAGE ON SCHEMA shop TO outbox_relay",
@@ -195,7 +179,9 @@ class OutboxGuardFailIT {
 
   /** There is a second table of this name, so the packaged pattern for all schemas fits two. */
   private static ConnectorFile packaged() {
-    return ROAD.packagedConnector().with("table.include.list", "sales\\.outbox");
+    return ROAD.debeziumConnector()
+        .without("table.exclude.list")
+        .with("table.include.list", "sales\\.outbox");
   }
 
   private static void requireDelivery(ConnectorFile connector, String table, String aggregateType)

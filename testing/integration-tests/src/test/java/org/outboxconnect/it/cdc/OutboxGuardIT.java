@@ -39,7 +39,7 @@ class OutboxGuardIT {
   static void start() throws SQLException {
     ROWS.dropConstraints();
     ConnectorFile connector =
-        ROAD.packagedConnector()
+        ROAD.debeziumConnector()
             .with("transforms.guard.on.violation", "quarantine")
             .with("transforms.guard.payload.max.bytes", Integer.toString(LIMIT))
             .with("skipped.operations", "none");

@@ -57,7 +57,8 @@ class PackagedConnectorsIT {
       try (Stream<Path> files = Files.list(FOLDER)) {
         return files
             .map(file -> file.getFileName().toString())
-            .filter(name -> name.matches("outbox-cdc.*\\.json"))
+            .filter(name -> name.matches("outbox-(cdc.*|debezium)\\.json"))
+            .filter(name -> !name.contains("sharded")) // this database has no shards
             .filter(name -> !name.contains("exactly-once")) // this worker refuses it
             .toList();
       }
@@ -80,12 +81,14 @@ class PackagedConnectorsIT {
     @ParameterizedTest
     @CsvSource({
       "outbox-cdc.json, outbox_write, Balanced",
+      "outbox-cdc.json, outbox_emit, EmittedAsRow",
       "outbox-cdc-low-latency.json, outbox_write, Fast",
       "outbox-cdc-high-throughput.json, outbox_write, Many",
       "outbox-cdc-wal-message.json, outbox_emit, Emitted",
       "outbox-cdc-wal-message.json, outbox_write, Kept",
       "outbox-cdc-partitioned.json, outbox_daily_append, Daily",
-      "outbox-cdc-partitioned.json, outbox_write, BesideDaily"
+      "outbox-cdc-partitioned.json, outbox_write, BesideDaily",
+      "outbox-debezium.json, outbox_daily_append, Debezium"
     })
     void should_deliver_order_and_bytes_when_it_is_posted(
         String file, String function, String aggregateType) throws Exception {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.List;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
@@ -69,24 +68,15 @@ class PromotedWithoutSlotIT {
   }
 
   private static void recoverOn(PostgresServer standby) throws SQLException {
-    ROAD.rest().stop(CdcRoad.CONNECTOR);
-    try (Connection superuser = ROAD.superuser(standby);
-        Statement statement = superuser.createStatement()) {
+    try (Connection superuser = ROAD.superuser(standby)) {
       SchemaScripts.ADMIN.apply(superuser);
-      ROAD.rest()
-          .put(ROAD.packagedConnector().with("database.port", Integer.toString(standby.port())));
-      Wait.require(
-          "the offsets to be deleted",
-          CdcRoad.GENEROUS,
-          () -> {
-            ROAD.rest().deleteOffsets(CdcRoad.CONNECTOR); // refused until the task has ended
-            return true;
-          });
-      ROAD.rest().resume(CdcRoad.CONNECTOR);
-      ROAD.rest().awaitRunning(CdcRoad.CONNECTOR);
-      statement.execute("SELECT outbox_resend(keep_rows => false)");
     }
-    assertThat(ROAD.texts(standby, "SELECT id FROM outbox")).isEmpty();
+    ROAD.rest()
+        .put(ROAD.packagedConnector().with("database.port", Integer.toString(standby.port())));
+    Wait.require(
+        "the fallback rows to be published",
+        CdcRoad.GENEROUS,
+        () -> ROAD.texts(standby, "SELECT id FROM outbox").isEmpty());
   }
 
   private static OutboxEvent event(String payload) {

@@ -16,6 +16,8 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.stack.connect.ConnectRestException;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
@@ -65,8 +67,7 @@ class TwoServicesIT {
   void should_be_the_keys_that_name_something_of_the_outbox_when_the_table_is_read()
       throws IOException {
     assertThat(new Service(ROAD, "orders").keys())
-        .containsOnlyKeys(
-            "name", "topic.prefix", "publication.name", "slot.name", "table.include.list")
+        .containsOnlyKeys("name", "topic.prefix", "publication.name", "slot.name")
         .allSatisfy((key, value) -> assertThat(value).contains("orders"));
   }
 
@@ -79,31 +80,16 @@ class TwoServicesIT {
         .hasMessageContainingAll("409", "outbox already exists");
   }
 
-  @Test
-  void should_lose_events_without_an_error_when_it_has_the_publication_of_the_first()
+  @ParameterizedTest
+  @ValueSource(strings = {"publication.name", "slot.name"})
+  void should_be_refused_when_the_second_service_has_a_name_of_the_first(String key)
       throws Exception {
-    assertLost("second", "publication.name");
-  }
+    Service service = new Service(ROAD, "other_" + key.substring(0, 4));
+    service.createOutbox();
 
-  @Test
-  void should_lose_events_without_an_error_when_it_has_the_tables_of_the_first() throws Exception {
-    assertLost("third", "table.include.list");
-  }
-
-  @Test
-  void should_wait_for_ever_when_it_has_the_slot_of_the_first() throws Exception {
-    String active = "replication slot \"outbox\" is active for PID";
-    Service service = beside("fourth");
-    long before = logged(active);
-    ROAD.create(quick(service.connectorWithout("slot.name")));
-    service.write("fourth", 1);
-
-    awaitLogged(active, before);
-    assertThat(topics()).doesNotContain("fourth.events");
-    remove("fourth");
-
-    ROAD.create(service.connector());
-    assertThat(awaitValues("fourth", 1)).containsExactly("1"); // its own slot has kept it
+    assertThatThrownBy(() -> ROAD.rest().create(service.connectorWithout(key)))
+        .isInstanceOf(ConnectRestException.class)
+        .hasMessageContainingAll("400", "rely on slot");
   }
 
   /** Debezium waits for the names of its metrics before it reads anything: a minute, twice. */
@@ -124,22 +110,6 @@ class TwoServicesIT {
     assertThat(topics())
         .contains("__debezium-heartbeat.outbox")
         .doesNotContain("__debezium-heartbeat.fifth");
-  }
-
-  /** The slot moves past the event, so that no correction brings it back. */
-  private static void assertLost(String name, String key) throws Exception {
-    Service service = beside(name);
-    ROAD.create(quick(service.connectorWithout(key)));
-    service.write(name, 1);
-    awaitMoved(name);
-    assertThat(ROAD.rest().status(name).running()).isTrue();
-    assertThat(topics()).doesNotContain(name + ".events");
-    assertThat(ROAD.texts("SELECT id FROM " + name + "_outbox")).isEmpty();
-    remove(name);
-
-    ROAD.create(service.connector());
-    service.write(name, 2);
-    assertThat(awaitValues(name, 1)).containsExactly("2");
   }
 
   /** A service whose outbox is there, beside the packaged connector as it is. */

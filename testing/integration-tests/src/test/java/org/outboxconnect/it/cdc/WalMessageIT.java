@@ -16,8 +16,11 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.it.cdc.WalMessages.Event;
 import org.outboxconnect.stack.process.Wait;
@@ -28,6 +31,7 @@ import org.outboxconnect.stack.process.Wait;
  */
 @Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class WalMessageIT {
 
   private static final List<Event> EVENTS =
@@ -63,14 +67,13 @@ class WalMessageIT {
 
   @BeforeAll
   static void writeTheSameEventsInEachWay() throws Exception {
-    ROAD.createConnector();
     MESSAGES.createGuest();
     MESSAGES.create(
         MESSAGES
             .connector("wal")
-            .with("message.prefix.include.list", "outbox\\.(?!sales\\.strict).*")
+            .with("slot.name", "outbox")
             .with("transforms.guard.on.violation", "quarantine"));
-    MESSAGES.create(WalMessages.asJson(MESSAGES.connector("json")));
+    MESSAGES.create(WalMessages.asJson(MESSAGES.debeziumConnector("json")));
     MESSAGES.write("outbox_write", "Written", EVENTS);
     MESSAGES.write("outbox_append", "Appended", EVENTS);
     MESSAGES.write("outbox_emit", "Emitted", EVENTS);
@@ -79,9 +82,9 @@ class WalMessageIT {
 
   @Test
   void should_give_the_same_bytes_as_a_row_when_the_event_is_a_message() {
-    Map<String, String> rows = bytesOn("Written.events");
+    Map<String, String> rows = bytesOn("wal-Written.events");
 
-    assertThat(bytesOn("Appended.events")).isEqualTo(rows);
+    assertThat(bytesOn("wal-Appended.events")).isEqualTo(rows);
     assertThat(bytesOn("wal-Emitted.events")).isEqualTo(rows);
     assertThat(rows).hasSize(EVENTS.size());
     assertThat(latin1(rows.get(EVENTS.get(1).id())))
@@ -103,7 +106,7 @@ class WalMessageIT {
   /** The naive way: Debezium's decoder reads the bytes in the charset of the worker's locale. */
   @Test
   void should_read_text_that_debeziums_own_decoder_breaks_when_the_locale_is_c() throws Exception {
-    MESSAGES.create(WalMessages.decodingNaively(MESSAGES.connector("naive")));
+    MESSAGES.create(WalMessages.decodingNaively(MESSAGES.debeziumConnector("naive")));
 
     MESSAGES.emit("outbox.sales.naive", anEvent("Naive"));
 
@@ -205,6 +208,7 @@ class WalMessageIT {
   }
 
   @Test
+  @Order(Integer.MAX_VALUE) // the other connector quarantines this message
   void should_fail_and_name_the_message_when_the_guard_is_to_fail() throws Exception {
     MESSAGES.create(MESSAGES.connector("strict"));
 

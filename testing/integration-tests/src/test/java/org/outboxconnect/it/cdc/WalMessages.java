@@ -39,8 +39,9 @@ final class WalMessages {
         .environment("JAVA_TOOL_OPTIONS", "-Dfile.encoding=" + charset);
   }
 
-  /** The packaged connector with a slot of its own and topics of its own, for messages. */
-  ConnectorFile connector(String name) {
+  /** The packaged connector with a new slot and topics of its own, for messages. */
+  ConnectorFile connector(String name) throws SQLException {
+    road.run("SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(name));
     return road.packagedConnector("outbox-cdc-wal-message.json")
         .named(name)
         .with("topic.prefix", name)
@@ -48,6 +49,16 @@ final class WalMessages {
         .with("heartbeat.interval.ms", "500")
         .with("transforms.guard.topic.pattern", name + "-${aggregate_type}.events")
         .with("transforms.outbox.route.topic.replacement", name + "-${routedByValue}.events");
+  }
+
+  /** The same on Debezium's own class, which accepts any chain and any filter of messages. */
+  ConnectorFile debeziumConnector(String name) throws SQLException {
+    return connector(name)
+        .with("connector.class", "io.debezium.connector.postgresql.PostgresConnector")
+        .with("plugin.name", "pgoutput")
+        .with("snapshot.mode", "no_data")
+        .with("table.include.list", "sales.outbox")
+        .with("extended.headers.enabled", "false");
   }
 
   /** With changes and foreign messages themselves on their topics, schemas included. */
