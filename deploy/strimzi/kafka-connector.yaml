@@ -8,7 +8,7 @@ metadata:
   labels:
     strimzi.io/cluster: outbox-connect
 spec:
-  class: io.debezium.connector.postgresql.PostgresConnector
+  class: org.outboxconnect.connect.OutboxCdcSource
   tasksMax: 1
   # Connect itself leaves a FAILED task as it is until somebody restarts it.
   autoRestart:
@@ -20,33 +20,11 @@ spec:
     database.user: "${env:OUTBOX_DB_USER}"
     database.password: "${dir:/mnt/outbox/secrets:db-password}"
     topic.prefix: "outbox"
-    plugin.name: "pgoutput"
     publication.name: "outbox"
-    publication.autocreate.mode: "disabled"
     slot.name: "outbox"
-    slot.failover: "true"
-    slot.drop.on.stop: "false"
-    snapshot.mode: "no_data"
-    table.include.list: ".*\\.outbox"
-    guardrail.collections.max: "1"
-    guardrail.collections.limit.action: "fail"
-    skipped.operations: "u,d,t"
-    tombstones.on.delete: "false"
-    message.prefix.exclude.list: "(?s).*"
-    extended.headers.enabled: "false"
-    lsn.flush.mode: "connector"
-    heartbeat.interval.ms: "10000"
-    heartbeat.action.query: "SELECT pg_logical_emit_message(true, 'outbox-heartbeat', now()::text)"
-    poll.interval.ms: "75"
-    max.batch.size: "8"
-    max.queue.size.in.bytes: "134217728"
     producer.override.enable.idempotence: "true"
     producer.override.linger.ms: "0"
     producer.override.batch.size: "131072"
-    errors.tolerance: "none"
-    errors.max.retries: "-1"
-    event.processing.failure.handling.mode: "fail"
-    event.converting.failure.handling.mode: "fail"
     key.converter: "org.apache.kafka.connect.storage.StringConverter"
     value.converter: "org.apache.kafka.connect.storage.StringConverter"
     header.converter: "org.apache.kafka.connect.storage.StringConverter"
@@ -59,11 +37,7 @@ spec:
     transforms.headers.predicate: "isOutboxInsert"
     transforms.outbox.type: "io.debezium.transforms.outbox.EventRouter"
     transforms.outbox.predicate: "isOutboxInsert"
-    transforms.outbox.table.field.event.id: "id"
     transforms.outbox.table.field.event.key: "aggregate_id"
-    transforms.outbox.table.field.event.payload: "payload"
-    transforms.outbox.table.expand.json.payload: "false"
-    transforms.outbox.table.op.invalid.behavior: "fatal"
     transforms.outbox.route.by.field: "aggregate_type"
     transforms.outbox.route.topic.replacement: "${routedByValue}.events"
     topic.creation.default.replication.factor: "-1"

@@ -49,6 +49,19 @@ class ConnectorConfigTest {
   }
 
   @Test
+  void should_keep_the_base_to_36_keys() throws IOException {
+    assertThat(ShippedFiles.connectorConfig()).hasSizeLessThanOrEqualTo(36);
+  }
+
+  @Test
+  void should_give_debezium_every_setting_of_the_base() throws IOException {
+    Map<String, String> base = ShippedFiles.connectorConfig();
+    base.remove("connector.class");
+
+    assertThat(ShippedFiles.connectorConfig("outbox-debezium.json")).containsAllEntriesOf(base);
+  }
+
+  @Test
   void should_find_every_reference_allowed_when_the_worker_lines_are_used() throws IOException {
     Map<String, String> worker = ShippedFiles.properties("connector-configs/worker.properties");
     List<String> providers = List.of(worker.get("config.providers").split(","));

@@ -41,12 +41,18 @@ class ConnectorPresetsPageTest {
 
       An unlabelled value is that of `outbox-cdc.json`. A value labelled with a preset, such as `sharded`, replaces it in
       that preset's file, `outbox-cdc-sharded.json`. Values are shown without JSON escaping.
+      [`OutboxCdcSource`](OutboxCdcSource.md) supplies the other settings that delivery depends on.
 
       %s
-      Where a file does not set them, these deliberately keep their defaults: `max.queue.size`, `slot.max.retries`,
+      Where a file does not set them, these deliberately keep their defaults: `max.queue.size`,
       `status.update.interval.ms`, `exactly.once.support`, and the producer's `acks=all` with one request in flight, which
       preserves order.
 
+      ## Debezium's own class
+
+      `outbox-debezium.json` has every key of `outbox-cdc.json`, and changes or adds these.
+
+      %s
       ## Polling
 
       `outbox-polling.json` uses [`PollingOutboxSource`](PollingOutboxSource.md). These keys have the same
@@ -78,9 +84,13 @@ class ConnectorPresetsPageTest {
                 own.put(key, code(value));
               }
             });
+    Map<String, String> debezium = settings("outbox-debezium.json");
+    debezium.entrySet().removeAll(base.entrySet());
+    debezium.replaceAll((key, value) -> code(value));
     return TEMPLATE.formatted(
         REASONS,
         table(cdcValues(base), ShippedFiles.texts(reasons.path("cdc"))),
+        table(debezium, ShippedFiles.texts(reasons.path("debezium"))),
         String.join(", ", shared),
         table(own, pollingReasons));
   }

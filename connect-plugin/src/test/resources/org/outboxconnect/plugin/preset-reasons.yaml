@@ -1,7 +1,7 @@
 # The "Why" column of docs/reference/connector-presets.md, in the order of its rows. Links are relative to that page.
 cdc:
   name: The connector's name, next to `config`. It must be unique in the Connect cluster, so each shard has its own.
-  connector.class: Debezium's PostgreSQL connector reads the replication slot.
+  connector.class: Reads the replication slot through Debezium, and checks that slot, publication and offset agree.
   tasks.max: A slot can be read by only one task.
   database.hostname: A config provider reference. The worker resolves it; the REST API shows the reference, never the value.
   database.port: See `database.hostname`.
@@ -9,31 +9,8 @@ cdc:
   database.user: See `database.hostname`.
   database.password: See `database.hostname`.
   topic.prefix: Identifies the connector's offsets and names the heartbeat topic. If you change it, the connector no longer finds its offsets.
-  plugin.name: The default plugin needs an extension on the server.
-  publication.name: This publication contains only inserts into the outbox table.
-  publication.autocreate.mode: The default would publish all tables and needs a superuser.
-  slot.name: The default name would collide between services.
-  slot.failover: Applies only if Debezium has to create the slot, on PostgreSQL 17 and later.
-  slot.drop.on.stop: With `true`, events written while the connector is stopped are lost.
-  snapshot.mode: A lost slot causes an error instead of a silent gap.
-  table.include.list: Debezium silently skips tables that are not included. The partitioned preset adds `outbox_daily`, which `outbox_create_partitioned` creates.
-  guardrail.collections.max: The number of tables that `table.include.list` should match.
-  guardrail.collections.limit.action: >-
-    If the database has a second table named `outbox`, the task
-    [fails at startup](../../connector-configs/README.md#when-nothing-arrives) until `table.include.list` names one of them.
-  skipped.operations: Only inserts are events.
-  tombstones.on.delete: Deleting an outbox row must not produce a record.
-  message.prefix.exclude.list: >-
-    Keeps logical decoding messages out of Kafka, both the heartbeat's and those of other applications. Without `(?s)`, a
-    prefix that contains a line break would get through.
-  message.prefix.include.list: Reads the messages of `outbox_emit` and no others.
-  binary.handling.mode: Passes the bytes of a message on unchanged.
-  extended.headers.enabled: The default adds four `__debezium.*` headers to each event.
-  lsn.flush.mode: The slot advances only after Kafka has acknowledged the events.
-  heartbeat.interval.ms: Without heartbeats, an idle outbox on a busy server would retain WAL.
-  heartbeat.action.query: >-
-    The heartbeat alone does not advance the slot; it needs a change to decode. The message is transactional because a
-    non-transactional one gets stuck after a restart.
+  publication.name: The publication decides which outboxes are relayed. It also contains the heartbeat table.
+  slot.name: Each connector needs a slot of its own.
   exactly.once.support: Rejects a worker that would send without Kafka transactions.
   transaction.boundary: Each poll is one Kafka transaction, which includes Connect's offset.
   poll.interval.ms: >-
@@ -43,19 +20,12 @@ cdc:
     The task wakes up when this many events are waiting, and takes at most this many at once. With exactly-once, it is
     the maximum size of a Kafka transaction. Batches and queues larger than those of the high-throughput preset make
     Debezium slower ([benchmarks](../benchmarks.md)).
-  max.queue.size.in.bytes: 128 MiB. The default is unbounded, so large payloads would cause an `OutOfMemoryError`.
   producer.override.enable.idempotence: Connect disables idempotence by default. A request that is retried after a lost response would then be stored twice.
   producer.override.max.in.flight.requests.per.connection: >-
     Connect's default is one. With more, order is preserved only because the producer is idempotent, and you must
     [create the topics beforehand](../failures.md).
   producer.override.linger.ms: The producer's default adds up to 5 ms of latency. Waiting longer sends fewer, larger requests to the broker.
   producer.override.batch.size: Connect sends one request at a time by default, so draining a backlog needs large batches.
-  errors.tolerance: With `all`, events are lost silently, because source connectors have no dead-letter queue.
-  errors.max.retries: >-
-    Retries indefinitely. Heartbeats do not reset the retry counter, so with a limit an idle connector would fail
-    permanently after that many dropped connections.
-  event.processing.failure.handling.mode: With `warn` or `skip`, events are lost.
-  event.converting.failure.handling.mode: With `warn` or `skip`, column values are lost.
   key.converter: Key, payload and headers are already strings. `JsonConverter` would quote them again.
   value.converter: See `key.converter`.
   header.converter: See `key.converter`.
@@ -75,11 +45,7 @@ cdc:
   transforms.headers.predicate: Heartbeats (topic `__debezium-heartbeat.outbox`) and other records that are not outbox rows pass unchanged.
   transforms.outbox.type: Debezium's `EventRouter` sets the record's topic, key and value.
   transforms.outbox.predicate: See `transforms.headers.predicate`.
-  transforms.outbox.table.field.event.id: The outbox column that holds the event ID.
   transforms.outbox.table.field.event.key: The outbox column that becomes the record key. `EventRouter`'s default is a different name.
-  transforms.outbox.table.field.event.payload: The outbox column that becomes the record value.
-  transforms.outbox.table.expand.json.payload: Expansion guesses types, drops members and fails on ordinary payloads.
-  transforms.outbox.table.op.invalid.behavior: Updating an event is a mistake. The default only logs and drops the update.
   transforms.outbox.route.by.field: The outbox column that selects the topic. `EventRouter`'s default is a different name.
   transforms.outbox.route.topic.replacement: One topic per aggregate type. This is not a config provider reference; those contain a colon.
   topic.creation.default.replication.factor: Uses the broker's default.
@@ -89,6 +55,34 @@ cdc:
   topic.creation.heartbeat.replication.factor: Uses the broker's default.
   topic.creation.heartbeat.partitions: Heartbeats need only one partition.
   topic.creation.heartbeat.retention.ms: One day is enough for heartbeats.
+debezium:
+  connector.class: Debezium's PostgreSQL connector, without [the checks of `OutboxCdcSource`](../guarantees.md).
+  plugin.name: The default plugin needs an extension on the server.
+  publication.autocreate.mode: The default would publish all tables and needs a superuser.
+  slot.failover: Applies only if Debezium has to create the slot, on PostgreSQL 17 and later.
+  slot.drop.on.stop: With `true`, events written while the connector is stopped are lost.
+  snapshot.mode: A lost slot causes an error instead of a silent gap.
+  table.exclude.list: Keeps heartbeat rows out of the chain. There is no include list, because Debezium would silently skip an outbox that it misses.
+  skipped.operations: Only inserts are events.
+  tombstones.on.delete: Deleting an outbox row must not produce a record.
+  message.prefix.exclude.list: Keeps other applications' logical decoding messages out of Kafka. Without `(?s)`, a prefix that contains a line break would get through.
+  extended.headers.enabled: The default adds four `__debezium.*` headers to each event.
+  lsn.flush.mode: The slot advances only after Kafka has acknowledged the events.
+  heartbeat.interval.ms: Without heartbeats, an idle outbox on a busy server would retain WAL.
+  heartbeat.action.query: The heartbeat alone does not advance the slot; it needs a published change. Pass `slot.name`, and add the schema unless it is in the login role's `search_path`.
+  poll.interval.ms: The default of `OutboxCdcSource`; see above.
+  max.batch.size: See `poll.interval.ms`.
+  max.queue.size.in.bytes: 128 MiB. The default is unbounded, so large payloads would cause an `OutOfMemoryError`.
+  errors.tolerance: With `all`, events are lost silently, because source connectors have no dead-letter queue.
+  errors.max.retries: >-
+    Retries indefinitely. Heartbeats do not reset the retry counter, so with a limit an idle connector would fail
+    permanently after that many dropped connections.
+  event.processing.failure.handling.mode: With `warn` or `skip`, events are lost.
+  event.converting.failure.handling.mode: With `warn` or `skip`, column values are lost.
+  transforms.outbox.table.field.event.id: The outbox column that holds the event ID.
+  transforms.outbox.table.field.event.payload: The outbox column that becomes the record value.
+  transforms.outbox.table.expand.json.payload: Expansion guesses types, drops members and fails on ordinary payloads.
+  transforms.outbox.table.op.invalid.behavior: Updating an event is a mistake. The default only logs and drops the update.
 polling:
   name: Differs from the name of the CDC connector, so that both can exist in one Connect cluster.
   connector.class: Queries the table instead of reading a replication slot.
