@@ -6,6 +6,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PostgresServer;
 
@@ -49,7 +50,8 @@ final class DemoDatabase {
    *
    * @param password of every role
    */
-  static DemoDatabase create(PostgresServer server, String password, RelayKind relay)
+  static DemoDatabase create(
+      PostgresServer server, String password, RelayKind relay, OutboxMode mode)
       throws SQLException {
     DemoDatabase database = new DemoDatabase(server, password, relay);
     try (Connection superuser = server.connect()) {
@@ -62,6 +64,10 @@ final class DemoDatabase {
     }
     try (Connection superuser = database.connectAsSuperuser()) {
       relay.admin().apply(superuser);
+      if (mode == OutboxMode.WAL_MESSAGE) {
+        // The connector declares this too, but the first events are written before it exists.
+        execute(superuser, "SELECT outbox_set_relay('unknown', messages => true)");
+      }
       database.createLogin(superuser, SERVICE, "IN ROLE outbox_writer");
       database.createLogin(superuser, CONSUMER, "");
       database.createLogin(superuser, CONNECTOR, relay.attributes());
@@ -143,6 +149,11 @@ final class DemoDatabase {
         "SELECT count(*) FROM (SELECT version, max(version) OVER (PARTITION BY order_id"
             + " ORDER BY position ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS before"
             + " FROM shipments) AS effects WHERE version < before");
+  }
+
+  /** Includes transient rows. PostgreSQL reports them with a short delay. */
+  long insertedRows() {
+    return query("SELECT pg_stat_get_tuples_inserted('outbox'::regclass)");
   }
 
   long outboxRows() {

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.Map;
 import org.HdrHistogram.Histogram;
 import org.apache.kafka.common.TopicPartition;
+import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.stack.EmbeddedStack;
 
@@ -44,7 +45,8 @@ final class DemoRun {
         EmbeddedStack stack = DemoStack.start(options.connectVersion())) {
       progress.phase("applying the schema");
       DemoDatabase database =
-          DemoDatabase.create(stack.postgres(), DemoStack.PASSWORD, options.relay());
+          DemoDatabase.create(
+              stack.postgres(), DemoStack.PASSWORD, options.relay(), options.mode());
       Result result = runKeepingLogsOnFailure(stack, database);
       line.stop();
       ExitCode exitCode = report(result, database);
@@ -89,6 +91,9 @@ final class DemoRun {
       measureLatency(writer);
       awaitTheRelay(database);
       drain(relay, consumer, topic);
+      if (options.mode() == OutboxMode.WAL_MESSAGE && database.insertedRows() > 0) {
+        throw new DemoException("outbox_emit wrote rows, so this run says nothing about messages.");
+      }
       return count(database, consumer.deliveries(), outage);
     }
   }
