@@ -70,7 +70,8 @@ public final class PipelineBenchmark implements Benchmark {
     highThroughput = new OursSide(configs.resolve("outbox-cdc-high-throughput.json"));
     exactlyOnce = new OursSide(configs.resolve("outbox-cdc-exactly-once.json"));
     stock = new StockSide(stockFile, asItIs -> asItIs);
-    ConnectorFile packaged = balanced.connector();
+    // This file spells out the defaults of OutboxCdcSource.
+    ConnectorFile packaged = ConnectorFile.read(configs.resolve("outbox-debezium.json"));
     stockAtOurPoll = new StockSide(stockFile, asItIs -> like(packaged, asItIs, List.of(POLL)));
     ConnectorFile quick = lowLatency.connector();
     stockAtOurWaits = new StockSide(stockFile, asItIs -> like(quick, asItIs, WAITS));

@@ -43,16 +43,16 @@ public final class TaskCpuRuns implements AutoCloseable {
    */
   public TaskCpuRuns(Path root, int backlog, PrintStream progress) throws Exception {
     this.backlog = backlog;
-    Path file = root.resolve("connector-configs/outbox-cdc.json");
-    RelaySide packaged = new OursSide(file);
+    RelaySide packaged = new OursSide(root.resolve("connector-configs/outbox-cdc.json"));
+    Path debezium = root.resolve("connector-configs/outbox-debezium.json");
     sides =
         Map.of(
             Chain.PACKAGED,
             packaged,
             Chain.ROUTER,
-            new OursSide(file, TaskCpuRuns::withoutOurs),
+            new OursSide(debezium, TaskCpuRuns::withoutOurs),
             Chain.ROUTER_WITH_HEADERS,
-            new OursSide(file, TaskCpuRuns::withHeadersOfTheRouter));
+            new OursSide(debezium, TaskCpuRuns::withHeadersOfTheRouter));
     stack = BenchStack.start(root, progress);
     try {
       packaged.install(stack.postgres()); // all three have one database

@@ -3,6 +3,7 @@ package org.outboxconnect.bench.relay;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.function.UnaryOperator;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.schema.SchemaScripts;
@@ -30,7 +31,10 @@ public final class OursSide extends PackagedSide implements SlotSide {
 
   @Override
   public void reset(PostgresServer postgres) throws SQLException {
-    try (Connection connection = postgres.dataSource(DATABASE).getConnection()) {
+    try (Connection connection = postgres.dataSource(DATABASE).getConnection();
+        Statement statement = connection.createStatement()) {
+      // The previous run's slot was dropped, and its connector may have been of the other class.
+      statement.execute("SELECT outbox_set_relay('unknown')");
       SchemaScripts.ADMIN.apply(connection);
     }
   }

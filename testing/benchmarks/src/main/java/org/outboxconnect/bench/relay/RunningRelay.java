@@ -16,7 +16,7 @@ public final class RunningRelay {
   static final Duration START_TIMEOUT = Duration.ofMinutes(2);
 
   private static final Duration DRAIN_TIMEOUT = Duration.ofMinutes(10);
-  private static final Duration IDLE = Duration.ofSeconds(10); // one heartbeat of ours
+  private static final Duration IDLE = Duration.ofSeconds(10); // includes heartbeats of ours
 
   private final EmbeddedStack stack;
   private final RelaySide side;

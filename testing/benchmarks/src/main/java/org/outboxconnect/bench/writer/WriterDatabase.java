@@ -34,6 +34,7 @@ final class WriterDatabase implements AutoCloseable {
     admin = postgres.connect();
     SchemaScripts.OUTBOX.apply(admin);
     SchemaScripts.ADMIN.apply(admin);
+    execute("SELECT outbox_set_relay('unknown', messages => true)"); // or outbox_emit writes rows
     for (String table : OTHER_OUTBOXES) {
       execute("SELECT outbox_create('public', '%s')".formatted(table));
       execute("SELECT set_config('outbox.table_name', '%s', false)".formatted(table));
