@@ -175,6 +175,10 @@ AS $function$
 DECLARE
   outbox regclass;
 BEGIN
+  -- The caller has locked rows of outbox_marks, and a connector that registers takes the two locks in the opposite order.
+  IF NOT EXISTS (SELECT FROM outbox_home.outbox_registry WHERE retired_after IS NOT NULL AND slot_name = slot) THEN
+    RETURN;
+  END IF;
   PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
   FOR outbox IN
     UPDATE outbox_home.outbox_registry SET retired_after = NULL, publication_entry = NULL
