@@ -52,7 +52,8 @@ servers:
         mode: transient
         slot: outbox
         publication: outbox
-    # Writes a message now and then, and measures how long the slot takes to confirm it.
+    # Measures how long the slot takes to confirm the end of the WAL. With prefix or kafka it writes
+    # logical decoding messages, which every slot of the database receives: normally leave both out.
     canary:
       interval: 60s
       slots: [outbox]

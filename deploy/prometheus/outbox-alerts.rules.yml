@@ -266,7 +266,7 @@ groups:
           severity: warning
         annotations:
           summary: 'The canary of slot {{ $labels.slot }} of server {{ $labels.server }} is not confirmed'
-          description: 'A message that the monitor wrote has waited for {{ $value | humanizeDuration }}.'
+          description: 'A WAL position that the monitor noted has been unconfirmed for {{ $value | humanizeDuration }}.'
           runbook_url: docs/runbooks/OutboxCanaryLate.md
       - alert: OutboxCanaryNotArriving
         expr: |-

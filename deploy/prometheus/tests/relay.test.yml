@@ -84,7 +84,7 @@ tests:
           - exp_labels: {severity: warning, server: main, slot: outbox}
             exp_annotations:
               summary: 'The canary of slot outbox of server main is not confirmed'
-              description: 'A message that the monitor wrote has waited for 7m 0s.'
+              description: 'A WAL position that the monitor noted has been unconfirmed for 7m 0s.'
               runbook_url: docs/runbooks/OutboxCanaryLate.md
       - eval_time: 18m
         alertname: OutboxCanaryLate
@@ -101,7 +101,7 @@ tests:
           - exp_labels: {severity: warning, server: main, slot: outbox}
             exp_annotations:
               summary: 'The canary of slot outbox of server main is not confirmed'
-              description: 'A message that the monitor wrote has waited for 6m 40s.'
+              description: 'A WAL position that the monitor noted has been unconfirmed for 6m 40s.'
               runbook_url: docs/runbooks/OutboxCanaryLate.md
   - name: 'the canary waits for one slow commit of offsets'
     interval: 1m

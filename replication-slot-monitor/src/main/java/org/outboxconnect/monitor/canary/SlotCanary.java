@@ -16,8 +16,8 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.status.CanaryStatus;
 
 /**
- * The canary of one server: writes a message when it is time, and sees in later samples when its
- * slots have confirmed it. It has no connection of its own.
+ * The canary of one server: notes the end of the WAL or writes a message, and sees in later samples
+ * when its slots have confirmed that position. It has no connection of its own.
  *
  * <p>{@link #after} belongs to the thread that polls, {@link #statuses} may be asked by any.
  */
@@ -77,7 +77,7 @@ public final class SlotCanary implements AutoCloseable {
     if (standby) {
       writeProblem = STANDBY;
     } else if (isDue(clock.instant())) {
-      write();
+      start(sample);
     } else if (STANDBY.equals(writeProblem)) {
       writeProblem = null;
     }
@@ -100,8 +100,17 @@ public final class SlotCanary implements AutoCloseable {
     return last == null || !now.isBefore(last.plus(config.interval())) || now.isBefore(last);
   }
 
-  private void write() {
+  /** Other slots would receive a message, so by default the end of the WAL stands in for one. */
+  private void start(ServerSample sample) {
     Instant now = clock.instant();
+    if (config.prefix().isEmpty()) {
+      expect(sample.position().head(), now);
+    } else {
+      write(now);
+    }
+  }
+
+  private void write(Instant now) {
     String text = Token.next();
     arrivals.expect(text, now); // before it can arrive
     Reading<Lsn> position = writer.emit(config.prefix(), text);
@@ -109,9 +118,13 @@ public final class SlotCanary implements AutoCloseable {
       writeProblem = "The message could not be written: " + unknown.detail();
       return;
     }
+    position.value().ifPresent(lsn -> expect(lsn, now));
+  }
+
+  private void expect(Lsn position, Instant now) {
     writeProblem = null;
     written = now;
-    position.value().ifPresent(lsn -> slots.values().forEach(pending -> pending.add(lsn, now)));
+    slots.values().forEach(pending -> pending.add(position, now));
   }
 
   private @Nullable String problem(Optional<SlotSample> slot) {

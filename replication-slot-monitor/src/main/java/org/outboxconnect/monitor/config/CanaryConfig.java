@@ -6,12 +6,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a transactional message to the WAL now and then, and measures how long a slot's consumer
- * takes to confirm it. It hides idle pinning, because it works as a heartbeat does.
+ * Measures how long a slot's consumer takes to confirm a WAL position.
  *
- * @param interval time between two messages
- * @param slots slots that have to confirm them
- * @param prefix of the message
+ * @param interval time between two measurements
+ * @param slots slots that have to confirm the position
+ * @param prefix of a logical decoding message that marks the position; empty to write nothing
  * @param kafka how to see it arrive in Kafka; null to look at the slot only
  */
 public record CanaryConfig(

@@ -12,7 +12,7 @@ final class CanaryKeys {
 
   static final Scalar<Duration> INTERVAL =
       Scalar.withDefault(
-          "interval", Shapes.duration("1s", "1d"), "60s", "Time between two messages.");
+          "interval", Shapes.duration("1s", "1d"), "60s", "Time between two measurements.");
 
   static final Values<String> SLOTS =
       new Values<>(
@@ -20,15 +20,16 @@ final class CanaryKeys {
           Shapes.SLOT,
           List.of(),
           true,
-          "Slots that have to confirm them; logical ones of the database of `url`.");
+          "Slots that have to confirm the position; logical ones of the database of `url`.");
 
   static final Scalar<String> PREFIX =
       Scalar.withDefault(
           "prefix",
           Shapes.TEXT,
           "outbox-canary",
-          "Prefix of the message. A connector need not relay it; for `kafka` it must, so that"
-              + " `message.prefix.include.list` has to name it.");
+          "Setting it, or `kafka`, makes the canary write a logical decoding message with this prefix."
+              + " **Every slot of the database receives it.** For `kafka`, the connector's"
+              + " `message.prefix.include.list` must name it.");
 
   static final Scalar<Path> PROPERTIES_FILE =
       Scalar.required(
@@ -52,9 +53,9 @@ final class CanaryKeys {
   static final Group CANARY =
       Group.one(
           "canary",
-          "Writes a transactional message to the WAL now and then, and measures how long the slot's"
-              + " consumer takes to confirm it. Off unless given. The only thing that the monitor"
-              + " writes; it works as a heartbeat does, and so hides idle pinning.",
+          "Measures how long a slot's consumer takes to confirm the current end of the WAL. Off unless"
+              + " given. It relies on the connector's heartbeat and writes nothing, unless"
+              + " `prefix` or `kafka` is set.",
           INTERVAL,
           SLOTS,
           PREFIX,

@@ -108,10 +108,11 @@ final class ServerReader {
     Section section = server.one(CanaryKeys.CANARY);
     List<String> written = section.all(CanaryKeys.SLOTS);
     written.forEach(slot -> requireShown(section, CanaryKeys.SLOTS, slot, slots));
+    boolean writesMessages = section.has(CanaryKeys.PREFIX) || section.has(CanaryKeys.KAFKA);
     return new CanaryConfig(
         section.get(CanaryKeys.INTERVAL),
         Set.copyOf(written),
-        section.get(CanaryKeys.PREFIX),
+        writesMessages ? section.get(CanaryKeys.PREFIX) : "",
         kafka(section, written));
   }
 

@@ -24,7 +24,7 @@ final class CommittedPosition {
     Optional<Lsn> committed() {
       return Stream.of("lsn_commit", "lsn_proc")
           .flatMap(key -> Optional.ofNullable(positions.get(key)).stream())
-          .filter(bytes -> bytes >= 0)
+          .filter(bytes -> bytes > 0) // OutboxCdcSource stores 0 with its first fallback rows
           .findFirst()
           .map(Lsn::new);
     }

@@ -6,8 +6,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,11 +21,12 @@ record ConnectorSettings(Map<String, String> values) {
 
   private static final String FLUSH_MODE = "lsn.flush.mode";
   private static final String FLUSH_SOURCE = "flush.lsn.source";
-  private static final List<String> PLACE =
-      List.of("connector.class", "slot.name", "database.hostname", "database.port");
+  private static final String CLASS = "connector.class";
+  private static final String SLOT = "slot.name";
+  private static final String HOST = "database.hostname";
+  private static final String PORT = "database.port";
   private static final Set<String> KEPT =
-      Stream.concat(PLACE.stream(), Stream.of("topic.prefix", FLUSH_MODE, FLUSH_SOURCE))
-          .collect(Collectors.toUnmodifiableSet());
+      Set.of(CLASS, SLOT, HOST, PORT, "topic.prefix", FLUSH_MODE, FLUSH_SOURCE);
 
   /** Copies. */
   ConnectorSettings {
@@ -60,8 +59,13 @@ record ConnectorSettings(Map<String, String> values) {
    * driver or nobody confirms, and the slot rightly is elsewhere.
    */
   boolean confirmsByOffsets() {
-    return values.getOrDefault(FLUSH_MODE, "connector").equalsIgnoreCase("connector")
-        && !values.getOrDefault(FLUSH_SOURCE, "true").equalsIgnoreCase("false");
+    return isCdcSource()
+        || (values.getOrDefault(FLUSH_MODE, "connector").equalsIgnoreCase("connector")
+            && !values.getOrDefault(FLUSH_SOURCE, "true").equalsIgnoreCase("false"));
+  }
+
+  private boolean isCdcSource() {
+    return values.getOrDefault(CLASS, "").endsWith("OutboxCdcSource");
   }
 
   /** The name of its source partition. */
@@ -71,14 +75,19 @@ record ConnectorSettings(Map<String, String> values) {
 
   /** Tells whether it reads from a slot that has a name. */
   boolean hasSlot() {
-    return values.containsKey("slot.name");
+    return values.containsKey(SLOT) || isCdcSource();
   }
 
   /** Tells whether both mean the same slot of the same server, as far as texts can tell. */
   boolean meansSameSlotAs(ConnectorSettings other) {
-    return hasSlot()
-        && PLACE.stream()
-            .allMatch(
-                key -> values.getOrDefault(key, "").equals(other.values.getOrDefault(key, "")));
+    return hasSlot() && other.hasSlot() && slotAddress().equals(other.slotAddress());
+  }
+
+  /** Leaves out the class, because connectors of different classes compete for a slot too. */
+  private List<String> slotAddress() {
+    return List.of(
+        values.getOrDefault(SLOT, "outbox"),
+        values.getOrDefault(HOST, ""),
+        values.getOrDefault(PORT, "5432"));
   }
 }

@@ -44,7 +44,7 @@ final class GapRule implements Rule {
         .doing(
             "Do not drop the slot: follow docs/operations/slot-recovery.md",
             "Find out who recreated the slot, and re-emit the transient events that the old one had not delivered",
-            "Set offset.mismatch.strategy so that the connector stops in place of skipping");
+            "With Debezium's own class, set offset.mismatch.strategy so that it fails instead of skipping");
   }
 
   private static Judgement gap(Situation now, ConnectSample connector) {
@@ -56,6 +56,6 @@ final class GapRule implements Rule {
         .doing(
             "Do not drop the slot: follow docs/operations/slot-recovery.md",
             "Find out when the slot or the offsets changed, and re-emit the transient events in the gap",
-            "Set offset.mismatch.strategy so that the connector stops in place of skipping");
+            "With Debezium's own class, set offset.mismatch.strategy so that it fails instead of skipping");
   }
 }

@@ -30,8 +30,9 @@ final class IdlePinnedRule implements Rule {
                 ? "The outbox is quiet while others write: without events nothing is confirmed"
                 : "Nothing is confirmed while WAL grows, and whether events wait can't be told")
         .doing(
-            "Set heartbeat.action.query to a transactional message: SELECT pg_logical_emit_message(true, 'outbox-heartbeat', '')",
-            "Don't rely on heartbeat.interval.ms alone: it confirms nothing",
+            "Use OutboxCdcSource, or with Debezium's own class set heartbeat.action.query: SELECT outbox_beat('%s')"
+                .formatted(now.slot().name()),
+            "Check that the publication has table outbox_heartbeat: schema/admin/2_publication.sql adds it",
             "Until then any committed event moves the slot");
   }
 }

@@ -130,7 +130,7 @@ class ConfigLoaderTest {
             new OutboxWatch("public", "outbox", OutboxMode.POLLING, null, null),
             new OutboxWatch("public", "other", OutboxMode.WAL_MESSAGE, "other", "p"));
     assertThat(server.canary())
-        .isEqualTo(new CanaryConfig(Duration.ofMinutes(1), Set.of("other"), "outbox-canary", null));
+        .isEqualTo(new CanaryConfig(Duration.ofMinutes(1), Set.of("other"), "", null));
     ConnectClusterConfig cluster = config.connectClusters().get(0);
     assertThat(cluster.login().password().get()).isEqualTo("hunter2");
     assertThat(cluster.connectors())

@@ -91,6 +91,30 @@ class AnswersTest {
     assertThat(settings("{}").meansSameSlotAs(settings("{}"))).isFalse();
   }
 
+  @Test
+  void should_apply_the_defaults_of_the_cdc_source() throws Exception {
+    ConnectorSettings ours =
+        settings(
+            """
+            {"connector.class":"org.outboxconnect.connect.OutboxCdcSource","flush.lsn.source":"false"}
+            """);
+    String debezium = "{\"connector.class\":\"PostgresConnector\",\"slot.name\":\"%s\"}";
+
+    assertThat(ours.confirmsByOffsets()).isTrue();
+    assertThat(ours.meansSameSlotAs(settings(debezium.formatted("outbox")))).isTrue();
+    assertThat(ours.meansSameSlotAs(settings(debezium.formatted("orders")))).isFalse();
+    assertThat(ours.meansSameSlotAs(settings("{}"))).isFalse();
+  }
+
+  @Test
+  void should_know_no_position_while_only_fallback_rows_were_sent() throws Exception {
+    String offsets =
+        """
+        {"offsets":[{"partition":{"server":"outbox"},"offset":{"lsn_commit":0,"outbox_session":""}}]}
+        """;
+    assertThat(CommittedPosition.of(bytes(offsets), "outbox")).isEmpty();
+  }
+
   @Property
   void should_never_throw_on_garbage(@ForAll String garbage) {
     byte[] json = bytes(garbage);

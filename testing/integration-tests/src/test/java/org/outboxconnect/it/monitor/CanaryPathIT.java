@@ -15,6 +15,8 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.it.cdc.CdcRoad;
 import org.outboxconnect.it.cdc.TopicReader;
@@ -38,7 +40,7 @@ class CanaryPathIT {
   }
 
   private static ConnectorFile connector() {
-    return ROAD.packagedConnector()
+    return ROAD.debeziumConnector()
         .without("message.prefix.exclude.list")
         .with("message.prefix.include.list", "outbox-canary");
   }
@@ -55,6 +57,37 @@ class CanaryPathIT {
 
       assertThat(events.await(1)).hasSize(1);
       assertThat(ROAD.rest().status(CdcRoad.CONNECTOR).failed()).isFalse();
+    }
+  }
+
+  /** Nothing else is written, so only the connector's heartbeat can advance the slot. */
+  @ParameterizedTest
+  @ValueSource(strings = {"outbox-cdc.json", "outbox-debezium.json"})
+  void should_be_confirmed_through_the_heartbeat_without_any_message(String file) throws Exception {
+    ROAD.reconfigure(ROAD.packagedConnector(file).with("heartbeat.interval.ms", "500"));
+    ROAD.run("SELECT pg_create_logical_replication_slot('neighbour', 'pgoutput')");
+    String started = ROAD.texts("SELECT now()").get(0);
+    try (MonitorProgram monitor = start(jarIn(file), "")) {
+      await(monitor, CONFIRMED);
+      Wait.require(
+          "a confirmed heartbeat",
+          CdcRoad.GENEROUS,
+          () ->
+              !ROAD.texts(
+                      "SELECT 1 FROM sales.outbox_status WHERE now() - max_event_age > '%s'"
+                          .formatted(started))
+                  .isEmpty());
+
+      assertThat(
+              ROAD.texts(
+                  "SELECT chr(get_byte(data, 0)) FROM pg_logical_slot_peek_binary_changes('neighbour',"
+                      + " NULL, NULL, 'proto_version', '1', 'publication_names', 'outbox', 'messages', 'true')"))
+          .contains("I")
+          .doesNotContain("M");
+    } finally {
+      ROAD.run("SELECT pg_drop_replication_slot('neighbour')");
+      ROAD.stopConnector();
+      ROAD.run("SELECT outbox_set_relay('unknown')");
     }
   }
 
@@ -107,6 +140,13 @@ class CanaryPathIT {
         Files.writeString(
             jar.resolveSibling("consumer.properties"),
             "bootstrap.servers=%s%n".formatted(ROAD.stack().broker().bootstrapServers()));
+    return start(
+        jar,
+        "prefix: outbox-canary, kafka: {properties-file: '%s', topic: outbox.message}"
+            .formatted(client));
+  }
+
+  private static MonitorProgram start(Path jar, String canaryKeys) throws IOException {
     String settings =
         """
         poll-interval: 1s
@@ -117,15 +157,9 @@ class CanaryPathIT {
             password: watcher
             slots:
               expected: [outbox]
-            canary:
-              interval: 2s
-              slots: [outbox]
-              prefix: outbox-canary
-              kafka:
-                properties-file: %s
-                topic: outbox.message
+            canary: {interval: 2s, slots: [outbox], %s}
         """
-            .formatted(ROAD.stack().postgres().jdbcUrl("shop"), client);
+            .formatted(ROAD.stack().postgres().jdbcUrl("shop"), canaryKeys);
     return MonitorProgram.start(ROAD.stack().workFolder(), jar, settings);
   }
 

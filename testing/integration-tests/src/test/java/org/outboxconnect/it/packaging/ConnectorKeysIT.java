@@ -61,7 +61,7 @@ class ConnectorKeysIT {
     Path file =
         Files.writeString(
             folder.resolve("wrong.json"),
-            Files.readString(BASE)
+            Files.readString(CONFIGS.resolve("outbox-debezium.json"))
                 .replace("slot.drop.on.stop", "slot.drop.on.stopp")
                 .replaceFirst("(\"poll.interval.ms\": )\"\\d+\"", "$1\"soon\"")
                 .replaceFirst("(\"errors.tolerance\": )\"none\"", "$1\"some\"")
@@ -99,7 +99,7 @@ class ConnectorKeysIT {
   private static List<Path> files() throws IOException {
     try (Stream<Path> files = Files.list(CONFIGS)) {
       return files
-          .filter(file -> file.getFileName().toString().matches("outbox-cdc.*\\.json"))
+          .filter(file -> file.getFileName().toString().matches("outbox-(cdc.*|debezium)\\.json"))
           .sorted()
           .toList();
     }
