@@ -227,7 +227,7 @@ DECLARE
   -- A partitioned outbox has no _write, because ctid is not unique across partitions.
   has_write CONSTANT boolean := (SELECT relkind = 'r' FROM pg_class WHERE oid = outbox);
   new_id CONSTANT regprocedure := $name$outbox_home.outbox_uuidv7()$name$;
-  refuse_trigger CONSTANT regproc := $name$outbox_home.outbox_refuse_trigger$name$;
+  refuse_trigger CONSTANT regproc := $name$outbox_home.outbox_refuse_trigger(text, bigint, bigint)$name$::regprocedure;
   events CONSTANT text := outbox_home.outbox_template_events();
   generic_plans CONSTANT text := 'SET plan_cache_mode = force_generic_plan';
   -- Otherwise a long transaction keeps seeing the slot's statistics as it first read them.
@@ -261,7 +261,8 @@ BEGIN
     -- Every shard would send every message, and a message cannot be checked against columns that it lacks.
     IF entry.messages_until = 'infinity' AND entry.shards = 1 AND outbox_home.outbox_template_emit_refusal(outbox) IS NULL THEN
       emit_body := outbox_home.outbox_template_emit(
-        outbox, events, $name$outbox_home.outbox_refuse_null$name$::regproc, $name$outbox_home.outbox_refuse$name$::regproc);
+        outbox, events, $name$outbox_home.outbox_refuse_null(text, text, text)$name$::regprocedure::regproc,
+        $name$outbox_home.outbox_refuse(text, text, text)$name$::regprocedure::regproc);
     END IF;
   END IF;
 
@@ -494,10 +495,12 @@ LEFT JOIN pg_proc AS write
   ON write.pronamespace = class.relnamespace AND write.proname = class.relname || '_write' AND write.proargtypes = emit.proargtypes,
 LATERAL concat(write.prosrc, emit.prosrc) AS source,
 LATERAL (SELECT coalesce(
+  regexp_match(source, $$slot\.slot_name = '(\w+)'.*publication\.pubname = E?'((?:[^']|'')+)' AND$$),
+  regexp_match(source, $$\(VALUES \('(\w+)_\d+_0', E?'((?:[^']|'')+)_(\d+)_0', $$))) AS literals (quoted),
+LATERAL (SELECT coalesce(
   regexp_match(obj_description(emit.oid, 'pg_proc'),
     $$while slot "(\w+)" of this database can be read and publication "(.*)" has the table(?:, in each of (\d+) shards)?, and$$),
-  regexp_match(source, $$slot\.slot_name = '(\w+)'.*publication\.pubname = '([^']+)' AND$$),
-  regexp_match(source, $$\(VALUES \('(\w+)_\d+_0', '([^']+)_(\d+)_0', $$))) AS parsed (arguments)
+  ARRAY[quoted[1], regexp_replace(quoted[2], $$(['\\])\1$$, $$\1$$, 'g'), quoted[3]])) AS parsed (arguments)
 WHERE class.relkind IN ('r', 'p')
   AND strpos(emit.prosrc, format('coalesce(given.id, %s)', $name$outbox_home.outbox_uuidv7()$name$::regprocedure)) > 0;
 
