@@ -48,6 +48,13 @@ record Event(
     return new Event(id, aggregateType, aggregateId, eventType, payload, value);
   }
 
+  /** Calls a function once for each number, which becomes the payload. */
+  static void numbered(Connection connection, String function, int... numbers) throws SQLException {
+    for (int number : numbers) {
+      anEvent().withPayload(Integer.toString(number)).callOne(connection, function);
+    }
+  }
+
   /** Calls the array form of {@code outbox_write} once and returns the ids that it returned. */
   static List<UUID> write(Connection connection, Event... events) throws SQLException {
     return call(connection, "outbox_write", events).stream().map(UUID.class::cast).toList();

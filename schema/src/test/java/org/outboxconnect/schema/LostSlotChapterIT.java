@@ -120,6 +120,36 @@ class LostSlotChapterIT {
   }
 
   @Test
+  void should_keep_every_row_until_the_slot_is_proven_decodable() throws Exception {
+    database = TestDatabase.withOutboxAndSlot(17);
+    Connection admin = database.admin();
+    CdcRelay.register(admin);
+    Event.numbered(admin, "outbox_write", 0);
+    database.run("DROP PUBLICATION outbox");
+    Event.numbered(admin, "outbox_write", 1, 2, 3, 4, 5);
+    SchemaScripts.ADMIN.apply(admin);
+    assertThatThrownBy(() -> database.run("SELECT outbox_resend(false)"))
+        .hasMessageContaining("may be undecodable");
+    Event.numbered(admin, "outbox_write", 6, 7, 8, 9, 10);
+    assertUndecodable();
+    database.run("SELECT outbox_cdc_undecodable('outbox')");
+    assertThat(database.texts("SELECT fallback_rows, problem FROM outbox_status").get(0))
+        .startsWith("10|")
+        .contains("is undecodable");
+
+    new Shell(database.server(), database.name())
+        .bash(Readme.commands("slot-recovery.md", "## With OutboxCdcSource").get(0));
+
+    assertThat(database.texts("SELECT kind FROM outbox_cdc_check('outbox', 'outbox')"))
+        .containsExactlyInAnyOrder("heartbeat", "outbox", "gap");
+    assertThat(CdcRelay.publishFallbackRows(admin))
+        .containsExactly("0", "1", "2", "3", "4", "5", "6", "7", "8", "9", "10");
+    String later = write();
+    assertThat(delivered()).endsWith(later);
+    assertThat(database.texts("SELECT id FROM outbox")).isEmpty();
+  }
+
+  @Test
   void should_keep_the_slot_when_PostgreSQL_18_skips_a_missing_publication() throws Exception {
     database = TestDatabase.withOutboxAndSlot(18);
     String before = write();
@@ -168,6 +198,9 @@ class LostSlotChapterIT {
                   + " (proto_version '1', publication_names 'outbox')");
       Background.await(database, "SELECT 1 FROM pg_replication_slots WHERE active");
       assertThat(recover(3, "-c outbox.recovery_timeout=0")).contains("is still in use");
+      // This is what makes OutboxCdcSource release the slot.
+      assertThat(database.texts("SELECT kind FROM outbox_cdc_check('outbox', 'outbox')"))
+          .containsExactly("slot.name");
     }
     Background.await(database, "SELECT 1 FROM pg_replication_slots WHERE NOT active");
     database.run("DROP PUBLICATION outbox");
@@ -251,7 +284,7 @@ class LostSlotChapterIT {
 
   private String recover(int exitCode, String options) throws Exception {
     String commands =
-        PSQL.matcher(Readme.text("docs/operations/slot-recovery.md"))
+        PSQL.matcher(Readme.commands("slot-recovery.md", "## With Debezium's own class").get(0))
             .results()
             .map(line -> line.group(1))
             .collect(Collectors.joining("\n"));

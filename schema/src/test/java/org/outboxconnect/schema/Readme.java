@@ -32,6 +32,13 @@ final class Readme {
     }
   }
 
+  /** The shell blocks under a heading of a page in docs/operations, in their order. */
+  static List<String> commands(String page, String heading) {
+    String text = text("docs/operations/" + page);
+    String section = text.substring(text.indexOf("\n" + heading + "\n")).split("\n##", -1)[1];
+    return BLOCK.matcher(section).results().map(found -> found.group(2)).toList();
+  }
+
   /** All blocks that are marked with a language, in their order. */
   static List<Block> blocks() {
     return BLOCK

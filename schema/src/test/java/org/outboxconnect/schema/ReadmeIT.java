@@ -77,7 +77,6 @@ class ReadmeIT {
       Event.call(service, "outbox_emit", anEvent());
       Event.call(service, "my_schema.my_table_write", anEvent());
       assertThatThrownBy(() -> Sql.run(service, emit)).hasMessageContaining("permission denied");
-      Sql.run(connector, emit);
       assertThat(DecodedInserts.next(connector, "my_slot", "my_publication")).hasSize(1);
       Sql.run(watcher, "SELECT count(*) FROM my_schema.my_table");
     }

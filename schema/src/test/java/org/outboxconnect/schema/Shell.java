@@ -27,6 +27,11 @@ final class Shell {
     environment.put("PSQLRC", "none"); // not that of who runs the tests
   }
 
+  Shell(Map<String, String> connection) {
+    environment.putAll(connection);
+    environment.put("PSQLRC", "none");
+  }
+
   Shell with(String variable, String value) {
     environment.put(variable, value);
     return this;
@@ -37,6 +42,11 @@ final class Shell {
     return run(
         0,
         Stream.concat(Stream.of("psql", "-v", "ON_ERROR_STOP=1"), Stream.of(arguments)).toList());
+  }
+
+  /** Runs a script that must succeed, and returns what it prints. */
+  String bash(String script) throws IOException, InterruptedException {
+    return run(0, List.of("bash", "-ec", script));
   }
 
   /** Runs a command and returns what it prints; fails if it ends otherwise than expected. */

@@ -17,8 +17,8 @@ import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.testing.RequiredTool;
 
 /**
- * From two shards to three while services write, by the commands of schema/README.md; and what
- * becomes of events without them.
+ * From two shards to three while services write, by the commands of sharding.md; and what becomes
+ * of events without them.
  */
 @Tag("ci")
 @RequiredTool("psql")
@@ -33,8 +33,8 @@ class ChangeShardsPathIT {
     @Test
     void should_lose_nothing_and_keep_the_order_and_not_hold_up_the_writers() throws Exception {
       ShardSet two = started(ROAD, 2);
-      List<String> commands = ReadmeCommands.of("### Changing the number of shards");
-      assertThat(commands).hasSize(5);
+      List<String> commands = ReadmeCommands.of("sharding.md", "## Changing the number of shards");
+      assertThat(commands).hasSize(4);
       try (ShardLoad load = ShardLoad.start(ROAD);
           TopicReader reader = ROAD.reader(ShardLoad.TOPIC)) {
         reader.await(1000);
@@ -49,7 +49,6 @@ class ChangeShardsPathIT {
         Duration pause = Duration.ofNanos(System.nanoTime() - stopped);
         two.deleteConnectors();
         two.run(commands.get(3));
-        two.run(commands.get(4));
 
         Duration longest = load.longestTransaction();
         int events = load.events();

@@ -15,31 +15,40 @@ import org.outboxconnect.stack.postgres.PostgresServer;
 /** The commands in the documentation, as readers copy them. */
 public final class ReadmeCommands {
 
-  private static final Pattern COMMAND =
-      Pattern.compile("^((?:PGOPTIONS|psql|until psql|lsn=).*)$", Pattern.MULTILINE);
-
   private static final Pattern SHELL_BLOCK = Pattern.compile("(?ms)^```shell\n(.*?)^```$");
+  private static final String RECOVERY = "slot-recovery.md";
   private static final String DOCUMENTED_WORKER = "http://localhost:8083";
 
   private ReadmeCommands() {}
 
-  /** Those of a chapter, in their order. */
-  public static List<String> of(String heading) throws IOException {
-    String text = Files.readString(CdcRoad.root().resolve("schema/README.md"));
-    String chapter = text.substring(text.indexOf("\n" + heading + "\n") + 1);
-    int end = chapter.indexOf("\n##");
-    return COMMAND.matcher(chapter.substring(0, end)).results().map(line -> line.group(1)).toList();
+  /** The shell blocks under a heading of a page in docs/operations, in their order. */
+  public static List<String> of(String page, String heading) throws IOException {
+    String text = Files.readString(CdcRoad.root().resolve("docs/operations").resolve(page));
+    String section = text.substring(text.indexOf("\n" + heading + "\n")).split("\n##", -1)[1];
+    return SHELL_BLOCK.matcher(section).results().map(block -> block.group(1)).toList();
   }
 
-  /** Runs the procedure of docs/operations/slot-recovery.md against the stack's worker. */
+  /** Runs the procedure of docs/operations/slot-recovery.md that fits the connector's class. */
   public static void recoverSlot(CdcRoad road, boolean keepRows) throws Exception {
-    String page = Files.readString(CdcRoad.root().resolve("docs/operations/slot-recovery.md"));
-    String procedure = SHELL_BLOCK.matcher(page).results().findFirst().orElseThrow().group(1);
-    assertThat(procedure).contains(DOCUMENTED_WORKER);
-    run(
-        road,
-        "export PGOPTIONS='-c outbox.keep_rows=%s'\n".formatted(keepRows)
-            + procedure.replace(DOCUMENTED_WORKER, road.stack().connect().worker(0).restUrl()));
+    String options = "export PGOPTIONS='-c outbox.keep_rows=%s'\n".formatted(keepRows);
+    String connectorClass =
+        road.rest()
+            .get("/connectors/" + CdcRoad.CONNECTOR + "/config")
+            .path("connector.class")
+            .asText();
+    if (connectorClass.endsWith("OutboxCdcSource")) {
+      run(road, of(RECOVERY, "## With OutboxCdcSource").get(0));
+      if (!road.texts("SELECT 1 FROM outbox_status WHERE problem IS NOT NULL").isEmpty()) {
+        run(road, options + of(RECOVERY, "### Retained rows that the slot missed").get(0));
+      }
+    } else {
+      String procedure = of(RECOVERY, "## With Debezium's own class").get(0);
+      assertThat(procedure).contains(DOCUMENTED_WORKER);
+      run(
+          road,
+          options
+              + procedure.replace(DOCUMENTED_WORKER, road.stack().connect().worker(0).restUrl()));
+    }
   }
 
   /** Runs a command at the root of the repository, for the database of the shop. */

@@ -14,44 +14,58 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.stack.process.Wait;
+import org.outboxconnect.testing.RequiredTool;
 
 /**
  * Events that were written without a usable slot reach Kafka by the procedure of
  * docs/operations/slot-recovery.md, with the ids that the writer was told.
  */
+@RequiredTool("psql")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class RecoveryIT {
 
   private static final String KEPT =
       "SELECT id FROM outbox WHERE published_at IS NULL ORDER BY position";
-  private static final String RESEND = "SELECT outbox_resend(keep_rows => false)";
 
   @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
 
   @BeforeEach
   void startAnew() throws SQLException {
     ROAD.removeRelay();
+    ROAD.run("SELECT outbox_set_relay('unknown')");
   }
 
   @Test
-  void should_deliver_events_that_were_written_before_the_slot_existed() throws Exception {
-    List<String> events = write("Early", "1", "2", "3");
-    assertThat(ROAD.texts(KEPT)).isEqualTo(events);
-
+  void should_deliver_the_events_of_a_retired_slot_in_order_and_report_no_gap() throws Exception {
+    List<String> retire = ReadmeCommands.of("slot-recovery.md", "## Retiring a slot");
+    List<String> events = write("Retired", "before the first slot");
     makeSlot();
+    ROAD.run("SELECT outbox_clear_gap()");
     ROAD.createConnector();
-    ROAD.run(RESEND);
+    try (TopicReader reader = ROAD.reader("Retired.events")) {
+      assertThat(deliveredIds(reader, 1)).isEqualTo(events);
+      ROAD.stopConnector();
+      events.addAll(write("Retired", "1", "2", "3"));
 
-    try (TopicReader reader = ROAD.reader("Early.events")) {
-      assertThat(deliveredIds(reader, 3)).isEqualTo(events);
+      ReadmeCommands.run(ROAD, retire.get(0));
+      events.addAll(write("Retired", "without a slot"));
+      ReadmeCommands.run(ROAD, retire.get(1));
+      events.addAll(write("Retired", "in the new slot"));
+      ROAD.rest().resume(CdcRoad.CONNECTOR);
+
+      Wait.require("an empty outbox", CdcRoad.GENEROUS, () -> ROAD.texts(KEPT).isEmpty());
+      reader.awaitText("in the new slot");
+      assertThat(deliveredIds(reader, events.size()).stream().distinct()).isEqualTo(events);
+      assertThat(ROAD.texts("SELECT concat(problem, possible_gap) FROM outbox_status"))
+          .containsExactly("");
     }
-    assertThat(ROAD.texts("SELECT id FROM outbox")).isEmpty();
   }
 
   @Test
-  void should_deliver_every_event_when_the_slot_was_recreated() throws Exception {
+  void should_deliver_every_event_when_the_slot_of_Debezium_was_recreated() throws Exception {
     makeSlot();
-    ROAD.createConnector();
+    ROAD.create(ROAD.packagedConnector("outbox-debezium.json"));
     try (TopicReader reader = ROAD.reader("Recreated.events")) {
       List<String> before = write("Recreated", "before");
       assertThat(deliveredIds(reader, 1)).isEqualTo(before);

@@ -6,15 +6,13 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.connect.ConnectorStatus;
 import org.outboxconnect.stack.process.Wait;
 
-/**
- * The connectors that share the outbox of a road, and the commands of schema/README.md for them.
- */
+/** The connectors that share the outbox of a road, and the commands of sharding.md for them. */
 record ShardSet(CdcRoad road, int number) {
 
   /** Puts the set in the place of the one relay that the road has prepared; none has run yet. */
   void replaceTheOnlyRelay() throws Exception {
     road.run("SELECT pg_drop_replication_slot('outbox')", "DROP PUBLICATION outbox");
-    for (String command : ReadmeCommands.of("## Several connectors for one outbox")) {
+    for (String command : ReadmeCommands.of("sharding.md", "## Setting up shards")) {
       run(
           command
               .replace("'public'", "'sales'")
@@ -82,7 +80,7 @@ record ShardSet(CdcRoad road, int number) {
   /** What an operator does who has not read the chapter, for the controls. */
   void makeAndUseAtOnce() throws Exception {
     run(
-        ReadmeCommands.of("### Changing the number of shards")
+        ReadmeCommands.of("sharding.md", "## Changing the number of shards")
             .get(0)
             .replace("outbox.shards=3", "outbox.shards=" + number));
     road.run("SELECT outbox_create('sales', 'outbox', shards => %d)".formatted(number));

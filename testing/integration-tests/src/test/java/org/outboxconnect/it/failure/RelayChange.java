@@ -8,12 +8,14 @@ import org.outboxconnect.it.cdc.ReadmeCommands;
 import org.outboxconnect.stack.connect.ConnectorStatus;
 import org.outboxconnect.stack.process.Wait;
 
-/** One relay takes over from the other, by the commands of schema/README.md. */
+/** One relay takes over from the other, by the commands of docs/operations/switching-relays.md. */
 abstract sealed class RelayChange implements Fault {
 
   static final String POLLING = "outbox-polling";
 
-  /** Events that are committed while both relays see them. */
+  private static final String PAGE = "switching-relays.md";
+
+  /** Events that are committed while both relays see them, or neither runs. */
   private static final int MEANWHILE = 500;
 
   private int mostRepeats;
@@ -32,13 +34,14 @@ abstract sealed class RelayChange implements Fault {
     @Override
     public String strike(Scenario scenario) throws Exception {
       CdcRoad road = scenario.road();
-      List<String> commands = ReadmeCommands.of("### From polling to CDC");
-      assertThat(commands).hasSize(2);
+      List<String> commands = ReadmeCommands.of(PAGE, "## From polling to CDC");
+      assertThat(commands).hasSize(3);
       int before = scenario.committed();
       ReadmeCommands.run(road, commands.get(0));
       scenario.awaitCommits(MEANWHILE);
       ReadmeCommands.run(road, commands.get(1));
       end(road, POLLING);
+      ReadmeCommands.run(road, commands.get(2));
       return takeOver(scenario, "outbox-cdc.json", scenario.committed() - before);
     }
   }
@@ -52,16 +55,14 @@ abstract sealed class RelayChange implements Fault {
     @Override
     public String strike(Scenario scenario) throws Exception {
       CdcRoad road = scenario.road();
-      List<String> commands = ReadmeCommands.of("### From CDC to polling");
-      assertThat(commands).hasSize(3);
-      road.run("SELECT outbox_mark_published()"); // as the scheduler does all the time
-      ReadmeCommands.run(road, commands.get(0));
       end(road, CdcRoad.CONNECTOR);
-      ReadmeCommands.run(road, commands.get(1));
+      scenario.awaitCommits(MEANWHILE);
+      ReadmeCommands.run(road, ReadmeCommands.of(PAGE, "## From CDC to polling").get(0));
+      assertThat(road.texts("SELECT 1 FROM outbox WHERE position < 0"))
+          .as("copied events")
+          .isNotEmpty();
       String unmarked = road.texts("SELECT count(*) FROM outbox WHERE published_at IS NULL").get(0);
-      String proof = takeOver(scenario, "outbox-polling.json", Integer.parseInt(unmarked));
-      ReadmeCommands.run(road, commands.get(2));
-      return proof;
+      return takeOver(scenario, "outbox-polling.json", Integer.parseInt(unmarked));
     }
   }
 

@@ -38,7 +38,7 @@ class RelayChangeIT {
         Scenario.run(
             ROAD,
             "change",
-            Plan.of(Plan.seedOr(3), List.of(OutboxMode.RETAINED), toCdc, toPolling));
+            Plan.of(Plan.seedOr(3), List.of(OutboxMode.values()), toCdc, toPolling));
 
     assertThat(outcome.repeats())
         .isPositive()
