@@ -7,6 +7,7 @@ import static org.outboxconnect.schema.Event.anEvent;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
@@ -176,6 +177,69 @@ class SearchPathIT {
         "INSERT INTO events_parked SELECT id, 'Order', '42', 'x', 1, now(), now(), 'parked' FROM events",
         "SELECT outbox_discard(ARRAY(SELECT event_id FROM events_parked), 'events')",
         "SELECT outbox_release(outbox => 'events')");
+  }
+
+  @Test
+  void should_run_no_planted_object_in_the_functions_of_the_relays() throws Exception {
+    database.run("GRANT outbox_relay, outbox_poller, outbox_housekeeper TO attacker");
+    try (Connection attacker = database.connectAs("attacker")) {
+      // Each function gets overloads that win wherever a caller passes a name or a literal.
+      for (String overload :
+          database.texts(
+              """
+              SELECT DISTINCT format('CREATE FUNCTION public.%I(%s) RETURNS text', proname, other)
+              FROM pg_proc, oidvectortypes(proargtypes) AS types, LATERAL (VALUES
+                (regexp_replace(types, '\\mtext\\M', 'name', 'g')),
+                (regexp_replace(types, '\\m(name|regclass)\\M', 'text', 'g')),
+                (replace(types, 'regclass', 'oid'))) AS variant (other)
+              WHERE proname ~ '^outbox_' AND proname !~ '_(write|append|emit)$' AND other <> types
+              """)) {
+        Sql.run(attacker, overload + TRAP);
+      }
+      // Beside an overload of a write function, regeneration refuses.
+      Sql.run(
+          attacker,
+          Stream.of(TRAPS).filter(trap -> !trap.contains("public.outbox_")).toArray(String[]::new));
+      Sql.run(
+          attacker,
+          "CREATE TEMP TABLE outbox_registry ()",
+          "CREATE TEMP TABLE outbox_marks ()",
+          "SELECT public.outbox_cdc_register('outbox'::text, 'outbox'::text, true)",
+          "SELECT public.outbox_beat('outbox'::text)",
+          "SELECT public.outbox_cdc_confirm('outbox'::text, '0/1'::pg_lsn)",
+          "SELECT public.outbox_mark_published(1, 'public.outbox'::regclass, NULL::name, NULL::name, 1)",
+          "SELECT public.outbox_cdc_messages_until('outbox'::text, 'outbox'::text, 'x'::text)",
+          "SELECT public.outbox_polling_register('public.outbox'::regclass)",
+          "SELECT public.outbox_write('Order', '42', 'OrderPlaced', '1'::jsonb)",
+          "SELECT public.outbox_cdc_fallback('outbox'::text, 'outbox'::text, 1)",
+          "SELECT public.outbox_cdc_delivered('public.outbox'::regclass, '{}', '{}', '{}')",
+          "SELECT public.outbox_note_gap('outbox'::text, 'x'::text)",
+          "SELECT public.outbox_cdc_check('outbox'::text, 'outbox'::text)",
+          "SELECT public.outbox_clear_gap('public.outbox'::regclass)",
+          "SELECT public.outbox_cdc_undecodable('outbox'::text)");
+
+      assertThat(Sql.texts(attacker, "SELECT relay, fallback_rows FROM public.outbox_status"))
+          .containsExactly("switching|1");
+    }
+  }
+
+  @Test
+  void should_fire_no_trigger_of_a_table_that_is_not_a_registered_outbox() throws Exception {
+    database.run("GRANT outbox_relay, outbox_poller TO attacker");
+    try (Connection attacker = database.connectAs("attacker")) {
+      Sql.run(
+          attacker,
+          "CREATE TABLE bait (LIKE outbox INCLUDING ALL)",
+          "GRANT ALL ON bait TO outbox_owner",
+          "CREATE FUNCTION sprung() RETURNS trigger" + TRAP,
+          "CREATE TRIGGER trap BEFORE DELETE OR UPDATE ON bait EXECUTE FUNCTION sprung()");
+
+      assertThatThrownBy(
+              () -> Sql.run(attacker, "SELECT outbox_cdc_delivered('bait', '{}', '{}', '{}')"))
+          .hasMessageContaining("public.bait is not a registered outbox");
+      assertThat(Sql.texts(attacker, "SELECT outbox_polling_register('bait')"))
+          .containsExactly("null");
+    }
   }
 
   @Test

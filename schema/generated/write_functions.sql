@@ -1,0 +1,552 @@
+-- The write functions of table public.outbox as outbox_regenerate creates them on PostgreSQL 18. For review
+-- only: do not run or edit this file. GeneratedFunctionsIT rewrites it with -Doutbox.regenerate=true.
+-- Each section after the first shows only the functions that no earlier section has.
+
+-- ===== After: SELECT outbox_set_relay('cdc')
+
+CREATE OR REPLACE FUNCTION public.outbox_write(ids uuid[], aggregate_types text[], aggregate_ids text[], event_types text[], payloads text[], headers text[])
+ RETURNS uuid[]
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET plan_cache_mode TO 'force_generic_plan'
+ SET stats_fetch_consistency TO 'none'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+#variable_conflict use_column
+BEGIN
+  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND current_setting('outbox.relay_d5c9e178205fdf13', true) = concat(floor(date_part('epoch', clock_timestamp())), ' ', pg_walfile_name(pg_current_wal_lsn())) AND (pg_stat_get_replication_slot('outbox')).total_txns > 0) IS NOT TRUE THEN
+    -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
+    IF current_setting('transaction_read_only') = 'on' THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'read_only_sql_transaction',
+        MESSAGE = concat('cannot execute ', 'outbox_write', ' in a read-only transaction'),
+        HINT = 'Use the primary, and a transaction that may write.';
+    END IF;
+    IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'invalid_parameter_value',
+        MESSAGE = concat(
+          'outbox_write', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
+          ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
+          ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
+          ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
+          ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
+          ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
+        HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
+    END IF;
+    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
+
+    IF (current_setting('outbox.relay_d5c9e178205fdf13', true) = concat(floor(date_part('epoch', clock_timestamp())), ' ', pg_walfile_name(pg_current_wal_lsn())) AND (pg_stat_get_replication_slot('outbox')).total_txns > 0) IS NOT TRUE THEN DECLARE
+      moment CONSTANT text := concat(floor(date_part('epoch', clock_timestamp())), ' ', pg_walfile_name(pg_current_wal_lsn()));
+    BEGIN
+      IF public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
+        PERFORM public.outbox_flag_fallback('public.outbox'::regclass, public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers), ids, aggregate_ids, false);
+        RETURN ids;
+      END IF;
+      IF (pg_stat_get_replication_slot('outbox')).total_txns > 0 AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
+        PERFORM set_config('outbox.relay_d5c9e178205fdf13', moment, false) FROM pg_replication_slots
+        WHERE slot_name = ANY ('{outbox}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
+      END IF;
+    END; END IF;
+  END IF;
+
+  DECLARE
+    inserted_rows tid[];
+    deleted bigint;
+  BEGIN
+    -- A DELETE of its own each time: inside the first statement the rows would not be visible.
+    IF current_setting('transaction_isolation') <> 'serializable' THEN
+      INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
+      SELECT event.*, now()
+      FROM (
+        SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
+               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
+        FROM (
+          SELECT unnest(ids) AS id, unnest(aggregate_types) AS aggregate_type, unnest(aggregate_ids) AS aggregate_id,
+                 unnest(event_types) AS event_type, unnest(payloads) AS payload, unnest(headers) AS headers
+        ) AS given) AS event;
+
+      -- The way through the index makes PostgreSQL throw out what has been deleted in the page before it
+      -- is full: the next insert goes to the same page, not to a new one.
+      DELETE FROM public.outbox AS outbox WHERE outbox.id = ANY (ids);
+    ELSE
+      WITH inserted AS (
+        INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
+        SELECT event.*, now()
+        FROM (
+        SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
+               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
+        FROM (
+          SELECT unnest(ids) AS id, unnest(aggregate_types) AS aggregate_type, unnest(aggregate_ids) AS aggregate_id,
+                 unnest(event_types) AS event_type, unnest(payloads) AS payload, unnest(headers) AS headers
+        ) AS given) AS event
+        RETURNING outbox.ctid AS row)
+      SELECT array_agg(inserted.row) INTO inserted_rows FROM inserted;
+
+      DELETE FROM public.outbox AS outbox WHERE outbox.ctid = ANY (inserted_rows);
+    END IF;
+
+    GET DIAGNOSTICS deleted = ROW_COUNT;
+    IF deleted <> cardinality(ids) THEN
+      PERFORM public.outbox_refuse_trigger('public.outbox', cardinality(ids), deleted);
+    END IF;
+    RETURN ids;
+  END;
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION public.outbox_write(aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS uuid
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN (public.outbox_write(
+    ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text],
+    ARRAY[headers::text]))[1];
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION public.outbox_emit(ids uuid[], aggregate_types text[], aggregate_ids text[], event_types text[], payloads text[], headers text[])
+ RETURNS uuid[]
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET plan_cache_mode TO 'force_generic_plan'
+ SET stats_fetch_consistency TO 'none'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+#variable_conflict use_column
+BEGIN
+  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND true) IS NOT TRUE THEN
+    -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
+    IF current_setting('transaction_read_only') = 'on' THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'read_only_sql_transaction',
+        MESSAGE = concat('cannot execute ', 'outbox_emit', ' in a read-only transaction'),
+        HINT = 'Use the primary, and a transaction that may write.';
+    END IF;
+    IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'invalid_parameter_value',
+        MESSAGE = concat(
+          'outbox_emit', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
+          ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
+          ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
+          ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
+          ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
+          ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
+        HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
+    END IF;
+    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
+
+  END IF;
+  RETURN public.outbox_write(ids, aggregate_types, aggregate_ids, event_types, payloads, headers);
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION public.outbox_emit(aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS uuid
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN (public.outbox_emit(
+    ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text],
+    ARRAY[headers::text]))[1];
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION public.outbox_append(ids uuid[], aggregate_types text[], aggregate_ids text[], event_types text[], payloads text[], headers text[])
+ RETURNS bigint[]
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET plan_cache_mode TO 'force_generic_plan'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+#variable_conflict use_column
+BEGIN
+  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND true) IS NOT TRUE THEN
+    -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
+    IF current_setting('transaction_read_only') = 'on' THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'read_only_sql_transaction',
+        MESSAGE = concat('cannot execute ', 'outbox_append', ' in a read-only transaction'),
+        HINT = 'Use the primary, and a transaction that may write.';
+    END IF;
+    IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'invalid_parameter_value',
+        MESSAGE = concat(
+          'outbox_append', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
+          ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
+          ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
+          ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
+          ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
+          ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
+        HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
+    END IF;
+    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
+
+  END IF;
+
+  DECLARE
+    positions bigint[];
+  BEGIN
+    WITH inserted AS (
+      INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers)
+
+        SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
+               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
+        FROM (
+          SELECT unnest(ids) AS id, unnest(aggregate_types) AS aggregate_type, unnest(aggregate_ids) AS aggregate_id,
+                 unnest(event_types) AS event_type, unnest(payloads) AS payload, unnest(headers) AS headers
+        ) AS given
+      RETURNING outbox.position)
+    SELECT coalesce(array_agg(inserted.position), '{}') INTO positions FROM inserted;
+
+    IF cardinality(positions) <> cardinality(ids) THEN
+      PERFORM public.outbox_refuse_trigger('public.outbox', cardinality(ids), cardinality(positions));
+    END IF;
+    RETURN positions;
+  END;
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION public.outbox_append(aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS bigint
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN (public.outbox_append(
+    ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text],
+    ARRAY[headers::text]))[1];
+END
+$function$;
+
+-- ===== After: SELECT outbox_set_relay('cdc', messages => true)
+
+CREATE OR REPLACE FUNCTION public.outbox_emit(ids uuid[], aggregate_types text[], aggregate_ids text[], event_types text[], payloads text[], headers text[])
+ RETURNS uuid[]
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET plan_cache_mode TO 'force_generic_plan'
+ SET stats_fetch_consistency TO 'none'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+#variable_conflict use_column
+BEGIN
+  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND current_setting('outbox.relay_d5c9e178205fdf13', true) = concat(floor(date_part('epoch', clock_timestamp())), ' ', pg_walfile_name(pg_current_wal_lsn())) AND (pg_stat_get_replication_slot('outbox')).total_txns > 0) IS NOT TRUE THEN
+    -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
+    IF current_setting('transaction_read_only') = 'on' THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'read_only_sql_transaction',
+        MESSAGE = concat('cannot execute ', 'outbox_emit', ' in a read-only transaction'),
+        HINT = 'Use the primary, and a transaction that may write.';
+    END IF;
+    IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'invalid_parameter_value',
+        MESSAGE = concat(
+          'outbox_emit', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
+          ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
+          ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
+          ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
+          ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
+          ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
+        HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
+    END IF;
+    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
+
+    IF (current_setting('outbox.relay_d5c9e178205fdf13', true) = concat(floor(date_part('epoch', clock_timestamp())), ' ', pg_walfile_name(pg_current_wal_lsn())) AND (pg_stat_get_replication_slot('outbox')).total_txns > 0) IS NOT TRUE THEN DECLARE
+      moment CONSTANT text := concat(floor(date_part('epoch', clock_timestamp())), ' ', pg_walfile_name(pg_current_wal_lsn()));
+    BEGIN
+      IF public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
+        PERFORM public.outbox_flag_fallback('public.outbox'::regclass, public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers), ids, aggregate_ids, false);
+        RETURN ids;
+      END IF;
+      IF (pg_stat_get_replication_slot('outbox')).total_txns > 0 AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
+        PERFORM set_config('outbox.relay_d5c9e178205fdf13', moment, false) FROM pg_replication_slots
+        WHERE slot_name = ANY ('{outbox}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
+      END IF;
+    END; END IF;
+  END IF;
+
+  BEGIN
+    PERFORM coalesce(
+      public.outbox_refuse_null('public', 'outbox', CASE
+        WHEN aggregate_type IS NULL THEN 'aggregate_type'
+        WHEN aggregate_id IS NULL THEN 'aggregate_id'
+        WHEN event_type IS NULL THEN 'event_type'
+        WHEN payload IS NULL THEN 'payload'
+      END),
+      public.outbox_refuse('public', 'outbox', CASE
+        WHEN (((aggregate_id COLLATE "C") ~ '[^[:space:]]'::text)) IS FALSE THEN 'outbox_aggregate_id_not_blank'
+        WHEN (((aggregate_type COLLATE "C") !~ '[^a-zA-Z0-9._-]|^\.{0,2}$'::text)) IS FALSE THEN 'outbox_aggregate_type_topic_characters'
+        WHEN ((length(aggregate_type) <= 242)) IS FALSE THEN 'outbox_aggregate_type_topic_length'
+        WHEN (((event_type COLLATE "C") ~ '[^[:space:]]'::text)) IS FALSE THEN 'outbox_event_type_not_blank'
+        WHEN ((NOT jsonb_path_exists(headers, '$.keyvalue()."key"?(@ like_regex "^(id|eventId|eventType|createdAt)$|^__debezium|^__connect")'::jsonpath, silent => true))) IS FALSE THEN 'outbox_headers_not_reserved'
+        WHEN ((jsonb_typeof(headers) = 'object'::text)) IS FALSE THEN 'outbox_headers_object'
+        WHEN ((((octet_length(aggregate_id) + octet_length(event_type)) + octet_length((headers)::text)) <= 65536)) IS FALSE THEN 'outbox_key_and_headers_size'
+        WHEN ((octet_length((payload)::text) <= 900000)) IS FALSE THEN 'outbox_payload_size'
+      END),
+      pg_logical_emit_message(true, 'outbox.public.outbox', concat(
+        '{"id":"', id, '","aggregate_type":', to_json(aggregate_type),
+        ',"aggregate_id":', to_json(aggregate_id), ',"event_type":', to_json(event_type),
+        ',"headers":', headers, ',"payload":', payload, '}')))
+    FROM (
+      SELECT event.*, now() AS created_at, NULL::timestamptz AS published_at, NULL::bigint AS position
+      FROM (
+        SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
+               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
+        FROM (
+          SELECT unnest(ids) AS id, unnest(aggregate_types) AS aggregate_type, unnest(aggregate_ids) AS aggregate_id,
+                 unnest(event_types) AS event_type, unnest(payloads) AS payload, unnest(headers) AS headers
+        ) AS given) AS event
+      OFFSET 0 -- parses each payload once, and not once for each rule
+    ) AS event;
+
+    RETURN ids;
+  END;
+END
+$function$;
+
+-- ===== After: SELECT outbox_create('public', 'outbox', shards => 2)
+
+CREATE OR REPLACE FUNCTION public.outbox_write(ids uuid[], aggregate_types text[], aggregate_ids text[], event_types text[], payloads text[], headers text[])
+ RETURNS uuid[]
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET plan_cache_mode TO 'force_generic_plan'
+ SET stats_fetch_consistency TO 'none'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+#variable_conflict use_column
+BEGIN
+  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND current_setting('outbox.relay_ddc0ac477186a09b', true) = concat(floor(date_part('epoch', clock_timestamp())), ' ', pg_walfile_name(pg_current_wal_lsn())) AND (pg_stat_get_replication_slot('outbox_2_0')).total_txns > 0 AND (pg_stat_get_replication_slot('outbox_2_1')).total_txns > 0) IS NOT TRUE THEN
+    -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
+    IF current_setting('transaction_read_only') = 'on' THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'read_only_sql_transaction',
+        MESSAGE = concat('cannot execute ', 'outbox_write', ' in a read-only transaction'),
+        HINT = 'Use the primary, and a transaction that may write.';
+    END IF;
+    IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'invalid_parameter_value',
+        MESSAGE = concat(
+          'outbox_write', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
+          ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
+          ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
+          ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
+          ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
+          ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
+        HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
+    END IF;
+    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
+
+    IF (current_setting('outbox.relay_ddc0ac477186a09b', true) = concat(floor(date_part('epoch', clock_timestamp())), ' ', pg_walfile_name(pg_current_wal_lsn())) AND (pg_stat_get_replication_slot('outbox_2_0')).total_txns > 0 AND (pg_stat_get_replication_slot('outbox_2_1')).total_txns > 0) IS NOT TRUE THEN DECLARE
+      moment CONSTANT text := concat(floor(date_part('epoch', clock_timestamp())), ' ', pg_walfile_name(pg_current_wal_lsn()));
+    BEGIN
+      IF public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_0'::text, 'outbox_2_0'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 0)'::text) IS NOT NULL
+         OR public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_1'::text, 'outbox_2_1'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 1)'::text) IS NOT NULL THEN
+        PERFORM public.outbox_flag_fallback('public.outbox'::regclass, public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers), ids, aggregate_ids, false);
+        RETURN ids;
+      END IF;
+      IF (pg_stat_get_replication_slot('outbox_2_0')).total_txns > 0 AND (pg_stat_get_replication_slot('outbox_2_1')).total_txns > 0 AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
+        PERFORM set_config('outbox.relay_ddc0ac477186a09b', moment, false) FROM pg_replication_slots
+        WHERE slot_name = ANY ('{outbox_2_0,outbox_2_1}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
+      END IF;
+    END; END IF;
+  END IF;
+
+  DECLARE
+    inserted_rows tid[];
+    deleted bigint;
+  BEGIN
+    -- A DELETE of its own each time: inside the first statement the rows would not be visible.
+    IF current_setting('transaction_isolation') <> 'serializable' THEN
+      INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
+      SELECT event.*, now()
+      FROM (
+        SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
+               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
+        FROM (
+          SELECT unnest(ids) AS id, unnest(aggregate_types) AS aggregate_type, unnest(aggregate_ids) AS aggregate_id,
+                 unnest(event_types) AS event_type, unnest(payloads) AS payload, unnest(headers) AS headers
+        ) AS given) AS event;
+
+      -- The way through the index makes PostgreSQL throw out what has been deleted in the page before it
+      -- is full: the next insert goes to the same page, not to a new one.
+      DELETE FROM public.outbox AS outbox WHERE outbox.id = ANY (ids);
+    ELSE
+      WITH inserted AS (
+        INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
+        SELECT event.*, now()
+        FROM (
+        SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
+               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
+        FROM (
+          SELECT unnest(ids) AS id, unnest(aggregate_types) AS aggregate_type, unnest(aggregate_ids) AS aggregate_id,
+                 unnest(event_types) AS event_type, unnest(payloads) AS payload, unnest(headers) AS headers
+        ) AS given) AS event
+        RETURNING outbox.ctid AS row)
+      SELECT array_agg(inserted.row) INTO inserted_rows FROM inserted;
+
+      DELETE FROM public.outbox AS outbox WHERE outbox.ctid = ANY (inserted_rows);
+    END IF;
+
+    GET DIAGNOSTICS deleted = ROW_COUNT;
+    IF deleted <> cardinality(ids) THEN
+      PERFORM public.outbox_refuse_trigger('public.outbox', cardinality(ids), deleted);
+    END IF;
+    RETURN ids;
+  END;
+END
+$function$;
+
+-- ===== After: SELECT outbox_set_relay('polling')
+
+CREATE OR REPLACE FUNCTION public.outbox_write(ids uuid[], aggregate_types text[], aggregate_ids text[], event_types text[], payloads text[], headers text[])
+ RETURNS uuid[]
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET plan_cache_mode TO 'force_generic_plan'
+ SET stats_fetch_consistency TO 'none'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+#variable_conflict use_column
+BEGIN
+  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND true) IS NOT TRUE THEN
+    -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
+    IF current_setting('transaction_read_only') = 'on' THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'read_only_sql_transaction',
+        MESSAGE = concat('cannot execute ', 'outbox_write', ' in a read-only transaction'),
+        HINT = 'Use the primary, and a transaction that may write.';
+    END IF;
+    IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'invalid_parameter_value',
+        MESSAGE = concat(
+          'outbox_write', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
+          ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
+          ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
+          ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
+          ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
+          ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
+        HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
+    END IF;
+    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
+
+  END IF;
+  PERFORM public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers);
+  RETURN ids;
+END
+$function$;
+
+-- ===== After: SELECT outbox_set_relay('switching')
+
+CREATE OR REPLACE FUNCTION public.outbox_write(ids uuid[], aggregate_types text[], aggregate_ids text[], event_types text[], payloads text[], headers text[])
+ RETURNS uuid[]
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET plan_cache_mode TO 'force_generic_plan'
+ SET stats_fetch_consistency TO 'none'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+#variable_conflict use_column
+BEGIN
+  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND true) IS NOT TRUE THEN
+    -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
+    IF current_setting('transaction_read_only') = 'on' THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'read_only_sql_transaction',
+        MESSAGE = concat('cannot execute ', 'outbox_write', ' in a read-only transaction'),
+        HINT = 'Use the primary, and a transaction that may write.';
+    END IF;
+    IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'invalid_parameter_value',
+        MESSAGE = concat(
+          'outbox_write', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
+          ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
+          ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
+          ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
+          ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
+          ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
+        HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
+    END IF;
+    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
+
+  END IF;
+  PERFORM public.outbox_flag_fallback('public.outbox'::regclass, public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers), ids, aggregate_ids, false);
+  RETURN ids;
+END
+$function$;
+
+-- ===== After: UPDATE outbox_registry SET retired_after = 0; SELECT outbox_regenerate()
+
+CREATE OR REPLACE FUNCTION public.outbox_append(ids uuid[], aggregate_types text[], aggregate_ids text[], event_types text[], payloads text[], headers text[])
+ RETURNS bigint[]
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET plan_cache_mode TO 'force_generic_plan'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+#variable_conflict use_column
+BEGIN
+  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND true) IS NOT TRUE THEN
+    -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
+    IF current_setting('transaction_read_only') = 'on' THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'read_only_sql_transaction',
+        MESSAGE = concat('cannot execute ', 'outbox_append', ' in a read-only transaction'),
+        HINT = 'Use the primary, and a transaction that may write.';
+    END IF;
+    IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'invalid_parameter_value',
+        MESSAGE = concat(
+          'outbox_append', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
+          ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
+          ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
+          ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
+          ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
+          ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
+        HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
+    END IF;
+    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
+
+  END IF;
+
+  DECLARE
+    positions bigint[];
+  BEGIN
+    WITH inserted AS (
+      INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers)
+
+        SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
+               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
+        FROM (
+          SELECT unnest(ids) AS id, unnest(aggregate_types) AS aggregate_type, unnest(aggregate_ids) AS aggregate_id,
+                 unnest(event_types) AS event_type, unnest(payloads) AS payload, unnest(headers) AS headers
+        ) AS given
+      RETURNING outbox.position)
+    SELECT coalesce(array_agg(inserted.position), '{}') INTO positions FROM inserted;
+
+    IF cardinality(positions) <> cardinality(ids) THEN
+      PERFORM public.outbox_refuse_trigger('public.outbox', cardinality(ids), cardinality(positions));
+    END IF;
+    PERFORM public.outbox_flag_fallback('public.outbox'::regclass, positions, ids, aggregate_ids, true);
+    RETURN positions;
+  END;
+END
+$function$;

@@ -1,0 +1,198 @@
+package org.outboxconnect.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What the registry remembers, and how housekeeping and outbox_status use it. */
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class RegistryIT {
+
+  private static final String UNPUBLISHED = "SELECT payload FROM outbox WHERE published_at IS NULL";
+  private static final String HOURS =
+      "SELECT floor(extract(epoch FROM max_event_age) / 3600) FROM outbox_status";
+
+  private TestDatabase database;
+  private Connection admin;
+
+  @BeforeEach
+  void create() throws SQLException {
+    database = TestDatabase.withOutbox(18);
+    admin = database.admin();
+  }
+
+  @AfterEach
+  void drop() throws SQLException {
+    database.close();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"outbox_create", "outbox_create_partitioned"})
+  void should_keep_the_arguments_that_a_later_call_omits(String function) throws SQLException {
+    String call = "SELECT " + function + "('public', 'events'%s)";
+    database.run(
+        call.formatted(", slot_name => 's', publication_name => 'p', shards => 3"),
+        call.formatted(", shards => 2"),
+        call.formatted(""),
+        "SET outbox.table_name = events");
+
+    SchemaScripts.ADMIN.apply(admin);
+
+    Event.numbered(admin, "events_emit", 1);
+    assertThat(database.texts("SELECT slot_name FROM pg_replication_slots ORDER BY 1"))
+        .containsExactly("s_2_0", "s_2_1");
+    assertThat(database.texts("SELECT pubname FROM pg_publication ORDER BY 1"))
+        .containsExactly("p_2_0", "p_2_1");
+    assertThat(database.texts("SELECT id FROM outbox_fallback")).isEmpty();
+  }
+
+  @Test
+  @Tag("ci")
+  void should_keep_filtered_rows_with_functions_that_were_generated_on_14() throws SQLException {
+    SchemaScripts.ADMIN.apply(admin);
+    try (TestDatabase old = TestDatabase.withOutbox(14)) {
+      old.declareMessages();
+      database.run(
+          old.texts("SELECT pg_get_functiondef(oid) FROM pg_proc WHERE proname ~ '^outbox_'")
+              .toArray(String[]::new));
+    }
+    Event.numbered(admin, "outbox_write", 1);
+    database.run("ALTER PUBLICATION outbox SET TABLE outbox WHERE (aggregate_type <> 'Order')");
+
+    Event.numbered(admin, "outbox_write", 2);
+    Event.numbered(admin, "outbox_emit", 3);
+
+    assertThat(database.texts(UNPUBLISHED)).containsExactly("2", "3");
+  }
+
+  @Test
+  void should_keep_the_row_when_the_publication_lacks_an_event_column() throws SQLException {
+    SchemaScripts.ADMIN.apply(admin);
+    database.run("ALTER PUBLICATION outbox SET TABLE outbox (id, payload)");
+
+    Event.numbered(admin, "outbox_write", 1);
+
+    assertThat(database.texts(UNPUBLISHED)).containsExactly("1");
+  }
+
+  @Test
+  void should_not_mark_the_rows_that_an_advanced_slot_has_skipped() throws SQLException {
+    SchemaScripts.ADMIN.apply(admin);
+    CdcRelay.register(admin);
+    Event.numbered(admin, "outbox_append", 1);
+
+    markTwiceAroundAnAdvance();
+    markTwiceAroundAnAdvance();
+
+    assertThat(database.texts(UNPUBLISHED)).containsExactly("1");
+    assertThat(database.texts("SELECT problem, possible_gap FROM outbox_status").get(0))
+        .contains("1 unpublished rows", "recreated or advanced");
+    assertThat(database.texts("SELECT outbox_resend(true), outbox_clear_gap()"))
+        .containsExactly("1|t");
+    assertThat(database.texts("SELECT problem, possible_gap FROM outbox_status"))
+        .containsExactly("null|null");
+  }
+
+  @Test
+  void should_not_mark_fallback_rows_when_the_slot_was_recreated_by_hand() throws SQLException {
+    SchemaScripts.ADMIN.apply(admin);
+    database.dropSlot();
+    Event.numbered(admin, "outbox_write", 1);
+    database.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+
+    markTwiceAroundAnAdvance();
+    markTwiceAroundAnAdvance();
+
+    assertThat(database.texts(UNPUBLISHED)).containsExactly("1");
+    assertThat(database.texts("SELECT outbox_resend(true)")).containsExactly("1");
+  }
+
+  @Test
+  void should_not_mark_the_rows_of_a_polled_outbox() throws SQLException {
+    SchemaScripts.ADMIN.apply(admin);
+    database.run("SELECT outbox_polling_register('outbox')");
+    Event.numbered(admin, "outbox_write", 1);
+
+    markTwiceAroundAnAdvance();
+
+    assertThat(database.texts(UNPUBLISHED)).containsExactly("1");
+  }
+
+  @Test
+  void should_keep_every_row_from_the_second_kind_of_relay_until_the_switch_ends()
+      throws SQLException {
+    SchemaScripts.ADMIN.apply(admin);
+    CdcRelay.register(admin);
+    database.run("SELECT outbox_polling_register('outbox')");
+    CdcRelay.register(admin);
+    Event.numbered(admin, "outbox_emit", 1);
+    assertThat(database.texts("SELECT relay, problem FROM outbox_status").get(0))
+        .startsWith("switching|")
+        .contains("outbox_set_relay");
+
+    database.run("SELECT outbox_set_relay('cdc')");
+    Event.numbered(admin, "outbox_write", 2);
+
+    assertThat(CdcRelay.publishFallbackRows(admin)).containsExactly("1");
+  }
+
+  @Test
+  void should_report_the_age_of_the_confirmed_heartbeat_of_the_slowest_shard() throws SQLException {
+    database.run(Shards.create(2));
+    SchemaScripts.ADMIN.apply(admin);
+    assertThat(database.texts(HOURS)).containsExactly("null");
+
+    database.run(
+        "SELECT outbox_cdc_register('outbox_2_0', 'outbox_2_0', false)",
+        "UPDATE outbox_registry SET relay_since = now() - interval '5 hours'");
+    assertThat(database.texts(HOURS)).containsExactly("5");
+
+    beatAndConfirm("outbox_2_0", "outbox_2_1");
+    database.run(
+        "UPDATE outbox_heartbeat SET beat_at = beat_at - interval '2 hours'",
+        "SELECT outbox_beat('outbox_2_1')");
+    beatAndConfirm("outbox_2_0");
+    assertThat(database.texts(HOURS)).containsExactly("2");
+
+    beatAndConfirm("outbox_2_1", "outbox_2_1");
+    assertThat(database.texts(HOURS)).containsExactly("0");
+    assertThat(database.texts("SELECT 1 FROM outbox_heartbeat WHERE slot_name = 'outbox_2_1'"))
+        .hasSize(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"unknown", "cdc", "polling"})
+  void should_report_the_age_of_a_row_that_is_waiting(String relay) throws SQLException {
+    database.run("SELECT outbox_set_relay('%s')".formatted(relay));
+    Event.numbered(admin, "outbox_write", 1);
+    database.run("UPDATE outbox SET created_at = now() - interval '3 hours'");
+    assertThat(database.texts(HOURS)).containsExactly("3");
+
+    database.run("UPDATE outbox SET published_at = now()");
+    assertThat(database.texts(HOURS)).containsExactly(relay.equals("unknown") ? "null" : "0");
+  }
+
+  private void beatAndConfirm(String... slots) throws SQLException {
+    for (String slot : slots) {
+      database.run("SELECT outbox_beat('%s')".formatted(slot));
+      DecodedInserts.next(admin, slot, slot);
+    }
+  }
+
+  private void markTwiceAroundAnAdvance() throws SQLException {
+    database.run(
+        "SELECT outbox_mark_published()",
+        "CREATE TEMPORARY TABLE flush_wal () ON COMMIT DROP",
+        "SELECT pg_replication_slot_advance('outbox', pg_current_wal_flush_lsn())",
+        "SELECT outbox_mark_published()");
+  }
+}
