@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.smt.OutboxMessage;
 import org.outboxconnect.smt.internal.message.LogicalMessage;
 
-/** Decides what the SMT chain gets for each of Debezium's records. Debezium filters no table. */
+/** Decides what the SMT chain gets for each of Debezium's records. */
 final class ChangeFilter {
 
   private static final List<String> EVENT_COLUMNS =

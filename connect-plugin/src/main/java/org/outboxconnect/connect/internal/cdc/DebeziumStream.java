@@ -50,7 +50,7 @@ final class DebeziumStream implements AutoCloseable {
    * @param offset what Debezium gets when it reads its offset, which it then confirms to the slot
    */
   static DebeziumStream start(
-      CdcConfig config, SourceTaskContext context, Supplier<@Nullable Map<String, Object>> offset) {
+      Map<String, String> settings, SourceTaskContext context, Supplier<@Nullable Map<String, Object>> offset) {
     DebeziumStream stream;
     try {
       stream =
@@ -60,7 +60,7 @@ final class DebeziumStream implements AutoCloseable {
     }
     try {
       stream.task.initialize(withReader(context, new Reader(offset)));
-      stream.task.start(config.forDebezium());
+      stream.task.start(settings);
       return stream;
     } catch (RuntimeException e) {
       stream.close();

@@ -41,7 +41,7 @@ final class FallbackRows {
   private final Set<Flag> inFlight = new HashSet<>();
   private final Map<String, Flag> sent = new HashMap<>();
   private long sentCommittedBefore;
-  private Slot.Moment queriedAt = new Slot.Moment(0, 0);
+  private Slot.Moment queriedAt = new Slot.Moment(0, 0, 0);
   private long queriedForTransaction;
 
   /** Every flag that matters to a change before this LSN is known. */
@@ -72,9 +72,9 @@ final class FallbackRows {
     return !waiting.isEmpty() && waiting.getFirst().lsn() <= lsn;
   }
 
-  /** The end of the WAL before the latest query. */
-  long walEnd() {
-    return queriedAt.lsn();
+  /** After {@link #areDueBefore} has returned false, this is later than that change. */
+  Slot.Moment queriedAt() {
+    return queriedAt;
   }
 
   /** Makes the next change query again. */

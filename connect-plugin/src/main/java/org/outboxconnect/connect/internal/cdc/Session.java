@@ -33,6 +33,7 @@ final class Session implements AutoCloseable {
   private final Slot slot;
   private final ChangeFilter filter;
   private final FallbackRows fallback;
+  private final UnrelatedTables unrelated;
   private final Deque<SourceRecord> changes = new ArrayDeque<>();
   private volatile @Nullable DebeziumStream debezium;
   private List<String> outboxes = List.of();
@@ -50,6 +51,7 @@ final class Session implements AutoCloseable {
     this.database = Database.open(config);
     this.slot = new Slot(database, config);
     this.filter = new ChangeFilter(database, config);
+    this.unrelated = new UnrelatedTables(database, config);
     this.fallback = new FallbackRows(database, slot, config);
   }
 
@@ -59,7 +61,9 @@ final class Session implements AutoCloseable {
     // Fallback rows carry the previous record's offset, which must not undo the resumed one.
     last = resumedAfter.stamped(source, "", 0);
     startLsn = slot.idlePosition();
-    debezium = DebeziumStream.start(config, context, this::offsetToConfirm);
+    Map<String, String> settings = config.forDebezium();
+    settings.put("table.exclude.list", unrelated.find());
+    debezium = DebeziumStream.start(settings, context, this::offsetToConfirm);
     mayConfirm = true;
     nextHeartbeat = System.nanoTime();
     LOG.info(
@@ -118,6 +122,7 @@ final class Session implements AutoCloseable {
       if (fallback.areDueBefore(position)) {
         return records.isEmpty() ? fallback.take(position.lsn(), last) : records;
       }
+      unrelated.verify(fallback.queriedAt());
       SourceRecord record = convert(changes.removeFirst(), position);
       if (record != null) {
         records.add(record);
@@ -149,7 +154,7 @@ final class Session implements AutoCloseable {
           filter.heartbeat(position.stamped(source, id, Math.max(startLsn, position.lsn())));
       case EVENT -> fallback.deduplicate(withOffset(change, position), position);
       case NOT_A_ROW ->
-          filter.unlessForeignMessage(withOffset(change, position), position, fallback.walEnd());
+          filter.unlessForeignMessage(withOffset(change, position), position, fallback.queriedAt().lsn());
     };
   }
 

@@ -121,17 +121,20 @@ final class Slot {
     return position.get(0);
   }
 
-  /** The end of the WAL, and the server's clock. */
-  record Moment(long lsn, long micros) {}
+  /** The end of the WAL, the server's clock, and a hash of the publication's table names. */
+  record Moment(long lsn, long micros, long publishedTables) {}
 
   /** Throws if Debezium's stream comes from another server. */
   Moment now() throws SQLException {
     List<Moment> now =
         database.query(
             """
-            SELECT pg_current_wal_insert_lsn() - '0/0', (extract(epoch FROM now()) * 1000000)::bigint
+            SELECT pg_current_wal_insert_lsn() - '0/0', (extract(epoch FROM now()) * 1000000)::bigint,
+              (SELECT sum(hashtext(prrelid::regclass::text)) + count(*) FROM pg_publication_rel
+               WHERE prpubid = (SELECT oid FROM pg_publication WHERE pubname = ?::name))
             FROM pg_replication_slots WHERE slot_name = ?::name AND active""",
-            row -> new Moment(row.getLong(1), row.getLong(2)),
+            row -> new Moment(row.getLong(1), row.getLong(2), row.getLong(3)),
+            config.publication(),
             config.slot());
     if (now.isEmpty()) {
       throw new InactiveException(config.slot());

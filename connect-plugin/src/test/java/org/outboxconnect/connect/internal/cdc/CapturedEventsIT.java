@@ -57,6 +57,42 @@ class CapturedEventsIT {
   }
 
   @Test
+  void should_relay_the_backlog_of_an_outbox_that_was_dropped_or_renamed() throws Exception {
+    database.run("SELECT outbox_create('public', 'dropped'), outbox_create('public', 'renamed')");
+    database.install("SET outbox.table_name = dropped");
+    database.install("SET outbox.table_name = renamed");
+    database.write("dropped_write", 1, 2);
+    database.write("renamed_write", 3, 4);
+    database.run("DROP TABLE dropped", "ALTER TABLE renamed RENAME TO moved");
+
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      assertThat(task.await(4)).isEqualTo(range(1, 4));
+    }
+  }
+
+  @Test
+  void should_ignore_tables_that_debezium_cannot_load_until_an_outbox_takes_their_name() throws Exception {
+    database.run(
+        """
+        CREATE TABLE events ("Name" text, "name" text);
+        CREATE TABLE "a,b ""(\\ä😀" ("Name" text, "name" text);
+        CREATE TABLE "OUTBOX" ();
+        """);
+    database.write("outbox_write", 1, 1);
+
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      assertThat(task.await(1)).containsExactly(1);
+      database.run("DROP TABLE events", "SELECT outbox_create('public', 'events')");
+      database.install("SET outbox.table_name = events");
+      database.write("events_write", 2, 2);
+      database.write("outbox_write", 3, 3);
+
+      assertThat(task.await(3)).containsExactly(1, 2, 3);
+      assertThat(task.count("sessions-opened-total")).isEqualTo(2);
+    }
+  }
+
+  @Test
   void should_advance_an_idle_slot_without_messages_and_ignore_other_tables() throws Exception {
     database.run(
         "CREATE TABLE orders (id integer)",

@@ -1,0 +1,71 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import java.sql.SQLException;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * The tables that Debezium must not load: it reads the definition of every table that passes its
+ * filter, which is slow and fails on some. They are excluded by name, because an include list would
+ * miss an outbox that is added, renamed or dropped while its events are in the slot.
+ */
+final class UnrelatedTables {
+
+  private static final String WITHOUT_EVENTS =
+      """
+      SELECT nspname || '.' || relname FROM pg_class AS class JOIN pg_namespace AS home ON home.oid = relnamespace
+      WHERE relkind IN ('r', 'p', 'v', 'm') AND nspname !~ '^(pg_|information_schema$)'
+      GROUP BY 1 HAVING NOT bool_or(relname = 'outbox_heartbeat' OR EXISTS (
+        SELECT FROM pg_attribute WHERE attrelid = class.oid AND attname = 'aggregate_type'))
+      """;
+  private static final String PUBLISHED =
+      "SELECT schemaname || '.' || tablename FROM pg_publication_tables WHERE pubname = ?::name";
+
+  private final Database database;
+  private final CdcConfig config;
+  private final Set<String> excluded = new HashSet<>();
+  private long verifiedTables;
+
+  UnrelatedTables(Database database, CdcConfig config) {
+    this.database = database;
+    this.config = config;
+  }
+
+  /** Finds them, and returns the value for Debezium's {@code table.exclude.list}. */
+  String find() throws SQLException {
+    excluded.addAll(database.query(WITHOUT_EVENTS, row -> row.getString(1)));
+    excluded.removeAll(published());
+    return excluded.stream()
+        .map(UnrelatedTables::escaped)
+        .collect(Collectors.joining("|", "(?-i:", ")"));
+  }
+
+  /** Debezium splits the list at commas, so even these are written as code points. */
+  private static String escaped(String name) {
+    return name.codePoints()
+        .mapToObj(
+            c ->
+                c < 128 && (Character.isLetterOrDigit(c) || c == '_')
+                    ? Character.toString(c)
+                    : c == '.' ? "\\." : "\\x{" + Integer.toHexString(c) + "}")
+        .collect(Collectors.joining());
+  }
+
+  /**
+   * Ends the session if a published table has taken an excluded name. The next session reads its
+   * changes again, because no later change has been handed over.
+   */
+  void verify(Slot.Moment moment) throws SQLException {
+    if (moment.publishedTables() != verifiedTables) {
+      if (published().stream().anyMatch(excluded::contains)) {
+        throw new SQLException("The publication has a table that Debezium ignores so far", "55000");
+      }
+      verifiedTables = moment.publishedTables();
+    }
+  }
+
+  private Set<String> published() throws SQLException {
+    return new HashSet<>(database.query(PUBLISHED, row -> row.getString(1), config.publication()));
+  }
+}
