@@ -36,7 +36,8 @@ public enum SchemaScripts {
       "V2__prune.sql",
       "V3__consumer.sql",
       "V4__partitions.sql",
-      "V5__record.sql"),
+      "V5__record.sql",
+      "V6__record_checks.sql"),
 
   /**
    * Roles, publication and replication slot; needs the rights of a database administrator and runs

@@ -61,6 +61,25 @@ class InboxIT {
   }
 
   @Test
+  void should_commit_a_batch_durably_and_refuse_one_without_the_key() throws SQLException {
+    String batch = "inbox_record('shipping', '{%s}')".formatted(ID);
+    try (TestDatabase database = TestDatabase.empty(18)) {
+      SchemaScripts.INBOX.apply(database.admin());
+      database.run("SET synchronous_commit = off");
+
+      for (String duplicates : new String[] {"0", "1"}) {
+        assertThat(
+                database.texts(
+                    "SELECT count(*) || current_setting('synchronous_commit') FROM " + batch))
+            .containsExactly(duplicates + "on");
+      }
+      database.run("ALTER TABLE inbox DROP CONSTRAINT inbox_pkey, ADD PRIMARY KEY (message_id)");
+      assertThatThrownBy(() -> database.run("SELECT " + batch))
+          .hasMessageContaining("no unique key on (consumer, message_id)");
+    }
+  }
+
+  @Test
   void should_refuse_a_consumer_without_a_name() throws SQLException {
     try (TestDatabase database = TestDatabase.empty(18)) {
       SchemaScripts.INBOX.apply(database.admin());
