@@ -50,7 +50,9 @@ final class DebeziumStream implements AutoCloseable {
    * @param offset what Debezium gets when it reads its offset, which it then confirms to the slot
    */
   static DebeziumStream start(
-      Map<String, String> settings, SourceTaskContext context, Supplier<@Nullable Map<String, Object>> offset) {
+      Map<String, String> settings,
+      SourceTaskContext context,
+      Supplier<@Nullable Map<String, Object>> offset) {
     DebeziumStream stream;
     try {
       stream =

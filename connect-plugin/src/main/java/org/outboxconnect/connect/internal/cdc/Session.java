@@ -154,7 +154,8 @@ final class Session implements AutoCloseable {
           filter.heartbeat(position.stamped(source, id, Math.max(startLsn, position.lsn())));
       case EVENT -> fallback.deduplicate(withOffset(change, position), position);
       case NOT_A_ROW ->
-          filter.unlessForeignMessage(withOffset(change, position), position, fallback.queriedAt().lsn());
+          filter.unlessForeignMessage(
+              withOffset(change, position), position, fallback.queriedAt().lsn());
     };
   }
 

@@ -71,7 +71,8 @@ class CapturedEventsIT {
   }
 
   @Test
-  void should_ignore_tables_that_debezium_cannot_load_until_an_outbox_takes_their_name() throws Exception {
+  void should_ignore_tables_that_debezium_cannot_load_until_an_outbox_takes_their_name()
+      throws Exception {
     database.run(
         """
         CREATE TABLE events ("Name" text, "name" text);

@@ -1,6 +1,7 @@
 package org.outboxconnect.it.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.sql.Connection;
 import java.util.List;
@@ -12,8 +13,11 @@ import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -91,6 +95,23 @@ class CdcPathIT {
           .extracting(ConsumerRecord::partition)
           .containsOnly(records.get(0).partition());
     }
+  }
+
+  /** Keys of the connector, of Debezium and of Connect take different paths through a worker. */
+  @ParameterizedTest
+  @CsvSource({
+    "skipped.operations, 'c,u,d,t'",
+    "table.include.list, outbox",
+    "errors.tolerance, all"
+  })
+  void should_reject_a_setting_that_drops_events_on_its_key(String key, String value) {
+    ConnectorFile connector = ROAD.packagedConnector().named("rejected").with(key, value);
+
+    assertThat(ROAD.rest().validate(connector).findParents("errors"))
+        .filteredOn(result -> !result.path("errors").isEmpty())
+        .extracting(result -> result.path("name").asText())
+        .containsExactly(key);
+    assertThatThrownBy(() -> ROAD.rest().create(connector)).hasMessageContainingAll("400", key);
   }
 
   private static OutboxEvent eventWithOddText(String aggregateType) {
