@@ -9,7 +9,7 @@ public enum OutboxMode {
   /**
    * The row is inserted and deleted in one call: the relay reads the insert from the WAL, and the
    * table stays empty. While the outbox has no usable replication slot the row is kept, so that
-   * nothing is lost. Needs a CDC relay. Written events can't be replayed.
+   * nothing is lost; so it is under a polling relay. Written events can't be replayed.
    */
   TRANSIENT("_write"),
 
@@ -21,9 +21,9 @@ public enum OutboxMode {
 
   /**
    * No row: the event is a logical message in the WAL. Cheapest to write, and without dead rows for
-   * vacuum. While the outbox has no usable replication slot the event becomes a row, so that
-   * nothing is lost. Needs a CDC relay. Only where every role of the database is trusted, as each
-   * may write such messages. That an id was written before isn't noticed.
+   * vacuum. The event becomes a row while the outbox has no usable replication slot, or a relay
+   * that reads no messages. Only where every role of the database is trusted, as each may write
+   * such messages. That an id was written before isn't noticed.
    */
   WAL_MESSAGE("_emit");
 
