@@ -175,7 +175,7 @@ AS $function$
 DECLARE
   outbox regclass;
 BEGIN
-  -- The caller has locked rows of outbox_marks, and a connector that registers takes the two locks in the opposite order.
+  -- Taking the lock needlessly could deadlock with a connector that is registering several outboxes.
   IF NOT EXISTS (SELECT FROM outbox_home.outbox_registry WHERE retired_after IS NOT NULL AND slot_name = slot) THEN
     RETURN;
   END IF;
@@ -209,6 +209,8 @@ BEGIN
     outbox_home.outbox_shard_name(slot::text, shards, shard), outbox_home.outbox_shard_name(publication::text, shards, shard),
     NOT only_without_marks)
   FROM generate_series(0, shards - 1) AS shard;
+  -- Before outbox_marks, which is the order in which a connector locks them.
+  PERFORM outbox_home.outbox_end_retirement(slot::text, shards);
 
   FOR outbox IN
     SELECT class.oid
@@ -234,7 +236,6 @@ BEGIN
     PERFORM outbox_home.outbox_start_marks(outbox, slot, publication, shards);
     outboxes := outboxes + 1;
   END LOOP;
-  PERFORM outbox_home.outbox_end_retirement(slot::text, shards);
   RETURN outboxes;
 END
 $function$;
