@@ -37,12 +37,12 @@ final class FileRules {
               .seen("GET /connectors/{name}/config returns the text as it was sent")
               .when(FileRules::plainSecrets),
           refused("connector-class")
-              .because("these rules are about Debezium's PostgreSQL connector")
-              .fix("set connector.class=io.debezium.connector.postgresql.PostgresConnector")
+              .because("these rules are about OutboxCdcSource and Debezium's PostgreSQL connector")
+              .fix("set connector.class=org.outboxconnect.connect.OutboxCdcSource")
               .seen("the outbox is a PostgreSQL table")
               .when(
                   setup ->
-                      isDebezium(setup)
+                      isDebezium(setup) || setup.isCdcSource()
                           ? Stream.empty()
                           : Stream.of(setup.found("connector.class"))));
 

@@ -25,6 +25,9 @@ final class Messages {
           "(?is)pg_logical_emit_message\\s*\\(\\s*(?:transactional\\s*=>\\s*)?'?(\\w+)'?\\s*,"
               + "\\s*(?:prefix\\s*=>\\s*)?'([^']*)'");
 
+  private static final Pattern BEAT =
+      Pattern.compile("(?i)\\boutbox_beat\\s*\\(\\s*(?:\\)|(?:slot\\s*=>\\s*)?'([^']*)')");
+
   /** {@code outbox_2_0}: the number of shards, and the shard's own from 0 on. */
   private static final Pattern SHARD = Pattern.compile("(?s).+_(\\d{1,2})_(\\d{1,2})");
 
@@ -48,6 +51,15 @@ final class Messages {
         .map(EMIT::matcher)
         .filter(Matcher::find)
         .map(found -> new Heartbeat(isTrue(found.group(1)), found.group(2)));
+  }
+
+  /** The slot that the heartbeat query passes to outbox_beat. */
+  static Optional<String> beatSlot(Setup setup) {
+    return setup
+        .value(QUERY)
+        .map(BEAT::matcher)
+        .filter(Matcher::find)
+        .map(found -> found.group(1) == null ? "outbox" : found.group(1));
   }
 
   private static boolean isTrue(String sql) {
@@ -103,7 +115,7 @@ final class Messages {
   }
 
   private static boolean passes(Setup setup, String prefix) {
-    return setup.has(INCLUDE)
+    return (setup.has(INCLUDE) || setup.isCdcSource()) // which always has an include list
         ? isListed(setup, INCLUDE, prefix)
         : !isListed(setup, EXCLUDE, prefix);
   }

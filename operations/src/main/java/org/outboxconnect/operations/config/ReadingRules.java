@@ -9,11 +9,15 @@ import java.util.stream.Stream;
 /** What a connector reads, how far the slot moves, and what it keeps in memory. */
 final class ReadingRules {
 
+  private static final String USE_BEAT =
+      "set heartbeat.action.query=SELECT outbox_beat('<slot.name>')";
+
   static final List<Rule> ALL =
       List.of(
           warning("tables-not-limited")
-              .because("a table that somebody adds to the publication stops the task")
-              .fix("set table.include.list to the outbox: .*\\.outbox")
+              .because(
+                  "the publication also has the heartbeat table, whose first row stops the task")
+              .fix("set table.exclude.list=.*\\.outbox_heartbeat")
               .seen("EventRouter on another table, measured on 3.7.0")
               .when(ReadingRules::unlimitedTables),
           warning("guardrail-off")
@@ -21,6 +25,25 @@ final class ReadingRules {
               .fix("set guardrail.collections.max=1 and guardrail.collections.limit.action=fail")
               .seen("DBZ-9427")
               .when(ReadingRules::guardrailOff),
+          refused("table-without-schema")
+              .because("Debezium matches schema.table, so this entry matches no outbox")
+              .fix("remove table.include.list and use outbox-cdc.json or outbox-debezium.json")
+              .seen("Debezium's manual")
+              .when(
+                  setup ->
+                      setup.list("table.include.list").stream()
+                          .filter(table -> table.matches("\\w+"))
+                          .limit(1)
+                          .map(table -> setup.found("table.include.list"))),
+          refused("inserts-skipped")
+              .because("every event is an insert")
+              .fix("set skipped.operations=u,d,t")
+              .seen("Debezium's manual")
+              .when(
+                  setup ->
+                      setup.list("skipped.operations").contains("c")
+                          ? Stream.of(setup.found("skipped.operations"))
+                          : Stream.empty()),
           refused("operations-not-skipped")
               .because(
                   "every deleted transient row comes as two more records, and a stretch of dropped records"
@@ -81,15 +104,13 @@ final class ReadingRules {
           refused("heartbeat-without-query")
               .because(
                   "the heartbeat alone repeats the old position, so the slot stays where it is")
-              .fix(
-                  "set heartbeat.action.query=SELECT pg_logical_emit_message(true, 'outbox-heartbeat',"
-                      + " now()::text)")
+              .fix(USE_BEAT)
               .seen("measured on PostgreSQL 15, project-kessel/insights-rbac#1259")
               .when(setup -> setup.missing("heartbeat.action.query")),
           refused("heartbeat-not-transactional")
               .because(
                   "after a restart the connector waits for a real transaction and discards messages")
-              .fix("call pg_logical_emit_message with true")
+              .fix(USE_BEAT)
               .seen("measured on Debezium 3.7.0: 7 of 29 messages")
               .when(
                   setup ->
@@ -100,16 +121,28 @@ final class ReadingRules {
           warning("heartbeat-by-table")
               .because(
                   "a row that isn't in the publication moves nothing, and one that is stops the chain")
-              .fix("use pg_logical_emit_message(true, …) instead of a table")
+              .fix(USE_BEAT)
               .seen("debezium/debezium#4946")
               .when(
                   setup ->
                       setup
                           .value(Messages.QUERY)
                           .filter(query -> Messages.heartbeat(setup).isEmpty())
+                          .filter(query -> Messages.beatSlot(setup).isEmpty())
+                          .map(query -> new Found(Messages.QUERY, "does not call outbox_beat"))
+                          .stream()),
+          refused("heartbeat-other-slot")
+              .because("the heartbeat fails, or outbox_status attributes it to the wrong slot")
+              .fix(USE_BEAT)
+              .seen("outbox_beat checks that the slot exists")
+              .when(
+                  setup ->
+                      Messages.beatSlot(setup)
+                          .filter(slot -> !References.isReference(slot))
+                          .filter(slot -> setup.unless("slot.name", slot).findAny().isPresent())
                           .map(
-                              query ->
-                                  new Found(Messages.QUERY, "emits no message that we can read"))
+                              slot ->
+                                  new Found(Messages.QUERY, "names another slot than slot.name"))
                           .stream()),
           refused("messages-let-through")
               .because(
@@ -143,7 +176,7 @@ final class ReadingRules {
               .because(
                   "messages pass no row filter, so the connector of every shard sends every message")
               .fix("write rows to an outbox with shards; read messages with one connector and slot")
-              .seen("PostgreSQL's manual on row filters; outbox_emit refuses such an outbox")
+              .seen("PostgreSQL's manual on row filters; outbox_emit writes rows to such an outbox")
               .when(Messages::withShards),
           refused("signals-by-table")
               .because("rows of the signal table go through the chain and stop the task")
@@ -171,14 +204,30 @@ final class ReadingRules {
   private ReadingRules() {}
 
   private static Stream<Found> unlimitedTables(Setup setup) {
-    boolean limited = setup.has("table.include.list") || setup.chain().has(Step.Role.MESSAGE);
-    boolean all = setup.is("table.include.list", ".*");
-    return limited && !all ? Stream.empty() : Stream.of(setup.found("table.include.list"));
+    if (setup.has("table.include.list")) {
+      return listsHeartbeatTable(setup, "table.include.list")
+          ? Stream.of(setup.found("table.include.list"))
+          : Stream.empty();
+    }
+    boolean isUnknown =
+        setup.has("table.exclude.list") && setup.value("table.exclude.list").isEmpty();
+    return isUnknown || listsHeartbeatTable(setup, "table.exclude.list")
+        ? Stream.empty()
+        : Stream.of(setup.found("table.exclude.list"));
+  }
+
+  /** The schema of the migrations is unknown here, so an entry that names the table counts too. */
+  private static boolean listsHeartbeatTable(Setup setup, String key) {
+    return setup.list(key).stream()
+        .anyMatch(
+            table ->
+                table.endsWith(".outbox_heartbeat")
+                    || Messages.matches(table, "public.outbox_heartbeat"));
   }
 
   private static Stream<Found> guardrailOff(Setup setup) {
-    if (setup.chain().has(Step.Role.MESSAGE)) {
-      return Stream.empty(); // reads no table
+    if (setup.chain().has(Step.Role.MESSAGE) || !setup.has("table.include.list")) {
+      return Stream.empty(); // no list that could be too wide
     }
     return Stream.concat(
         setup.number("guardrail.collections.max", max -> max <= 0),

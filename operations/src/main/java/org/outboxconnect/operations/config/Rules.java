@@ -31,8 +31,13 @@ final class Rules {
 
   private Rules() {}
 
-  /** All rules for Debezium's connector; for another one those that hold for any. */
+  /** The rules that apply to the connector's class. */
   static List<Rule> forOne(Setup setup) {
+    if (setup.isCdcSource()) {
+      return all().stream()
+          .filter(rule -> !CdcSource.IRRELEVANT_RULES.contains(rule.name()))
+          .toList();
+    }
     return FileRules.isDebezium(setup) ? all() : FileRules.ALWAYS;
   }
 

@@ -116,15 +116,19 @@ final class Setup {
     return new Found(key, value == null ? absent(key) : "is " + Secrets.shown(key, value));
   }
 
-  private static String absent(String key) {
+  private String absent(String key) {
     return defaultOf(key)
         .map(value -> "is not set and defaults to " + Secrets.shown(key, value))
         .orElse("is not set");
   }
 
-  private static Optional<String> defaultOf(String key) {
-    return KnownKeys.DEBEZIUM
-        .defaultOf(key)
+  boolean isCdcSource() {
+    return CdcSource.CLASS_NAMES.contains(config().getOrDefault("connector.class", "").strip());
+  }
+
+  private Optional<String> defaultOf(String key) {
+    return Optional.ofNullable(isCdcSource() ? CdcSource.DEFAULTS.get(key) : null)
+        .or(() -> KnownKeys.DEBEZIUM.defaultOf(key))
         .or(() -> KnownKeys.UNDECLARED.defaultOf(key))
         .or(() -> KnownKeys.CONNECT.defaultOf(key));
   }

@@ -57,7 +57,9 @@ class CombinationTest {
         .isEqualTo(
             packaged(file).containsValue("required") ? List.of() : List.of("producer-reorders"));
     assertThat(
-            check(Texts.edited(packaged(file), inFlight + "2 | -max.batch.size | " + transactions)))
+            check(
+                Texts.edited(
+                    packaged(file), inFlight + "2 | max.batch.size=2048 | " + transactions)))
         .isEmpty();
     assertThat(check(Texts.edited(packaged(file), inFlight + "5 | " + idempotent + "true")))
         .isEmpty();
@@ -70,7 +72,10 @@ class CombinationTest {
   }
 
   static Stream<Arguments> pairs() throws IOException {
-    List<Path> variants = files().stream().filter(file -> !file.equals(BASE)).toList();
+    List<Path> variants =
+        files().stream()
+            .filter(file -> file.getFileName().toString().startsWith("outbox-cdc-"))
+            .toList();
     return variants.stream()
         .flatMap(
             one ->

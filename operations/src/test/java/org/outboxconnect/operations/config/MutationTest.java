@@ -36,16 +36,14 @@ class MutationTest {
       slot.failover :: false
       slot.drop.on.stop :: true
       snapshot.mode :: when_needed
-      table.include.list :: .*
-      guardrail.collections.max :: 0
-      guardrail.collections.limit.action :: warn
+      table.exclude.list :: public.orders
       skipped.operations :: none
       tombstones.on.delete :: true
       message.prefix.exclude.list :: orders
       extended.headers.enabled :: true
       lsn.flush.mode :: connector_and_driver
       heartbeat.interval.ms :: 0
-      heartbeat.action.query :: SELECT pg_logical_emit_message(false, 'outbox-heartbeat', now()::text)
+      heartbeat.action.query :: SELECT outbox_beat('other')
       poll.interval.ms :: 5000
       max.queue.size.in.bytes :: 0
       message.prefix.include.list :: orders
@@ -98,9 +96,6 @@ class MutationTest {
           "topic.creation.heartbeat.partitions", "more of them cost a little",
           "topic.creation.heartbeat.retention.ms", "nobody reads old heartbeats");
 
-  /** What nobody misses where messages are read: a table is captured for kept rows alone. */
-  private static final String TABLES = "table.include.list|guardrail.*";
-
   /** Keys whose default is good today: they are in the file so that it stays so. */
   private static final List<String> GOOD_DEFAULT =
       List.of(
@@ -137,7 +132,6 @@ class MutationTest {
             file ->
                 mutants().entrySet().stream()
                     .filter(mutant -> packaged(file).containsKey(mutant.getKey()))
-                    .filter(mutant -> !readsMessages(file) || !mutant.getKey().matches(TABLES))
                     .map(mutant -> Arguments.of(file, mutant.getKey(), mutant.getValue())));
   }
 
@@ -148,12 +142,12 @@ class MutationTest {
                 packaged(file).keySet().stream()
                     .filter(key -> !HARMLESS.containsKey(key) && !GOOD_DEFAULT.contains(key))
                     .filter(key -> !key.startsWith("topic.creation.heartbeat"))
-                    .filter(key -> !readsMessages(file) || !key.matches(TABLES))
+                    .filter(key -> !isCdcSource(file) || !CdcSource.DEFAULTS.containsKey(key))
                     .map(key -> Arguments.of(file, key)));
   }
 
-  private static boolean readsMessages(Path file) {
-    return packaged(file).containsKey("transforms.message.type");
+  private static boolean isCdcSource(Path file) {
+    return CdcSource.CLASS_NAMES.contains(packaged(file).get("connector.class"));
   }
 
   private static Map<String, String> packaged(Path file) {

@@ -22,7 +22,7 @@ class PackagedFilesTest {
   static List<Path> files() throws IOException {
     try (Stream<Path> files = Files.list(FOLDER)) {
       return files
-          .filter(file -> file.getFileName().toString().matches("outbox-cdc.*\\.json"))
+          .filter(file -> file.getFileName().toString().matches("outbox-(cdc.*|debezium)\\.json"))
           .sorted()
           .toList();
     }

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
@@ -34,7 +35,15 @@ class ReferencePageTest {
       `REFUSED`: events can be lost, doubled, reordered, changed or stuck. `WARNING`: works, at a price or on a condition
       that the file can't show. A value that is a reference to a config provider can't be judged and counts as good. No
       finding holds the value of a secret.
-      """;
+
+      The rules apply to Debezium's PostgreSQL connector and to [`OutboxCdcSource`](OutboxCdcSource.md), which is checked
+      with its own defaults. It ignores or overrides the settings behind these rules, so they do not apply to it:
+      %s.
+      """
+          .formatted(
+              CdcSource.IRRELEVANT_RULES.stream()
+                  .sorted()
+                  .collect(Collectors.joining("`, `", "`", "`")));
 
   @Test
   void should_equal_the_committed_page() throws IOException {

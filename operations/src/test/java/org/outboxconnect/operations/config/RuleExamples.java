@@ -10,6 +10,9 @@ final class RuleExamples {
           + " | transforms.message.type=org.outboxconnect.smt.OutboxMessage"
           + " | -message.prefix.exclude.list | ";
 
+  private static final String CDC_SOURCE =
+      "connector.class=org.outboxconnect.connect.OutboxCdcSource | ";
+
   /** Lines {@code rule :: bad :: good}; see {@link Texts#edited}. */
   private static final String TABLE =
       """
@@ -50,10 +53,19 @@ final class RuleExamples {
       snapshot-never-streams :: snapshot.mode=initial_only ::
       snapshot-unknown :: snapshot.mode=never :: snapshot.mode=initial
       status-rare :: status.update.interval.ms=60000 :: status.update.interval.ms=1000
-      tables-not-limited :: -table.include.list :: table.include.list=shop.outbox
-      tables-not-limited :: table.include.list=.* ::
-      guardrail-off :: guardrail.collections.limit.action=warn :: guardrail.collections.max=3
-      guardrail-off :: -guardrail.collections.max ::
+      tables-not-limited :: -table.exclude.list :: -table.exclude.list | table.include.list=shop.outbox
+      tables-not-limited :: table.include.list=.* :: table.exclude.list=shop.outbox_heartbeat
+      guardrail-off :: table.include.list=shop.outbox | guardrail.collections.max=3 :: table.include.list=shop.outbox | guardrail.collections.max=3 | guardrail.collections.limit.action=fail
+      guardrail-off :: table.include.list=shop.outbox | guardrail.collections.limit.action=fail ::
+      table-without-schema :: table.include.list=outbox :: table.include.list=shop.outbox
+      table-without-schema :: ${cdc}table.include.list=outbox ::
+      inserts-skipped :: skipped.operations=c,u,d,t ::
+      inserts-skipped :: ${cdc}skipped.operations=c,u,d,t ::
+      snapshot-republishes :: ${cdc}snapshot.mode=initial :: ${cdc}-snapshot.mode
+      messages-let-through :: ${cdc}message.prefix.include.list=(?s).* :: ${cdc}-message.prefix.exclude.list
+      transaction-per-few-events :: ${cdc}exactly.once.support=required | -max.batch.size :: exactly.once.support=required | -max.batch.size
+      heartbeat-other-slot :: slot.name=orders :: slot.name=orders | heartbeat.action.query=select shop.outbox_beat(slot => 'orders')
+      heartbeat-other-slot :: slot.name=orders | heartbeat.action.query=SELECT outbox_beat() :: ${cdc}slot.name=orders
       operations-not-skipped :: skipped.operations=t :: skipped.operations=t, d, u
       operations-not-skipped :: skipped.operations=none :: skipped.operations=c,u,d,t
       tombstones-read :: -tombstones.on.delete :: tombstones.on.delete=false
@@ -183,6 +195,7 @@ final class RuleExamples {
   static final List<RuleExample> ALL =
       TABLE
           .lines()
+          .map(line -> line.replace("${cdc}", CDC_SOURCE))
           .map(line -> line.replace("${message}", WITH_MESSAGE).split("\\s*::\\s*", -1))
           .map(parts -> new RuleExample(parts[0], parts[1], parts[2]))
           .toList();

@@ -60,6 +60,11 @@ class RulesTest {
   }
 
   @Test
+  void should_exempt_the_cdc_source_from_existing_rules_only() {
+    assertThat(rules().map(Rule::name)).containsAll(CdcSource.IRRELEVANT_RULES);
+  }
+
+  @Test
   void should_have_a_name_of_its_own_for_each_rule() {
     assertThat(rules().map(Rule::name)).doesNotHaveDuplicates();
   }

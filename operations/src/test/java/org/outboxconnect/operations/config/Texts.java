@@ -25,7 +25,7 @@ final class Texts {
 
   static final Path ROOT = Path.of(System.getProperty("outbox.root"));
 
-  private static final Path CONNECTOR = ROOT.resolve("connector-configs/outbox-cdc.json");
+  private static final Path CONNECTOR = ROOT.resolve("connector-configs/outbox-debezium.json");
   private static final Path WORKER = ROOT.resolve("connector-configs/worker.properties");
 
   private Texts() {}
