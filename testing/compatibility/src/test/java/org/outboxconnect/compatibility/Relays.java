@@ -13,34 +13,48 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.outboxconnect.stack.EmbeddedStack;
 import org.outboxconnect.stack.connect.ConnectRest;
 import org.outboxconnect.stack.connect.ConnectorFile;
 
-/** The released connector files on a worker whose plugin can be replaced. */
+/** The released connector files on a worker. Both the plugin and the files can be replaced. */
 final class Relays {
 
   private final EmbeddedStack stack;
   private final Path plugins;
-  private final List<ConnectorFile> cdc = new ArrayList<>();
+  private final List<ConnectorFile> cdc;
   private final ConnectorFile polling;
 
   Relays(EmbeddedStack stack, Path plugins) {
     this.stack = stack;
     this.plugins = plugins;
-    cdc.add(released("outbox-cdc.json"));
-    cdc.add(
-        reading(Outbox.CUSTOM, Outbox.CUSTOM.slot, released("outbox-cdc-wal-message.json"))
-            .with("transforms.guard.on.violation", "quarantine")
-            .with("transforms.guard.payload.max.bytes", String.valueOf(Event.PAYLOAD_LIMIT)));
-    for (String slot : Outbox.SHARDED.slots()) {
-      cdc.add(reading(Outbox.SHARDED, slot, released("outbox-cdc-sharded.json")));
-    }
+    cdc = cdcConnectors(this::released, Relays::listingTable);
     polling =
         released("outbox-polling.json")
             .with("database.user", "poller")
             .with("table", Outbox.POLLED.qualifiedName());
+  }
+
+  private static List<ConnectorFile> cdcConnectors(
+      Function<String, ConnectorFile> presets,
+      BiFunction<Outbox, ConnectorFile, ConnectorFile> tables) {
+    List<ConnectorFile> connectors = new ArrayList<>();
+    connectors.add(presets.apply("outbox-cdc.json"));
+    connectors.add(
+        tables
+            .apply(
+                Outbox.CUSTOM,
+                reading(Outbox.CUSTOM.slot, presets.apply("outbox-cdc-wal-message.json")))
+            .with("transforms.guard.on.violation", "quarantine")
+            .with("transforms.guard.payload.max.bytes", String.valueOf(Event.PAYLOAD_LIMIT)));
+    for (String slot : Outbox.SHARDED.slots()) {
+      connectors.add(
+          tables.apply(Outbox.SHARDED, reading(slot, presets.apply("outbox-cdc-sharded.json"))));
+    }
+    return connectors;
   }
 
   /** Makes {@code archive} the only content of the plugin folder. */
@@ -76,6 +90,17 @@ final class Relays {
     installPlugin(archive, plugins);
     stack.connect().workers().get(0).start();
     awaitRunning();
+  }
+
+  /** Keeps names and offsets, and returns when OutboxCdcSource has stored an offset for each. */
+  void switchToCurrentPresets() {
+    cdcConnectors(this::current, (outbox, file) -> file).forEach(rest()::put);
+    await("offsets of OutboxCdcSource")
+        .atMost(UpgradeIT.TIMEOUT)
+        .until(
+            () ->
+                offsets().values().stream().filter(offset -> offset.has("outbox_source")).count()
+                    == cdc.size());
   }
 
   void liftPollingLimit() {
@@ -129,11 +154,19 @@ final class Relays {
         .secretsFolder(stack.secretsFolder());
   }
 
-  private static ConnectorFile reading(Outbox outbox, String slot, ConnectorFile file) {
+  private ConnectorFile current(String file) {
+    return ConnectorFile.read(Current.path("connector-configs/" + file))
+        .secretsFolder(stack.secretsFolder());
+  }
+
+  private static ConnectorFile reading(String slot, ConnectorFile file) {
     return file.named(slot)
         .with("topic.prefix", slot)
         .with("slot.name", slot)
-        .with("publication.name", slot)
-        .with("table.include.list", outbox.schema + "\\." + outbox.table);
+        .with("publication.name", slot);
+  }
+
+  private static ConnectorFile listingTable(Outbox outbox, ConnectorFile file) {
+    return file.with("table.include.list", outbox.schema + "\\." + outbox.table);
   }
 }

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.operations.config.ConnectorCheck;
 
 @Tag("ci")
 class ReleasedFilesIT {
@@ -31,6 +32,21 @@ class ReleasedFilesIT {
             folder)
         .filteredOn(file -> !Files.isRegularFile(Current.path(folder).resolve(file)))
         .isEmpty();
+  }
+
+  @Test
+  void should_find_nothing_in_the_released_cdc_files() throws IOException {
+    Release.assumeBuilt();
+    assertThat(Release.files("connector-configs"))
+        .filteredOn(file -> file.startsWith("outbox-cdc"))
+        .isNotEmpty()
+        .allSatisfy(
+            file ->
+                assertThat(
+                        ConnectorCheck.check(
+                            Files.readString(Release.path("connector-configs/" + file))))
+                    .as(file)
+                    .isEmpty());
   }
 
   @Test

@@ -21,8 +21,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.outboxconnect.stack.EmbeddedStack;
 
 /**
- * Runs the release, upgrades it once under load, and then checks the result. The tests share that
- * installation and run in any order, so each uses its own aggregates.
+ * Runs the release, upgrades schema, plugin and connector files in turn under load, and then checks
+ * the result. The tests share that installation and run in any order, so each uses its own
+ * aggregates.
  */
 @Tag("ci")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -128,6 +129,10 @@ class UpgradeIT {
 
     relays.startWorkerWith(Current.pluginArchive());
     writers.awaitProgress();
+    topics.awaitDelivery(writers.committed());
+
+    relays.switchToCurrentPresets();
+    writers.awaitProgress();
     writers.stopLoad();
   }
 
@@ -167,6 +172,18 @@ class UpgradeIT {
       assertThat(aggregate.stream().map(topics::bytes).distinct())
           .containsExactly(topics.bytes(first));
     }
+  }
+
+  @Test
+  void should_register_the_current_relays_without_a_gap() throws Exception {
+    assertThat(
+            databases.producerAdmin.column(
+                "SELECT concat_ws(' ', outbox_table, relay, messages, possible_gap) FROM outbox_status"))
+        .containsExactlyInAnyOrder(
+            "public.outbox cdc f",
+            "billing.invoice_events cdc t",
+            "shipping.shipment_events cdc f",
+            "public.mail_events polling f");
   }
 
   @Test
