@@ -1,0 +1,58 @@
+package org.outboxconnect.it.cdc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.stack.process.Wait;
+import org.outboxconnect.testing.RequiredTool;
+
+/** Slot recovery on PostgreSQL 17 while OutboxCdcSource is not stopped, but has failed. */
+@Tag("ci")
+@RequiredTool("psql")
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class UndecodableSlotRecoveryIT {
+
+  @RegisterExtension static final CdcRoad ROAD = new CdcRoad(stack -> stack.postgres(17));
+
+  @Test
+  void should_deliver_every_event_in_order_after_the_publication_was_recreated() throws Exception {
+    ROAD.create(CdcRoad.confirmingOften(ROAD.quickConnector()));
+    try (TopicReader reader = ROAD.reader("order.events");
+        Connection superuser = ROAD.superuser()) {
+      write(0, 1);
+      reader.await(1);
+      ROAD.run("DROP PUBLICATION outbox");
+      write(1, 6);
+      SchemaScripts.ADMIN.apply(superuser);
+      write(6, 11);
+      Wait.require(
+          "the task to fail on the undecodable slot",
+          CdcRoad.GENEROUS,
+          () -> ROAD.rest().status(CdcRoad.CONNECTOR).traces().contains("undecodable"));
+
+      ReadmeCommands.recoverSlot(ROAD, false);
+      write(11, 12);
+
+      assertThat(reader.awaitText("11").stream().map(TopicReader::value).distinct())
+          .isEqualTo(IntStream.range(0, 12).mapToObj(Integer::toString).toList());
+      assertThat(ROAD.texts("SELECT possible_gap IS NOT NULL FROM outbox_status"))
+          .containsExactly("t");
+    }
+  }
+
+  private static void write(int from, int to) throws SQLException {
+    for (int number = from; number < to; number++) {
+      ROAD.write(List.of(OutboxEvent.of("order", "one", "Happened", Integer.toString(number))));
+    }
+  }
+}
