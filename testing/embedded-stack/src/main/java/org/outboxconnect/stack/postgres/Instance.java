@@ -1,6 +1,8 @@
 package org.outboxconnect.stack.postgres;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -71,6 +73,34 @@ final class Instance {
             .formatted(HOST, port, SUPERUSER, PASSWORD, place.slot());
     Map<String, String> lines = Settings.standby(major(), settings, source, place.slot());
     return new Instance(installation, workFolder, place, FreePorts.next(), copy, lines);
+  }
+
+  /** Copies the files of this server, which must not run, into a new folder. */
+  synchronized Path copyFiles(boolean withSlots) throws IOException {
+    requireStopped();
+    Path copy = Files.createTempDirectory(folder.path(), "copy");
+    FileTree.copy(
+        data.path(),
+        copy,
+        path -> withSlots || path.getNameCount() < 2 || !path.startsWith("pg_replslot"));
+    return copy;
+  }
+
+  /** Moves a data folder into the place of this server's, which must not run. */
+  synchronized void replaceFiles(Path files) throws IOException {
+    requireStopped();
+    if (!Files.isRegularFile(files.resolve("PG_VERSION"))) {
+      throw new StackException("[%s] is not a data folder".formatted(files));
+    }
+    FileTree.delete(data.path());
+    Files.move(files, data.path());
+  }
+
+  private void requireStopped() {
+    if (isAlive()) {
+      throw new StackException(
+          "[%s] is running. [Hint: stop or kill it first]".formatted(folder.name()));
+    }
   }
 
   int major() {

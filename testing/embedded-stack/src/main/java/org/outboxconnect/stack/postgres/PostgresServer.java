@@ -233,6 +233,35 @@ public final class PostgresServer implements AutoCloseable {
     }
   }
 
+  /**
+   * Copies the files of this server for {@link #restoreFiles}. After {@link #kill()}, the copy is
+   * like a storage snapshot.
+   *
+   * @param withSlots false leaves out the replication slots, as {@code pg_basebackup} does
+   * @throws StackException if the server is running
+   */
+  public Path copyFiles(boolean withSlots) {
+    try {
+      return instance.copyFiles(withSlots);
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
+
+  /**
+   * Replaces the files of this server with a copy, which is used up. Port and settings stay, so the
+   * copy of a standby puts that standby at this address, ready for {@link #promote()}.
+   *
+   * @throws StackException if the server is running, or the folder is not such a copy
+   */
+  public void restoreFiles(Path copy) {
+    try {
+      instance.replaceFiles(copy);
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
+
   /** Ends standbys and server without a checkpoint. The files go with the work folder. */
   @Override
   public void close() {

@@ -6,25 +6,32 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.outboxconnect.it.failure.Difference.Kind;
 
 /**
  * Compares what was committed with what a consumer got. The promise: each committed event at least
  * once, none that was rolled back, first occurrences of one aggregate in commit order, and exactly
- * one effect of each.
+ * one effect of each. An excused event may be missing if a possible gap was reported for it.
  */
 public final class Checker {
 
   private final List<Written> committed;
   private final Set<UUID> rolledBack;
+  private final Map<UUID, Excuse> excused;
+  private final Set<UUID> unordered;
   private final Map<UUID, Aggregate> aggregates = new HashMap<>();
 
   public Checker(Ledger.Entries entries) {
     committed = entries.committed();
     rolledBack = entries.rolledBack();
+    excused = entries.excused();
+    unordered = entries.unordered();
     committed.forEach(event -> aggregates.put(event.id(), event.aggregate()));
   }
 
@@ -33,7 +40,25 @@ public final class Checker {
     return foreign(records)
         .or(() -> scattered(records))
         .or(() -> lost(records))
+        .or(() -> unreported(records))
         .or(() -> reordered(records));
+  }
+
+  /** What is wrong with the rows that were marked as published, if anything. */
+  static Optional<Difference> marks(Set<UUID> marked, List<Seen> records) {
+    Set<UUID> got = ids(records);
+    return marked.stream()
+        .filter(id -> !got.contains(id))
+        .min(UUID::compareTo)
+        .flatMap(id -> difference(Kind.MARKED_UNDELIVERED, "%s has no record".formatted(id)));
+  }
+
+  /** How many excused events are missing, by reason. */
+  Map<Excuse.Reason, Long> losses(List<Seen> records) {
+    return missing(records).stream()
+        .map(event -> excused.get(event.id()))
+        .filter(Objects::nonNull)
+        .collect(Collectors.groupingBy(Excuse::reason, TreeMap::new, Collectors.counting()));
   }
 
   /** What is wrong with the effects, if anything; the number of them by event. */
@@ -79,9 +104,8 @@ public final class Checker {
   }
 
   private Optional<Difference> lost(List<Seen> records) {
-    Set<UUID> got = new LinkedHashSet<>();
-    records.forEach(record -> got.add(record.id()));
-    List<Written> missing = committed.stream().filter(event -> !got.contains(event.id())).toList();
+    List<Written> missing =
+        missing(records).stream().filter(event -> !excused.containsKey(event.id())).toList();
     return missing.stream()
         .findFirst()
         .flatMap(
@@ -97,13 +121,34 @@ public final class Checker {
                             committed.size())));
   }
 
+  private Optional<Difference> unreported(List<Seen> records) {
+    for (Written event : missing(records)) {
+      Excuse excuse = excused.get(event.id());
+      if (excuse.reportedGap().isEmpty()) {
+        return difference(Kind.LOST_UNREPORTED, "%s, %s".formatted(event, excuse));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private List<Written> missing(List<Seen> records) {
+    Set<UUID> got = ids(records);
+    return committed.stream().filter(event -> !got.contains(event.id())).toList();
+  }
+
+  private static Set<UUID> ids(List<Seen> records) {
+    return records.stream().map(Seen::id).collect(Collectors.toSet());
+  }
+
   private Optional<Difference> reordered(List<Seen> records) {
     Map<Aggregate, Set<UUID>> firsts = new HashMap<>();
     for (Seen record : records) {
       firsts.computeIfAbsent(record.aggregate(), any -> new LinkedHashSet<>()).add(record.id());
     }
     for (Map.Entry<Aggregate, List<UUID>> expected : commitOrder().entrySet()) {
-      List<UUID> found = new ArrayList<>(firsts.getOrDefault(expected.getKey(), Set.of()));
+      Set<UUID> arrived = firsts.getOrDefault(expected.getKey(), Set.of());
+      List<UUID> found = arrived.stream().filter(id -> !unordered.contains(id)).toList();
+      expected.getValue().removeIf(id -> unordered.contains(id) || !arrived.contains(id));
       for (int i = 0; i < found.size(); i++) {
         if (!found.get(i).equals(expected.getValue().get(i))) {
           return difference(

@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
@@ -134,6 +135,47 @@ class CheckerTest {
     effects.put(undone.id(), 1);
 
     assertThat(checker().effect(effects)).map(Difference::kind).contains(Kind.APPLIED_GHOST);
+  }
+
+  @Test
+  void should_allow_an_excused_loss_only_if_a_gap_was_reported() {
+    records.removeIf(record -> record.id().equals(cart.get(1).id()));
+    ledger.excuse(Set.of(cart.get(1).id(), cart.get(2).id()), excuse("the slot was dropped"));
+    ledger.excuse(Set.of(order.get(0).id()), excuse(""));
+    assertThat(checker().delivery(records)).isEmpty();
+    assertThat(checker().losses(records)).isEqualTo(Map.of(Excuse.Reason.SLOT_LOST, 1L));
+
+    records.removeIf(record -> record.id().equals(order.get(0).id()));
+    assertFound(Kind.LOST_UNREPORTED, order.get(0).id().toString());
+
+    records.removeIf(record -> record.id().equals(cart.get(0).id()));
+    assertFound(Kind.LOST, cart.get(0).id().toString());
+  }
+
+  @Test
+  void should_exempt_only_resent_events_from_the_order() {
+    ledger.resent(Set.of(cart.get(0).id()));
+    ledger.excuse(Set.of(cart.get(1).id()), excuse("the slot was dropped"));
+    Collections.rotate(records.subList(0, 3), -1);
+    assertThat(checker().delivery(records)).isEmpty();
+
+    Collections.swap(records, 0, 1);
+    assertFound(Kind.REORDERED, "is " + cart.get(2).id());
+  }
+
+  @Test
+  void should_find_a_row_that_was_marked_without_a_record() {
+    Set<UUID> marked = Set.of(order.get(1).id());
+    assertThat(Checker.marks(marked, records)).isEmpty();
+
+    records.removeIf(record -> marked.contains(record.id()));
+    assertThat(Checker.marks(marked, records))
+        .map(Difference::kind)
+        .contains(Kind.MARKED_UNDELIVERED);
+  }
+
+  private static Excuse excuse(String gap) {
+    return new Excuse(Excuse.Reason.SLOT_LOST, gap);
   }
 
   private void assertFound(Kind kind, String text) {

@@ -35,6 +35,7 @@ final class Consumption implements AutoCloseable {
   private final Database database;
   private final String name;
   private final Inbox inbox;
+  private final boolean applies;
   private final KafkaConsumer<byte[], byte[]> consumer;
   private final Map<TopicPartition, Long> nextOffsets = new HashMap<>();
   private final List<Seen> records = new ArrayList<>();
@@ -46,8 +47,13 @@ final class Consumption implements AutoCloseable {
   private volatile boolean closing;
   private volatile Exception failure;
 
-  /** Prepares a consumer of the topics that begin with a name and a dash. */
-  Consumption(Database database, String bootstrapServers, String name) {
+  /**
+   * Prepares a consumer of the topics that begin with a name and a dash.
+   *
+   * @param applies false only reads, because a restore would undo the effects
+   */
+  Consumption(Database database, String bootstrapServers, String name, boolean applies) {
+    this.applies = applies;
     this.database = database;
     this.name = name;
     this.inbox = Inbox.forConsumer(name);
@@ -89,6 +95,10 @@ final class Consumption implements AutoCloseable {
     }
   }
 
+  synchronized int arrived() {
+    return records.size();
+  }
+
   synchronized List<Seen> records() {
     return List.copyOf(records);
   }
@@ -122,7 +132,9 @@ final class Consumption implements AutoCloseable {
         consumer.poll(POLL).forEach(record -> read(record, batch));
         if (!batch.isEmpty()) {
           note(batch);
-          apply(batch);
+          if (applies) {
+            apply(batch);
+          }
           batch.forEach(record -> ids.add(record.id()));
         }
       }

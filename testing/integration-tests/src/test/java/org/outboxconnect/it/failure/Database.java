@@ -54,6 +54,7 @@ final class Database {
     return state == null
         || state.startsWith("08")
         || state.startsWith("57P")
+        || state.equals("25006") // a standby that is about to be promoted
         || state.equals("53300"); // too many connections: those that broke haven't been noticed yet
   }
 

@@ -14,6 +14,10 @@ public record Difference(Kind kind, String text) {
     SCATTERED,
     /** No record of a committed event. */
     LOST,
+    /** No record of an event whose loss is allowed, but outbox_status showed no possible gap. */
+    LOST_UNREPORTED,
+    /** A row that was marked as published, without a record. */
+    MARKED_UNDELIVERED,
     /** The first records of an aggregate's events don't come in the order of their commits. */
     REORDERED,
     /** A committed event without an effect. */

@@ -4,9 +4,11 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Savepoint;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
@@ -26,7 +28,9 @@ final class EventWriter implements AutoCloseable {
 
   private final Database database;
   private final Ledger ledger;
-  private final OutboxWriter writer;
+  private final String table;
+  private volatile OutboxMode mode;
+  private final AtomicInteger ended = new AtomicInteger();
   private final List<Aggregate> aggregates = new ArrayList<>();
   private Connection connection;
   private int inDoubt;
@@ -36,9 +40,20 @@ final class EventWriter implements AutoCloseable {
    * @param number tells its aggregates from those of other writers
    */
   EventWriter(Database database, Ledger ledger, OutboxMode mode, List<String> types, int number) {
+    this(database, ledger, mode, types, number, "outbox");
+  }
+
+  EventWriter(
+      Database database,
+      Ledger ledger,
+      OutboxMode mode,
+      List<String> types,
+      int number,
+      String table) {
     this.database = database;
     this.ledger = ledger;
-    this.writer = OutboxWriter.builder().mode(mode).build();
+    this.mode = mode;
+    this.table = table;
     for (int i = 0; i < Plan.AGGREGATES; i++) {
       aggregates.add(new Aggregate(types.get(i % types.size()), "%d-%d".formatted(number, i)));
     }
@@ -58,6 +73,24 @@ final class EventWriter implements AutoCloseable {
       committed = transaction.wasCommitted();
     }
     transaction.tell(committed);
+    ended.incrementAndGet();
+  }
+
+  /** How many transactions the ledger knows of. Any thread may ask. */
+  int ended() {
+    return ended.get();
+  }
+
+  /** Uses the next write mode from the next transaction on. Any thread may call it. */
+  OutboxMode changeMode() {
+    OutboxMode next =
+        switch (mode) {
+          case TRANSIENT -> OutboxMode.RETAINED;
+          case RETAINED -> OutboxMode.WAL_MESSAGE;
+          case WAL_MESSAGE -> OutboxMode.TRANSIENT;
+        };
+    mode = next;
+    return next;
   }
 
   /** Transactions of which only the mark could tell whether they had committed. */
@@ -87,6 +120,9 @@ final class EventWriter implements AutoCloseable {
 
   private final class Transaction {
     private final UUID mark = UUID.randomUUID();
+    private final Instant begin = Instant.now();
+    private final OutboxMode usedMode = mode;
+    private final OutboxWriter writer = OutboxWriter.builder().mode(usedMode).table(table).build();
     private final Shape shape;
     private final List<Written> kept = new ArrayList<>();
     private final List<Written> undone = new ArrayList<>();
@@ -158,8 +194,8 @@ final class EventWriter implements AutoCloseable {
 
     void tell(boolean committed) {
       ledger.rolledBack(undone);
-      if (committed) {
-        ledger.committed(mark, kept);
+      if (committing) {
+        ledger.ended(new Ledger.Transaction(mark, usedMode, begin, Instant.now(), committed, kept));
       } else {
         ledger.rolledBack(kept);
       }

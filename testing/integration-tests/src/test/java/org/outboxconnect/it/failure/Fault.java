@@ -5,10 +5,12 @@ sealed interface Fault
     permits BadRows,
         ClusterFault,
         Interleaved,
+        OperatorAction,
         OperatorFault,
         PollingFault,
         Promoted,
         RelayChange,
+        Rewind,
         ServerFault,
         StandbyAway {
 

@@ -1,5 +1,6 @@
 package org.outboxconnect.it.failure;
 
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -7,6 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.outboxconnect.client.OutboxMode;
 
 /**
  * What became of each event that a writer has sent to the database. An aggregate has one writer at
@@ -16,17 +20,37 @@ public final class Ledger {
 
   private final List<Written> committed = new ArrayList<>();
   private final Set<UUID> rolledBack = new HashSet<>();
-  private final Map<UUID, UUID> marks = new HashMap<>();
+  private final List<Transaction> transactions = new ArrayList<>();
+  private final Map<UUID, Excuse> excused = new HashMap<>();
+  private final Set<UUID> unordered = new HashSet<>();
+
+  /**
+   * A transaction that tried to commit.
+   *
+   * @param mark the row that it left in table {@code transactions}
+   * @param end when its writer learned the outcome
+   * @param committed false if the connection broke, and the server then had no such commit
+   */
+  record Transaction(
+      UUID mark,
+      OutboxMode mode,
+      Instant begin,
+      Instant end,
+      boolean committed,
+      List<Written> events) {}
 
   /** These were part of a transaction that is known to have committed; in their order there. */
   synchronized void committed(List<Written> events) {
     committed.addAll(events);
   }
 
-  /** The same, with the mark that the transaction has left in the database. */
-  synchronized void committed(UUID mark, List<Written> events) {
-    committed(events);
-    events.forEach(event -> marks.put(event.id(), mark));
+  synchronized void ended(Transaction transaction) {
+    transactions.add(transaction);
+    if (transaction.committed) {
+      committed(transaction.events);
+    } else {
+      rolledBack(transaction.events);
+    }
   }
 
   /** These are known never to be committed. */
@@ -34,23 +58,62 @@ public final class Ledger {
     events.forEach(event -> rolledBack.add(event.id()));
   }
 
-  /** These committed, but are known to be gone: they must not arrive. */
-  synchronized void gone(Set<UUID> ids) {
-    committed.removeIf(event -> ids.contains(event.id()));
-    rolledBack.addAll(ids);
+  /** Commits whose mark is no longer there are gone: their events must not arrive. */
+  synchronized int goneWithout(Set<UUID> marks) {
+    Set<UUID> gone = events(each -> each.committed && !marks.contains(each.mark));
+    committed.removeIf(event -> gone.contains(event.id()));
+    rolledBack.addAll(gone);
+    return gone.size();
   }
 
-  /** As {@link #gone} for transactions that left a mark which is no longer there. */
-  synchronized int goneWithout(Set<UUID> known) {
-    Set<UUID> gone = new HashSet<>();
-    marks.forEach(
-        (id, mark) -> {
-          if (!known.contains(mark)) {
-            gone.add(id);
-          }
-        });
-    gone(gone);
-    return gone.size();
+  /** The events of some transactions. */
+  synchronized Set<UUID> events(Predicate<Transaction> wanted) {
+    return transactions.stream()
+        .filter(wanted)
+        .flatMap(transaction -> transaction.events.stream())
+        .map(Written::id)
+        .collect(Collectors.toSet());
+  }
+
+  /** Commits that broke off since then may have succeeded on a server that no longer exists. */
+  synchronized Set<UUID> reopenFailedCommits(Instant since) {
+    Set<UUID> ids = events(each -> !each.committed && !each.end.isBefore(since));
+    transactions.stream()
+        .flatMap(transaction -> transaction.events.stream())
+        .filter(event -> ids.contains(event.id()) && rolledBack.remove(event.id()))
+        .forEach(committed::add);
+    unordered.addAll(ids);
+    return ids;
+  }
+
+  /** These may be missing. */
+  synchronized void excuse(Set<UUID> ids, Excuse excuse) {
+    ids.forEach(id -> excused.putIfAbsent(id, excuse));
+  }
+
+  /** These were resent by hand, so they may arrive after later events. */
+  synchronized void resent(Set<UUID> ids) {
+    unordered.addAll(ids);
+  }
+
+  /** The events that have to arrive. */
+  synchronized Set<UUID> expected() {
+    return committed.stream()
+        .map(Written::id)
+        .filter(id -> !excused.containsKey(id))
+        .collect(Collectors.toCollection(HashSet::new));
+  }
+
+  /** The first transactions with one of these events, for an error message. */
+  synchronized List<Transaction> describe(Set<UUID> ids) {
+    return transactions.stream()
+        .filter(each -> each.events.stream().anyMatch(event -> ids.contains(event.id())))
+        .limit(3)
+        .toList();
+  }
+
+  synchronized Written last() {
+    return committed.get(committed.size() - 1);
   }
 
   synchronized int committedEvents() {
@@ -58,14 +121,24 @@ public final class Ledger {
   }
 
   synchronized Entries entries() {
-    return new Entries(committed, rolledBack);
+    return new Entries(committed, rolledBack, excused, unordered);
   }
 
   /** A copy of the ledger. */
-  public record Entries(List<Written> committed, Set<UUID> rolledBack) {
+  public record Entries(
+      List<Written> committed,
+      Set<UUID> rolledBack,
+      Map<UUID, Excuse> excused,
+      Set<UUID> unordered) {
     public Entries {
       committed = List.copyOf(committed);
       rolledBack = Set.copyOf(rolledBack);
+      excused = Map.copyOf(excused);
+      unordered = Set.copyOf(unordered);
+    }
+
+    public Entries(List<Written> committed, Set<UUID> rolledBack) {
+      this(committed, rolledBack, Map.of(), Set.of());
     }
   }
 }

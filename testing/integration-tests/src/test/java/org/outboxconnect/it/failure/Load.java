@@ -1,5 +1,7 @@
 package org.outboxconnect.it.failure;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -9,6 +11,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.outboxconnect.client.OutboxMode;
+import org.outboxconnect.stack.process.Wait;
 
 /**
  * Several services that write at the same time until they are told to stop. Each ends with an event
@@ -18,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 final class Load implements AutoCloseable {
 
   private static final Duration PAUSE = Duration.ofMillis(12);
+  private static final Duration MODERATE_PAUSE = Duration.ofMillis(30);
   private static final Duration IDLE_PAUSE = Duration.ofMillis(150);
   private static final Duration FULL_RATE_FOR = Duration.ofSeconds(2);
 
@@ -55,6 +61,26 @@ final class Load implements AutoCloseable {
     fullRateUntil = System.nanoTime() + FULL_RATE_FOR.toNanos();
   }
 
+  /** Returns when the ledger knows the outcome of every transaction that has begun. */
+  void awaitOpenTransactions() throws Exception {
+    keepFullRate();
+    List<Integer> before = writers.stream().map(EventWriter::ended).toList();
+    boolean ended =
+        Wait.until(
+            Duration.ofMinutes(2),
+            () ->
+                threads.stream().anyMatch(Future::isDone)
+                    || IntStream.range(0, writers.size())
+                        .allMatch(writer -> writers.get(writer).ended() > before.get(writer)));
+    requireHealthy();
+    assertThat(ended).as("every writer has ended a transaction").isTrue();
+  }
+
+  /** Gives each writer another mode, and returns the new ones. */
+  List<OutboxMode> changeModes() {
+    return writers.stream().map(EventWriter::changeMode).toList();
+  }
+
   /** Throws what a writer has met with that is no outage. */
   void requireHealthy() throws Exception {
     for (Future<?> thread : threads) {
@@ -83,7 +109,8 @@ final class Load implements AutoCloseable {
   }
 
   private Duration pause() {
-    return System.nanoTime() < fullRateUntil ? PAUSE : IDLE_PAUSE;
+    Duration full = plan.hasOperatorActions() ? MODERATE_PAUSE : PAUSE;
+    return System.nanoTime() < fullRateUntil ? full : IDLE_PAUSE;
   }
 
   private void write(int number) throws SQLException, InterruptedException {

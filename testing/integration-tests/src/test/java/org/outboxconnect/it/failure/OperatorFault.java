@@ -46,7 +46,7 @@ enum OperatorFault implements Fault {
       WorkerLog log = new WorkerLog(scenario.road());
       long starts = log.count(TASK_STARTED);
       // The same configuration again would change nothing, and start nothing.
-      rest.put(before.with("poll.interval.ms", before.value("poll.interval.ms") + "0"));
+      rest.put(before.with("poll.interval.ms", "41"));
       log.await(TASK_STARTED, starts + 1);
       scenario.awaitCommits(MEANWHILE);
       rest.put(before);
@@ -72,15 +72,13 @@ enum OperatorFault implements Fault {
     @Override
     public String strike(Scenario scenario) throws Exception {
       CdcRoad road = scenario.road();
-      WorkerLog log = new WorkerLog(road);
-      long refused = log.count(NO_REPLICATION);
       road.run("ALTER ROLE %s NOREPLICATION".formatted(CdcRoad.RELAY), DROP_CONNECTION);
-      log.await(NO_REPLICATION, refused + 1);
-      scenario.awaitCommits(MEANWHILE);
-      String state = road.rest().status(CONNECTOR).tasks().get(0).state();
+      Wait.require(
+          "the task to fail", CdcRoad.GENEROUS, () -> road.rest().status(CONNECTOR).failed());
+      assertThat(road.rest().status(CONNECTOR).traces()).contains(NO_REPLICATION, "REPLICATION");
       road.run("ALTER ROLE %s REPLICATION".formatted(CdcRoad.RELAY));
       scenario.awaitArrival();
-      return "\"%s\" while the task was %s".formatted(NO_REPLICATION, state);
+      return "the task failed with \"%s\" and restarted by itself".formatted(NO_REPLICATION);
     }
   },
 

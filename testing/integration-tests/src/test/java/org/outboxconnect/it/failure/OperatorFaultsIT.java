@@ -28,7 +28,7 @@ class OperatorFaultsIT {
   @BeforeAll
   static void createConnector() throws Exception {
     Scenario.prepare(ROAD);
-    ROAD.create(ROAD.quickConnector());
+    ROAD.create(ROAD.quickConnector().with("heartbeat.interval.ms", "500"));
   }
 
   @ParameterizedTest

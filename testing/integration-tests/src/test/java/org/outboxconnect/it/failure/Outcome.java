@@ -1,6 +1,7 @@
 package org.outboxconnect.it.failure;
 
 import java.time.Duration;
+import java.util.Map;
 
 /**
  * What a scenario came to, after nothing was found wrong.
@@ -10,5 +11,12 @@ import java.time.Duration;
  * @param repeats records beyond one for each event
  * @param inDoubt transactions whose commit broke off
  * @param silence the longest time without an arrival
+ * @param losses excused events that did not arrive
  */
-record Outcome(int committed, int rolledBack, int repeats, int inDoubt, Duration silence) {}
+record Outcome(
+    int committed,
+    int rolledBack,
+    int repeats,
+    int inDoubt,
+    Duration silence,
+    Map<Excuse.Reason, Long> losses) {}

@@ -23,6 +23,7 @@ record Plan(long seed, List<Strike> strikes, List<OutboxMode> writers) {
   private static final int WRITERS = 4;
   private static final int SHORTEST = 300;
   private static final int LONGEST = 1200;
+  private static final int QUICK = 60;
 
   /**
    * One fault.
@@ -61,22 +62,24 @@ record Plan(long seed, List<Strike> strikes, List<OutboxMode> writers) {
     return make(random, seed, modes, drawn);
   }
 
-  /**
-   * Plans of a few faults each, in which every fault of a list occurs once, in an order that is
-   * drawn.
-   */
-  static List<Plan> round(long seed, List<OutboxMode> modes, List<Fault> faults, int each) {
+  /** The first faults of a shuffled list, in quick succession. */
+  static Plan shuffled(long seed, List<OutboxMode> modes, List<Fault> faults, int number) {
     SplittableRandom random = new SplittableRandom(seed);
     List<Fault> left = new ArrayList<>(faults);
-    List<Plan> plans = new ArrayList<>();
-    while (!left.isEmpty()) {
-      List<Fault> drawn = new ArrayList<>();
-      while (drawn.size() < each && !left.isEmpty()) {
-        drawn.add(left.remove(random.nextInt(left.size())));
-      }
-      plans.add(make(random, seed, modes, drawn));
+    List<Strike> strikes = new ArrayList<>();
+    while (strikes.size() < number && !left.isEmpty()) {
+      strikes.add(new Strike(left.remove(random.nextInt(left.size())), random.nextInt(1, QUICK)));
     }
-    return plans;
+    return new Plan(seed, strikes, of(seed, modes).writers);
+  }
+
+  /**
+   * Such a plan needs an {@link Operator}, and its consumer cannot keep effects in the database.
+   */
+  boolean hasOperatorActions() {
+    return strikes.stream()
+        .anyMatch(
+            strike -> strike.fault instanceof OperatorAction || strike.fault instanceof Rewind);
   }
 
   private static Plan make(

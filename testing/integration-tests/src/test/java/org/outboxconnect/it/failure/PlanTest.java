@@ -39,17 +39,17 @@ class PlanTest {
   }
 
   @Test
-  void should_strike_with_each_fault_once_when_it_is_a_round() {
-    List<Plan> round = Plan.round(7, MODES, FAULTS, 4);
+  void should_strike_with_each_fault_once_when_shuffled() {
+    Plan plan = Plan.shuffled(7, MODES, FAULTS, 100);
 
-    assertThat(round).isEqualTo(Plan.round(7, MODES, FAULTS, 4));
-    assertThat(round).extracting(plan -> plan.strikes().size()).containsExactly(4, 4, 2);
-    assertThat(faultsOf(round)).containsExactlyInAnyOrderElementsOf(FAULTS);
-    assertThat(faultsOf(round)).isNotEqualTo(faultsOf(Plan.round(8, MODES, FAULTS, 4)));
+    assertThat(plan).isEqualTo(Plan.shuffled(7, MODES, FAULTS, 100));
+    assertThat(faultsOf(plan)).containsExactlyInAnyOrderElementsOf(FAULTS);
+    assertThat(faultsOf(plan)).isNotEqualTo(faultsOf(Plan.shuffled(8, MODES, FAULTS, 100)));
+    assertThat(faultsOf(plan)).startsWith(faultsOf(Plan.shuffled(7, MODES, FAULTS, 1)).get(0));
   }
 
-  private static List<Fault> faultsOf(List<Plan> round) {
-    return round.stream().flatMap(plan -> plan.strikes().stream()).map(Plan.Strike::fault).toList();
+  private static List<Fault> faultsOf(Plan plan) {
+    return plan.strikes().stream().map(Plan.Strike::fault).toList();
   }
 
   @Test

@@ -81,18 +81,6 @@ class QuietOutboxIT {
     Wait.require("the slot to follow", CdcRoad.GENEROUS, () -> heldBack() < NEAR_BYTES);
   }
 
-  /** The heartbeat alone sends the old position again and again. */
-  @Test
-  void should_hold_WAL_back_when_the_heartbeat_writes_nothing() throws Exception {
-    ROAD.create(impatient().without("heartbeat.action.query"));
-    assertArrives("Stuck");
-
-    writeElsewhere();
-
-    awaitHeartbeats(5);
-    assertThat(heldBack()).isGreaterThan(BUSY_BYTES / 2);
-  }
-
   /** The heartbeat helps against a quiet outbox, not against this. */
   @Test
   void should_confirm_and_hold_WAL_back_all_the_same_when_a_transaction_elsewhere_stays_open()

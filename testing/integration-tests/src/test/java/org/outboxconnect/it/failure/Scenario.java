@@ -3,7 +3,6 @@ package org.outboxconnect.it.failure;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,6 +31,8 @@ final class Scenario implements AutoCloseable {
   private final Ledger ledger = new Ledger();
   private final Load load;
   private final Consumption consumption;
+  private final Operator operator;
+  private int otherWriters;
 
   private Scenario(CdcRoad road, String name, Plan plan) {
     this.road = road;
@@ -39,7 +40,10 @@ final class Scenario implements AutoCloseable {
     this.plan = plan;
     this.database = new Database(road);
     this.load = new Load(plan, database, ledger, types(name));
-    this.consumption = new Consumption(database, road.stack().broker().bootstrapServers(), name);
+    this.consumption =
+        new Consumption(
+            database, road.stack().broker().bootstrapServers(), name, !plan.hasOperatorActions());
+    this.operator = new Operator(road, ledger, load, consumption);
   }
 
   private static List<String> types(String name) {
@@ -69,6 +73,9 @@ final class Scenario implements AutoCloseable {
     Scenario scenario = new Scenario(road, name, plan);
     scenario.consumption.start();
     scenario.load.start();
+    if (plan.hasOperatorActions()) {
+      scenario.operator.startHousekeeping();
+    }
     return scenario;
   }
 
@@ -78,6 +85,14 @@ final class Scenario implements AutoCloseable {
 
   Database database() {
     return database;
+  }
+
+  Operator operator() {
+    return operator;
+  }
+
+  Load load() {
+    return load;
   }
 
   /** Where a test tells what it has written by itself. */
@@ -99,20 +114,26 @@ final class Scenario implements AutoCloseable {
     return new EventWriter(database, ledger, mode, types(name), plan.writers().size());
   }
 
+  /** A service of this outbox with aggregates that nobody has used yet. */
+  EventWriter newWriter(OutboxMode mode, String table) {
+    int number = plan.writers().size() + ++otherWriters;
+    return new EventWriter(database, ledger, mode, types(name), number, table);
+  }
+
   /** All faults of the plan, each at its time. */
   void strikeAll() throws Exception {
     try {
       for (Plan.Strike strike : plan.strikes()) {
         awaitCommits(strike.afterEvents());
-        awaitArrival(); // a task that is just starting is a case of its own, see docs/failures.md
+        awaitArrival();
         long begin = System.nanoTime();
         String proof = strike.fault().strike(this);
         System.out.println(
-            "[failure] %s: %s (%d s)"
+            "[failure] %s: %s (%d ms)"
                 .formatted(
                     strike.fault().title(),
                     proof,
-                    Duration.ofNanos(System.nanoTime() - begin).toSeconds()));
+                    Duration.ofNanos(System.nanoTime() - begin).toMillis()));
       }
       awaitCommits(AFTERWARDS);
     } catch (Exception | AssertionError failure) {
@@ -136,13 +157,12 @@ final class Scenario implements AutoCloseable {
   /** Returns when an event that is written from now on has arrived. */
   void awaitArrival() throws Exception {
     awaitCommits(1);
-    List<Written> committed = ledger.entries().committed();
-    awaitAll("an event", PROGRESS, Set.of(committed.get(committed.size() - 1).id()));
+    awaitAll("an event", PROGRESS, Set.of(ledger.last().id()));
   }
 
   /** Records so far. */
   int arrived() {
-    return consumption.records().size();
+    return consumption.arrived();
   }
 
   /** Stops the writers, waits for what they wrote, and throws if anything is wrong. */
@@ -151,9 +171,11 @@ final class Scenario implements AutoCloseable {
     Ledger.Entries entries = ledger.entries();
     Set<UUID> last = lastOfEachAggregate(entries);
     boolean drained = awaitWhileSomethingArrives(last);
-    Set<UUID> all = new HashSet<>();
-    entries.committed().forEach(event -> all.add(event.id()));
+    Set<UUID> all = ledger.expected();
     Wait.until(STRAGGLERS, () -> hasAll(all));
+    if (plan.hasOperatorActions()) {
+      operator.requireMarkedRowsDelivered();
+    }
     consumption.close();
     requireNothing(drained ? "" : " (the last events did not arrive in time)", entries);
     Outcome outcome = outcome(entries);
@@ -176,7 +198,7 @@ final class Scenario implements AutoCloseable {
     consumption.requireHealthy();
     Checker checker = new Checker(entries);
     Optional<Difference> found = checker.delivery(consumption.records());
-    if (found.isEmpty()) {
+    if (found.isEmpty() && !plan.hasOperatorActions()) {
       found = checker.effect(consumption.effects());
     }
     if (found.isPresent()) {
@@ -188,9 +210,10 @@ final class Scenario implements AutoCloseable {
     return new Outcome(
         entries.committed().size(),
         entries.rolledBack().size(),
-        consumption.records().size() - entries.committed().size(),
+        consumption.arrived() - consumption.applied(),
         load.inDoubt(),
-        consumption.longestSilence());
+        consumption.longestSilence(),
+        new Checker(entries).losses(consumption.records()));
   }
 
   private void awaitAll(String what, Duration deadline, Set<UUID> ids) {
@@ -203,13 +226,16 @@ final class Scenario implements AutoCloseable {
 
   private static Set<UUID> lastOfEachAggregate(Ledger.Entries entries) {
     Map<Aggregate, UUID> last = new HashMap<>();
-    entries.committed().forEach(event -> last.put(event.aggregate(), event.id()));
+    entries.committed().stream()
+        .filter(event -> !entries.excused().containsKey(event.id()))
+        .forEach(event -> last.put(event.aggregate(), event.id()));
     return Set.copyOf(last.values());
   }
 
   @Override
   public void close() {
     load.close();
+    operator.close();
     consumption.close();
   }
 }

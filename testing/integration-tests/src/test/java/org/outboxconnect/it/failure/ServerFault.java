@@ -2,7 +2,6 @@ package org.outboxconnect.it.failure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.function.LongSupplier;
 import org.outboxconnect.it.cdc.CdcRoad;
 import org.outboxconnect.stack.connect.ConnectWorker;
 import org.outboxconnect.stack.kafka.KafkaBroker;
@@ -114,8 +113,6 @@ enum ServerFault implements Fault {
   /** Events that are committed while something is down. */
   private static final int MEANWHILE = 200;
 
-  private static final String RESTARTING = "Going to restart connector after";
-
   private final String title;
 
   ServerFault(String title) {
@@ -129,20 +126,17 @@ enum ServerFault implements Fault {
 
   private static String keepAway(Scenario scenario, Runnable meanwhile) throws Exception {
     TcpProxy proxy = scenario.road().stack().databaseProxy();
-    WorkerLog log = new WorkerLog(scenario.road());
-    // Debezium opens several connections in an attempt; the polling relay one, and logs the first.
-    boolean polls = scenario.road().rest().config(CdcRoad.CONNECTOR).has("park.policy");
-    LongSupplier attempts = polls ? proxy::refused : () -> log.count(RESTARTING);
-    long before = attempts.getAsLong();
+    long before = proxy.refused();
     proxy.cut();
     try {
       meanwhile.run();
-      Wait.require("three attempts", CdcRoad.GENEROUS, () -> attempts.getAsLong() >= before + 3);
+      Wait.require("several attempts", CdcRoad.GENEROUS, () -> proxy.refused() >= before + 4);
+      assertThat(scenario.road().rest().status(CdcRoad.CONNECTOR).failed()).isFalse();
     } finally {
       proxy.restore();
     }
     scenario.awaitArrival();
-    return "the connector has tried again %d times".formatted(attempts.getAsLong() - before);
+    return "%d connections were refused".formatted(proxy.refused() - before);
   }
 
   private static int cut(Scenario scenario, TcpProxy proxy) {

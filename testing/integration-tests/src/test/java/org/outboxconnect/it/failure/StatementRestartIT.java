@@ -61,18 +61,14 @@ class StatementRestartIT {
     restartBehindEachRow(statement);
   }
 
-  /**
-   * All rows of a COPY share one position; Debezium 3.7.0 takes the rest of a group for delivered
-   * when only its first row was (debezium/dbz#1554).
-   */
+  /** All rows of a COPY share one LSN (debezium/dbz#1554), so an LSN alone cannot resume it. */
   @Test
-  void should_lose_rows_when_they_came_by_copy_and_the_task_begins_anew_behind_the_first()
+  void should_deliver_every_row_when_they_came_by_copy_and_the_task_restarts_after_the_first()
       throws Exception {
     try (Run run = new Run(Statement.COPY)) {
       List<UUID> ids = run.restartBehind(1);
 
-      List<UUID> arrived = List.of(ids.get(0), ids.get(ROWS)); // the last one came by itself
-      assertThat(run.delivered(2)).isEqualTo(arrived);
+      assertThat(run.delivered(ids.size())).isEqualTo(ids);
     }
   }
 

@@ -52,18 +52,6 @@ class UnusualLoadIT {
   }
 
   @Test
-  @Tag("soak")
-  void should_deliver_everything_in_order_when_writers_of_all_modes_meet_kills() throws Exception {
-    Plan plan =
-        Plan.of(Plan.seedOr(7), ALL_MODES, ServerFault.WORKER_KILLED, ServerFault.POSTGRES_KILLED);
-
-    Outcome outcome = Scenario.run(ROAD, "modes", plan);
-
-    assertThat(plan.writers()).contains(OutboxMode.WAL_MESSAGE);
-    assertThat(outcome.rolledBack()).isPositive();
-  }
-
-  @Test
   void should_deliver_the_good_in_order_and_take_the_bad_aside_when_rows_are_mixed()
       throws Exception {
     BadRows badRows = new BadRows();

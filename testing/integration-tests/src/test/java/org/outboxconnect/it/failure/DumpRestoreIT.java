@@ -1,0 +1,88 @@
+package org.outboxconnect.it.failure;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.client.OutboxMode;
+import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.ReadmeCommands;
+import org.outboxconnect.it.cdc.TopicReader;
+import org.outboxconnect.stack.process.Wait;
+import org.outboxconnect.testing.RequiredTool;
+
+/** On PostgreSQL 14, because pg_dump cannot read a server that is newer than itself. */
+@Tag("ci")
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class DumpRestoreIT {
+
+  @RegisterExtension
+  static final CdcRoad ROAD = new CdcRoad(stack -> Operator.stack(stack).postgres(14));
+
+  /** A newer pg_dump writes two options that PostgreSQL 14 does not know. */
+  private static final String DUMP_AND_RESTORE =
+      """
+      pg_dump --create --clean -f '%1$s' &&
+      sed '/^SET transaction_timeout/d; s/ LOCALE_PROVIDER = libc//' '%1$s' |
+      psql -v ON_ERROR_STOP=1 -d postgres
+      """;
+
+  private final List<String> written = new ArrayList<>();
+
+  @Test
+  @RequiredTool("pg_dump")
+  void should_deliver_dumped_rows_and_new_events(@TempDir Path folder) throws Exception {
+    ROAD.create(Operator.connector(ROAD, Operator.DEFAULT_PRESET));
+    try (TopicReader reader = ROAD.reader("Order.events")) {
+      write(OutboxMode.TRANSIENT, 5);
+      reader.await(5);
+      ROAD.stack().databaseProxy().cut();
+      await("SELECT 1 FROM pg_replication_slots WHERE NOT active");
+      write(OutboxMode.RETAINED, 5);
+
+      ReadmeCommands.run(ROAD, DUMP_AND_RESTORE.formatted(folder.resolve("dump.sql")));
+      assertThat(ROAD.texts("SELECT 1 FROM pg_replication_slots")).isEmpty();
+      ROAD.stack().databaseProxy().restore();
+      write(OutboxMode.TRANSIENT, 25);
+      ReadmeCommands.run(
+          ROAD,
+          "psql -v ON_ERROR_STOP=1 -f schema/recovery/repair_slot.sql"
+              + " -f schema/admin/2_publication.sql -f schema/admin/3_slot.sql");
+      await("SELECT 1 FROM outbox_status WHERE fallback_rows = 0 AND problem ~ 'Resend'");
+      ReadmeCommands.run(ROAD, "psql -v ON_ERROR_STOP=1 -f schema/recovery/resend.sql");
+
+      assertThat(reader.await(written.size()))
+          .extracting(record -> TopicReader.header(record, "eventId"))
+          .containsExactlyInAnyOrderElementsOf(written);
+      await("SELECT 1 FROM outbox_status WHERE problem IS NULL AND possible_gap IS NOT NULL");
+    }
+  }
+
+  private void write(OutboxMode mode, int count) throws SQLException {
+    List<OutboxEvent> events =
+        IntStream.range(0, count)
+            .mapToObj(n -> OutboxEvent.of("Order", "one", "Happened", "{}"))
+            .toList();
+    try (Connection service = ROAD.service()) {
+      OutboxWriter.builder().mode(mode).build().appendAll(service, events);
+      service.commit();
+    }
+    events.forEach(event -> written.add(event.id().toString()));
+  }
+
+  private static void await(String query) {
+    Wait.require(query, CdcRoad.GENEROUS, () -> !ROAD.texts(query).isEmpty());
+  }
+}

@@ -1,0 +1,68 @@
+package org.outboxconnect.it.failure;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.outboxconnect.client.OutboxMode;
+import org.outboxconnect.it.cdc.CdcRoad;
+
+/**
+ * Operator actions and crashes in shuffled rounds, while services write in all modes. {@code
+ * -Dfailure.faults} is their number, and {@code -Dfailure.seed} the seed of the first round. Two
+ * test classes take half of them each, so that they can run at the same time.
+ */
+final class MixedSoak {
+
+  private static final List<OutboxMode> MODES = List.of(OutboxMode.values());
+  private static final int FAULTS = Integer.getInteger("failure.faults", 200);
+
+  private MixedSoak() {}
+
+  /** Every kind at least once: 50 faults. */
+  private static List<Fault> round() {
+    List<Fault> round = new ArrayList<>(Rewind.all());
+    round.addAll(List.of(ServerFault.values()));
+    round.addAll(List.of(OperatorFault.values()));
+    round.remove(OperatorFault.TASK_RESTARTED); // takes as long as half a round
+    round.addAll(List.of(OperatorAction.values()));
+    round.addAll(List.of(OperatorAction.values()));
+    round.addAll(
+        List.of(
+            ServerFault.POSTGRES_KILLED, ServerFault.POSTGRES_RESTARTED, OperatorFault.STOPPED));
+    return round;
+  }
+
+  /** Runs the even or the odd rounds. */
+  static void run(CdcRoad road, int half) throws Exception {
+    int faults = (FAULTS + half) / 2;
+    Scenario.prepare(road);
+    road.create(Operator.connector(road, Operator.DEFAULT_PRESET));
+    long begin = System.nanoTime();
+    Map<String, Integer> struck = new TreeMap<>();
+    Map<Excuse.Reason, Long> losses = new TreeMap<>();
+    long events = 0;
+    int left = faults;
+    for (long seed = Plan.seedOr(1000) + half; left > 0; seed += 2) {
+      road.run("TRUNCATE transactions");
+      Plan plan = Plan.shuffled(seed, MODES, round(), left);
+      Outcome outcome = Scenario.run(road, "soak-" + seed, plan);
+      assertThat(outcome.rolledBack()).isPositive();
+      plan.strikes().forEach(strike -> struck.merge(strike.fault().title(), 1, Integer::sum));
+      outcome.losses().forEach((reason, count) -> losses.merge(reason, count, Long::sum));
+      events += outcome.committed();
+      left -= plan.strikes().size();
+    }
+    System.out.printf(
+        "[failure] soak on %d: %d faults in %d s, %d events, reported losses %s, faults %s%n",
+        road.stack().postgres().major(),
+        faults,
+        Duration.ofNanos(System.nanoTime() - begin).toSeconds(),
+        events,
+        losses,
+        struck);
+  }
+}

@@ -1,0 +1,22 @@
+package org.outboxconnect.it.failure;
+
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.outboxconnect.it.cdc.CdcRoad;
+
+/** Half of {@link MixedSoak}. */
+@Tag("soak")
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class MixedSoakOn17IT {
+
+  @RegisterExtension
+  static final CdcRoad ROAD = new CdcRoad(stack -> Operator.stack(stack).postgres(17));
+
+  @Test
+  void should_lose_no_event_silently() throws Exception {
+    MixedSoak.run(ROAD, 1);
+  }
+}
