@@ -67,9 +67,10 @@ public final class OutboxMessage<R extends ConnectRecord<R>>
       transformation: `messages-converted-total` (went on as a row) and `records-passed-total` \
       (passed on unchanged).
 
-      The connector needs `binary.handling.mode=bytes`: with another mode the first message fails \
-      the task, whose text says so. It also needs `message.prefix.include.list=outbox\\\\..*`, \
-      which leaves out heartbeats and the messages of others; Debezium ignores case there.
+      `OutboxCdcSource` needs no further settings. Debezium's own class needs \
+      `binary.handling.mode=bytes`, or the first message fails the task. It also needs \
+      `message.prefix.include.list=outbox\\\\..*`, which excludes other applications' messages; \
+      Debezium ignores case there.
       """;
 
   static final ConfigDef CONFIG_DEF = new ConfigDef();
