@@ -81,7 +81,7 @@ debezium:
   event.converting.failure.handling.mode: With `warn` or `skip`, column values are lost.
   transforms.outbox.table.field.event.id: The outbox column that holds the event ID.
   transforms.outbox.table.field.event.payload: The outbox column that becomes the record value.
-  transforms.outbox.table.expand.json.payload: Expansion guesses types, drops members and fails on ordinary payloads.
+  transforms.outbox.table.expand.json.payload: Expansion guesses types, drops members and turns ordinary payloads into quoted strings.
   transforms.outbox.table.op.invalid.behavior: Updating an event is a mistake. The default only logs and drops the update.
 polling:
   name: Differs from the name of the CDC connector, so that both can exist in one Connect cluster.

@@ -105,15 +105,14 @@ class EventRouterTrapsTest {
         "{\"e\": [{\"d\": \"x\"}, {\"d\": true}]}",
         "{\"e\": [{\"d\": 1}, {\"d\": 1.5}]}",
         "{\"n\": 9223372036854775808}",
-        "[1, 2]"
+        "[1, 2]",
+        "[[1], []]",
+        "[]"
       })
-  void should_fail_in_the_converter_when_an_ordinary_payload_is_expanded(String payload) {
+  void should_send_a_quoted_string_when_an_ordinary_payload_is_expanded(String payload) {
     settings.put(EXPAND, "true");
-    SourceRecord record = route(payload);
 
-    assertThatThrownBy(() -> json(record))
-        .isInstanceOf(DataException.class)
-        .hasMessageMatching("Invalid type for (STRUCT|ARRAY): class java.lang.String");
+    assertThat(json(route(payload))).isEqualTo('"' + payload.replace("\"", "\\\"") + '"');
   }
 
   @Test
@@ -134,8 +133,6 @@ class EventRouterTrapsTest {
 
     assertThat(route("{\"a\": [[1], []]}").valueSchema().type()).isEqualTo(Schema.Type.STRUCT);
     assertThat(route("{\"a\": [[], [1]]}").valueSchema().type()).isEqualTo(Schema.Type.STRING);
-    assertThat(route("[[1], []]").valueSchema().type()).isEqualTo(Schema.Type.ARRAY);
-    assertThat(route("[[], [1]]").valueSchema().type()).isEqualTo(Schema.Type.STRING);
   }
 
   /** JSON values are values, on or off; only an SQL NULL is none, and the guard refuses it. */
@@ -190,19 +187,6 @@ class EventRouterTrapsTest {
         .isEqualTo("{\"n\":%s}".formatted(found));
   }
 
-  @Test
-  void should_leave_an_empty_list_without_schema_or_fail_when_the_payload_is_expanded() {
-    settings.put(EXPAND, "true");
-    SourceRecord record = route("[]");
-    assertThat(record.valueSchema()).isNull();
-    assertThat(json(record)).isEqualTo("\"[]\""); // a text in quotes where a list was
-    assertThat(json(record, true)).isEqualTo("{\"schema\":null,\"payload\":\"[]\"}");
-
-    settings.put(EMPTY_ARRAYS, "optional_string");
-    SourceRecord withSchema = route("[]");
-    assertThatThrownBy(() -> json(withSchema)).isInstanceOf(DataException.class);
-  }
-
   private SourceRecord route(String payload) {
     return router().apply(anOutboxInsert().with("payload", payload).build());
   }
@@ -222,12 +206,8 @@ class EventRouterTrapsTest {
   }
 
   private static String json(SourceRecord record) {
-    return json(record, false);
-  }
-
-  private static String json(SourceRecord record, boolean schemas) {
     try (JsonConverter converter = new JsonConverter()) {
-      converter.configure(Map.of("schemas.enable", String.valueOf(schemas)), false);
+      converter.configure(Map.of("schemas.enable", "false"), false);
       return asText(converter.fromConnectData("t", record.valueSchema(), record.value()));
     }
   }

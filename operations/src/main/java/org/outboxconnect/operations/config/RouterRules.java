@@ -20,7 +20,7 @@ final class RouterRules {
           refused("payload-expansion")
               .because(
                   "types are guessed per record: members vanish, the topic changes between object and text,"
-                      + " and ordinary payloads fail the task")
+                      + " and ordinary payloads become quoted strings or fail the task")
               .fix("set table.expand.json.payload=false and value.converter to StringConverter")
               .seen(
                   "measured on Debezium 3.7.0: {\"items\":[{\"price\":10},{\"price\":10.5}]} fails")
