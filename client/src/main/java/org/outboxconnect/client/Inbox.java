@@ -42,16 +42,16 @@ public final class Inbox {
   private static final int MAX_NAME_LENGTH = 200;
   private static final String INSERT = "INSERT INTO inbox (consumer, message_id) VALUES (?, ?)";
   private static final String ON_CONFLICT = " ON CONFLICT (consumer, message_id) DO NOTHING";
-  private static final String SQL =
-      "%s RETURNING %s, %s"
-          .formatted(INSERT + ON_CONFLICT, InboxChecks.TABLE_IDENTITY, Durability.EXPRESSION);
+  private static final InboxChecks.Sql SQL =
+      InboxChecks.Sql.of(INSERT + ON_CONFLICT + " RETURNING %s, " + Durability.EXPRESSION);
 
-  // The INSERT of no rows fails if the key is missing, which inbox_record would not notice.
-  private static final String LIST_SQL =
-      """
-      WITH needs_key AS (INSERT INTO inbox (consumer, message_id) SELECT NULL, NULL WHERE false %s)
-      SELECT %s, ARRAY(SELECT * FROM inbox_record(?::text, ?::uuid[])), %s"""
-          .formatted(ON_CONFLICT, InboxChecks.TABLE_IDENTITY, Durability.EXPRESSION);
+  // The INSERT of no rows fails if the key is missing, which the inbox_record of V5 would not notice.
+  private static final InboxChecks.Sql LIST_SQL =
+      InboxChecks.Sql.of(
+          """
+          WITH needs_key AS (INSERT INTO inbox (consumer, message_id) SELECT NULL, NULL WHERE false %s)
+          SELECT %%s, ARRAY(SELECT * FROM inbox_record(?::text, ?::uuid[])), %s"""
+              .formatted(ON_CONFLICT, Durability.EXPRESSION));
 
   private final String consumer;
   private final InboxChecks checks = new InboxChecks();
@@ -115,12 +115,12 @@ public final class Inbox {
 
   private InboxOutcome insert(Connection connection, UUID messageId, String what)
       throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(SQL)) {
+    try (PreparedStatement statement = connection.prepareStatement(checks.choose(SQL))) {
       statement.setString(1, consumer);
       statement.setObject(2, messageId);
       try (ResultSet row = statement.executeQuery()) {
         if (row.next()) {
-          checks.checkIfDue(connection, row.getString(1), what);
+          checks.verify(connection, row, what);
           return InboxOutcome.FIRST_TIME;
         }
       }
@@ -182,14 +182,14 @@ public final class Inbox {
       return List.of();
     }
     Set<UUID> fresh = new LinkedHashSet<>(ids); // mostly sorted already, which the server likes
-    try (PreparedStatement statement = connection.prepareStatement(LIST_SQL)) {
+    try (PreparedStatement statement = connection.prepareStatement(checks.choose(LIST_SQL))) {
       statement.setString(1, consumer);
       statement.setArray(2, connection.createArrayOf("uuid", fresh.toArray()));
       try (ResultSet row = statement.executeQuery()) {
         row.next();
-        Object[] duplicates = (Object[]) row.getArray(2).getArray();
+        Object[] duplicates = (Object[]) row.getArray(3).getArray();
         if (duplicates.length == 0) {
-          checks.checkIfDue(connection, row.getString(1), what);
+          checks.verify(connection, row, what);
         } else {
           checks.check(connection, what); // inbox_record takes any conflict for a duplicate
         }

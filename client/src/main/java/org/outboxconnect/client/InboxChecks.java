@@ -1,6 +1,7 @@
 package org.outboxconnect.client;
 
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -17,7 +18,7 @@ import org.outboxconnect.client.internal.InboxDefect;
 final class InboxChecks {
 
   /** An SQL expression that differs between servers, databases, schemas and table rewrites. */
-  static final String TABLE_IDENTITY =
+  private static final String TABLE_IDENTITY =
       """
       pg_catalog.concat_ws(' ', pg_catalog.pg_postmaster_start_time(), pg_catalog.current_database(),
         'inbox'::regclass::oid, pg_catalog.pg_relation_filenode('inbox'))""";
@@ -30,18 +31,35 @@ final class InboxChecks {
   private volatile long expiresAt = System.nanoTime();
 
   /**
-   * Checks the table unless that was done recently.
-   *
-   * @param table the value of {@link #TABLE_IDENTITY}
+   * A statement that returns {@link #TABLE_IDENTITY} and whether it found the table sound. Only its
+   * second form looks, which saves the round trip of a separate check.
    */
-  void checkIfDue(Connection connection, String table, String what) throws SQLException {
+  record Sql(String plain, String checking) {
+    /** The template has one {@code %s} for those two columns. */
+    static Sql of(String template) {
+      return new Sql(
+          template.formatted(TABLE_IDENTITY + ", false"),
+          template.formatted(TABLE_IDENTITY + ", " + InboxDefect.IS_ABSENT));
+    }
+  }
+
+  /** The form of the statement to run now. */
+  String choose(Sql sql) {
     long now = System.nanoTime();
     if (now - expiresAt >= 0) {
       checkedTables.clear();
       expiresAt = now + INTERVAL.toNanos();
     }
+    return checkedTables.isEmpty() ? sql.checking : sql.plain;
+  }
+
+  /** Checks the table, unless this row of a {@link Sql} or a recent one found it sound. */
+  void verify(Connection connection, ResultSet row, String what) throws SQLException {
+    String table = row.getString(1);
     if (!checkedTables.contains(table)) {
-      check(connection, what);
+      if (!row.getBoolean(2)) {
+        check(connection, what);
+      }
       checkedTables.add(table);
     }
   }

@@ -54,6 +54,9 @@ public enum InboxDefect {
         WHERE indrelid = relation AND (indisunique OR indisexclusion)
         OFFSET 0) AS indexes ON true""";
 
+  /** An SQL expression that is true if the table has no defect. */
+  public static final String IS_ABSENT = "(%s) IS NULL".formatted(QUERY);
+
   private final String problem;
   private final String remedy;
 
