@@ -22,10 +22,14 @@ final class TopicIdentities implements AutoCloseable {
   private static final Duration INTERVAL = Duration.ofSeconds(2);
   private static final Duration MAX_WAIT = Duration.ofMillis(250);
 
+  /** An offset that is used or committed before the first answer cannot be verified. */
+  private static final Duration FIRST_WAIT = Duration.ofSeconds(5);
+
   private final Admin admin;
   private final List<String> topics;
   private @Nullable CompletableFuture<Map<String, TopicIdentity>> pending;
   private long dueAt = System.nanoTime();
+  private Duration nextWait = MAX_WAIT;
 
   TopicIdentities(Settings settings) {
     admin = KafkaFacts.admin(settings.kafka().consumer());
@@ -36,6 +40,7 @@ final class TopicIdentities implements AutoCloseable {
   void expire() {
     pending = null;
     dueAt = System.nanoTime();
+    nextWait = FIRST_WAIT;
   }
 
   /**
@@ -50,7 +55,8 @@ final class TopicIdentities implements AutoCloseable {
       }
       pending = request();
       dueAt = System.nanoTime() + INTERVAL.toNanos();
-      waitNanos = MAX_WAIT.toNanos();
+      waitNanos = nextWait.toNanos();
+      nextWait = MAX_WAIT;
     }
     try {
       Map<String, TopicIdentity> answer = pending.get(waitNanos, TimeUnit.NANOSECONDS);

@@ -206,7 +206,7 @@ class GroupIT {
     Wait.require(
         "the partitions to be taken",
         Scene.PATIENCE,
-        () -> rebalances.contains(lost ? "lost 4" : "-4"));
+        () -> rebalances.containsAll(lost ? List.of("lost 4", "+2") : List.of("-4")));
     goOn.countDown();
     scene.awaitCommitted(1);
 
