@@ -19,6 +19,8 @@ DECLARE
   home regnamespace;
   registered record;
   heartbeat regclass;
+  registry regclass;
+  other regclass;
   publication pg_catalog.pg_publication;
   name text;
   filter text;
@@ -47,6 +49,7 @@ BEGIN
     publication_name := coalesce(publication_name, registered.publication_name);
     shards := coalesce(shards, registered.shards);
     heartbeat := to_regclass(home || '.outbox_heartbeat');
+    registry := to_regclass(home || '.outbox_shards');
   END LOOP;
   publication_name := coalesce(publication_name, 'outbox');
   shards := coalesce(shards, 1);
@@ -102,8 +105,8 @@ BEGIN
     ELSIF NOT publication.pubinsert OR publication.pubupdate OR publication.pubdelete OR publication.pubtruncate THEN
       RAISE EXCEPTION USING
         ERRCODE = 'object_not_in_prerequisite_state',
-        MESSAGE = format('Publication "%s" exists, but does not publish inserts, and only inserts, of %s.', name, outbox),
-        HINT = format('Stop the connector, then ALTER PUBLICATION %I SET (publish = ''insert''). Do not drop it: that can make its slot undecodable.', name);
+        MESSAGE = format('Publication "%s" exists, but must publish only inserts for %s: its setting publish is not ''insert''.', name, outbox),
+        HINT = format('Run ALTER PUBLICATION %I SET (publish = ''insert''), then this file again. Do not drop it: that can make its slot undecodable.', name);
     ELSIF is_partitioned AND NOT publication.pubviaroot THEN
       RAISE EXCEPTION USING
         ERRCODE = 'object_not_in_prerequisite_state',
@@ -122,6 +125,19 @@ BEGIN
     ELSIF NOT publication.puballtables
           AND NOT EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = publication.oid AND prrelid = outbox) THEN
       EXECUTE format('ALTER PUBLICATION %I ADD TABLE %s %s%s', name, outbox, columns, ' WHERE ' || filter);
+    END IF;
+
+    -- After the publication was dropped, one run restores every outbox that OutboxCdcSource had read through it.
+    IF has_table_privilege(registry, 'SELECT') THEN
+      FOR other IN EXECUTE format(
+        'SELECT outbox_table FROM %s JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_publication AS p ON pubname = $1
+         WHERE relay = ''cdc'' AND publication_name = $1 AND shards = $2 AND pg_has_role(relowner, ''USAGE'')
+           AND NOT puballtables AND (pubviaroot OR relkind = ''r'')
+           AND NOT EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = p.oid AND prrelid = class.oid)', registry)
+        USING name, shards
+      LOOP
+        EXECUTE format('ALTER PUBLICATION %I ADD TABLE %s %s%s', name, other, columns, ' WHERE ' || filter);
+      END LOOP;
     END IF;
 
     IF heartbeat IS NOT NULL AND NOT EXISTS (

@@ -87,18 +87,18 @@ $function$;
 
 COMMENT ON FUNCTION outbox_note_gap(text, text) IS 'Private: records a possible gap for the outboxes of a slot.';
 
-CREATE FUNCTION outbox_clear_gap(outbox regclass DEFAULT 'outbox') RETURNS boolean
+CREATE FUNCTION outbox_clear_gap(outbox regclass DEFAULT NULL) RETURNS boolean
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
 BEGIN
   UPDATE outbox_home.outbox_registry SET possible_gap = NULL, possible_gap_at = NULL
-  WHERE outbox_table = outbox AND possible_gap IS NOT NULL;
+  WHERE (outbox_table = outbox OR outbox IS NULL) AND possible_gap IS NOT NULL;
   RETURN FOUND;
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_clear_gap(regclass) IS 'Acknowledges the possible gap that outbox_status shows. Returns whether there was one.';
+COMMENT ON FUNCTION outbox_clear_gap(regclass) IS 'Acknowledges the possible gap that outbox_status shows for an outbox, or for all outboxes. Returns whether there was one.';
 
 -- Reads the slot before the relay's record, because the relay writes them in the opposite order.
 CREATE FUNCTION outbox_slot_skip(slot text) RETURNS text

@@ -11,7 +11,7 @@
 CREATE TABLE outbox_heartbeat (
   slot_name         text        NOT NULL,
   beat_at           timestamptz NOT NULL,
-  lsn               pg_lsn      NOT NULL,
+  lsn               bigint      NOT NULL, -- Debezium logs a warning for each pg_lsn column
   system_identifier bigint      NOT NULL,
 
   CONSTRAINT outbox_heartbeat_pkey PRIMARY KEY (slot_name, beat_at, lsn)
@@ -32,7 +32,7 @@ AS $function$
   FROM outbox_home.outbox_heartbeat AS beat
   JOIN pg_control_system() AS server USING (system_identifier)
   JOIN pg_replication_slots AS s ON s.slot_name = slot AND s.database = current_database()
-  WHERE beat.slot_name = slot AND beat.lsn <= s.confirmed_flush_lsn
+  WHERE beat.slot_name = slot AND beat.lsn <= s.confirmed_flush_lsn - '0/0'
 $function$;
 
 COMMENT ON FUNCTION outbox_read_until(text) IS 'Private: the time of the newest heartbeat that a slot has confirmed.';
@@ -52,7 +52,7 @@ BEGIN
   END IF;
   DELETE FROM outbox_home.outbox_heartbeat WHERE slot_name = slot AND beat_at < read_until;
   INSERT INTO outbox_home.outbox_heartbeat (slot_name, beat_at, lsn, system_identifier)
-  SELECT slot, clock_timestamp(), pg_current_wal_insert_lsn(), system_identifier FROM pg_control_system()
+  SELECT slot, clock_timestamp(), pg_current_wal_insert_lsn() - '0/0', system_identifier FROM pg_control_system()
   ON CONFLICT DO NOTHING;
 END
 $function$;
@@ -397,7 +397,7 @@ BEGIN
         AND EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = shard.slot_name AND s.database = current_database())
       LIMIT 1);
   ELSIF (outbox_home.outbox_entry(outbox)).retired_after IS NOT NULL THEN
-    RETURN format('Events of %s stay in the table, because its slot has been retired. Run admin/3_slot.sql to resume CDC.', outbox);
+    RETURN format('Events of %s stay in the table, because its slot has been retired. Run admin/2_publication.sql and admin/3_slot.sql for it to resume CDC.', outbox);
   END IF;
   obstacle := outbox_home.outbox_relay_obstacle(outbox, NULL::name, NULL::name, NULL::integer);
   IF obstacle IS NOT NULL THEN
@@ -405,6 +405,12 @@ BEGIN
     EXECUTE format('SELECT (SELECT min(position) FROM %s WHERE published_at IS NULL) IS NOT NULL', outbox) INTO is_used;
     RETURN CASE WHEN is_used OR relay = 'cdc' OR EXISTS (SELECT FROM pg_publication_rel WHERE prrelid = outbox) THEN format(
       'Events of %s stay in the table, because %s. Follow docs/operations/slot-recovery.md.', outbox, obstacle) END;
+  END IF;
+  IF relay = 'cdc' AND EXISTS (
+    SELECT FROM outbox_home.outbox_shards
+    WHERE outbox_table = outbox AND NOT outbox_home.outbox_is_published($name$outbox_home.outbox_heartbeat$name$::regclass, publication_name))
+  THEN
+    RETURN format('The connector of %s cannot run, because its publication lacks outbox_heartbeat. Run admin/2_publication.sql.', outbox);
   END IF;
   missed := outbox_home.outbox_missed_rows(outbox);
   RETURN CASE WHEN missed > 0 THEN format(

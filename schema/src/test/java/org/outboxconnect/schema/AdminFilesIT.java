@@ -91,8 +91,8 @@ class AdminFilesIT {
     database.run("CREATE PUBLICATION outbox FOR TABLE outbox");
 
     assertThatThrownBy(() -> SchemaScripts.ADMIN.apply(database.admin()))
-        .hasMessageContaining("does not publish inserts, and only inserts, of public.outbox")
-        .hasMessageContaining("Hint: Stop the connector");
+        .hasMessageContaining("must publish only inserts for public.outbox")
+        .hasMessageContaining("Hint: Run ALTER PUBLICATION outbox SET (publish = 'insert')");
   }
 
   @Test

@@ -136,7 +136,7 @@ class MarkBaselineIT {
     append("unpublished");
     assertThat(mark()).isZero();
     SchemaScripts.ADMIN.apply(database.admin());
-    skipWhatIsInTheWal();
+    database.repairSlot();
     mark();
     append("after");
 
@@ -151,7 +151,7 @@ class MarkBaselineIT {
     database.run("DROP PUBLICATION outbox");
     append("unpublished");
     SchemaScripts.ADMIN.apply(database.admin());
-    skipWhatIsInTheWal();
+    database.repairSlot();
     mark();
     append("after");
 
@@ -230,11 +230,6 @@ class MarkBaselineIT {
                 + " exist in database %s.",
             database.name())
         .hasMessageContaining("Hint: Run admin/3_slot.sql");
-  }
-
-  /** From 18 on the relay does it by itself; before, it stops there until somebody does. */
-  private void skipWhatIsInTheWal() throws SQLException {
-    database.run("SELECT pg_replication_slot_advance('outbox', pg_current_wal_lsn())");
   }
 
   private int mark() throws SQLException {

@@ -145,6 +145,7 @@ class OutboxCreateIT {
     database.run("ALTER PUBLICATION outbox SET (publish = 'update')");
     Event.call(database.admin(), "events_write", anEvent().withPayload("3"));
     database.run("DROP PUBLICATION outbox", "CREATE PUBLICATION outbox FOR ALL TABLES");
+    database.repairSlot();
     Event.call(database.admin(), "events_write", anEvent().withPayload("4"));
 
     assertThat(database.texts("SELECT payload FROM events ORDER BY position"))
@@ -203,6 +204,7 @@ class OutboxCreateIT {
         "SELECT outbox_create('%s', '%s', '%s', '%s')".formatted(schema, table, slot, publication),
         "CREATE PUBLICATION %s FOR TABLE %s.%s WITH (publish = 'insert')"
             .formatted(publication, schema, table),
-        "SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(slot));
+        "SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(slot),
+        "SELECT outbox_slot_made('%s', '%s')".formatted(slot, publication));
   }
 }

@@ -54,11 +54,11 @@ class ReadmeIT {
 
   /** The only block that needs what stands further down. */
   private static int setUpFirst(Block one, Block other) {
-    return Boolean.compare(countsRows(one), countsRows(other));
+    return Boolean.compare(checksTheSetUp(one), checksTheSetUp(other));
   }
 
-  private static boolean countsRows(Block block) {
-    return block.code().startsWith("SELECT count(*)");
+  private static boolean checksTheSetUp(Block block) {
+    return block.code().startsWith("SELECT outbox_relay_obstacle");
   }
 
   private static void run(Shell shell, Block block) throws Exception {

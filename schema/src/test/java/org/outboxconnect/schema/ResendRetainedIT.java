@@ -108,6 +108,7 @@ class ResendRetainedIT {
     database.run("DROP PUBLICATION outbox");
     append("1");
     SchemaScripts.ADMIN.apply(database.admin());
+    database.repairSlot();
 
     assertThat(database.texts(RESEND)).containsExactly("1");
   }

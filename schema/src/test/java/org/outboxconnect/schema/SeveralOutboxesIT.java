@@ -68,6 +68,21 @@ class SeveralOutboxesIT {
   }
 
   @Test
+  void should_restore_every_cdc_outbox_of_a_dropped_publication_in_one_run() throws Exception {
+    SchemaScripts.ADMIN.apply(database.admin());
+    database.run(
+        "SELECT outbox_create('public', name) FROM unnest('{relayed, polled, unused}'::text[]) AS name",
+        "SELECT outbox_set_relay('cdc', outbox => 'relayed')",
+        "SELECT outbox_set_relay('polling', outbox => 'polled')",
+        "DROP PUBLICATION outbox");
+
+    SchemaScripts.ADMIN.apply(database.admin());
+
+    assertThat(database.texts("SELECT tablename FROM pg_publication_tables ORDER BY 1"))
+        .containsExactly("outbox", "outbox_heartbeat", "relayed");
+  }
+
+  @Test
   void should_make_a_slot_and_a_publication_of_their_own_when_settings_name_them()
       throws Exception {
     SchemaScripts.ADMIN.apply(database.admin());

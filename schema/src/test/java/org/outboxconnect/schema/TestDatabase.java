@@ -89,6 +89,13 @@ final class TestDatabase implements AutoCloseable {
     DecodedInserts.next(admin);
   }
 
+  /** Has the effect of repair_slot.sql after the publication was recreated, without psql. */
+  void repairSlot() throws SQLException {
+    run(
+        "SELECT pg_replication_slot_advance('outbox', pg_current_wal_lsn())",
+        "SELECT outbox_end_repair('outbox', 'outbox')");
+  }
+
   /** Drops all slots of this database. */
   void dropSlot() throws SQLException {
     run(
