@@ -10,6 +10,7 @@ import org.apache.kafka.connect.connector.Task;
 import org.apache.kafka.connect.source.ExactlyOnceSupport;
 import org.apache.kafka.connect.source.SourceConnector;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.MaskedErrors;
 import org.outboxconnect.connect.internal.cdc.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.CdcTask;
 import org.outboxconnect.connect.internal.cdc.CdcValidation;
@@ -89,7 +90,7 @@ public final class OutboxCdcSource extends SourceConnector {
 
   @Override
   public Config validate(Map<String, String> settings) {
-    return CdcValidation.validate(settings);
+    return MaskedErrors.explain(CdcValidation.validate(settings));
   }
 
   @Override

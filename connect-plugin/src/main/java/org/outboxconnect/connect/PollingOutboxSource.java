@@ -15,6 +15,7 @@ import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.ExactlyOnceSupport;
 import org.apache.kafka.connect.source.SourceConnector;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.MaskedErrors;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
 
 /**
@@ -123,7 +124,7 @@ public final class PollingOutboxSource extends SourceConnector {
     if (result.configValues().stream().allMatch(value -> value.errorMessages().isEmpty())) {
       problems(given).forEach(problem -> report(problem, result.configValues()));
     }
-    return result;
+    return MaskedErrors.explain(result);
   }
 
   private static List<Problem> problems(Map<String, String> given) {

@@ -26,7 +26,13 @@ record Problem(String key, String text) {
           default ->
               concernsTable(failure) ? PollingConfig.TABLE_CONFIG : DatabaseSettings.HOST_CONFIG;
         };
-    String hint = state.equals("08P01") ? POOLER : "";
+    String hint =
+        switch (state) {
+          case "08P01" -> POOLER;
+          case "28P01" -> " [Hint: check the role and its password]";
+          case "28000" -> " [Hint: check the role and pg_hba.conf]";
+          default -> "";
+        };
     return new Problem(key, "%s (SQLSTATE %s)%s".formatted(failure.getMessage(), state, hint));
   }
 

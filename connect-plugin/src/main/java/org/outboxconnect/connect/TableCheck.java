@@ -146,7 +146,7 @@ final class TableCheck {
         ? List.of()
         : List.of(
             problem(
-                "No table %s that the login may read and write. [Hint: SELECT outbox_create_polling(%s); then run schema/admin/1_roles.sql]"
+                "No table %s that the login may read and write. [Hint: if it is missing, SELECT outbox_create_polling(%s); then run schema/admin/1_roles.sql, and make the login a member of outbox_poller]"
                     .formatted(table.parked(), "'" + table.name() + "'")));
   }
 

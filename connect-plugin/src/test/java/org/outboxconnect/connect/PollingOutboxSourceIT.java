@@ -150,10 +150,9 @@ class PollingOutboxSourceIT {
       settings.put("database.port", Integer.toString(bouncer.port()));
 
       assertThat(faults(settings))
-          .singleElement()
-          .asString()
-          .startsWith("database.hostname: ")
-          .contains("pooler");
+          .satisfiesExactly(
+              fault -> assertThat(fault).startsWith("database.hostname: ").contains("pooler"),
+              fault -> assertThat(fault).startsWith("connector.class: ").contains("[Hint: "));
     }
   }
 

@@ -31,7 +31,8 @@ class ReferencePagesTest {
             OutboxCdcSource.class,
             "Source connector",
             OutboxCdcSource.OVERVIEW_DOC,
-            new OutboxCdcSource().config()));
+            new OutboxCdcSource().config(),
+            "Other keys are passed to Debezium. A key that looks like a misspelling of a known one is refused."));
   }
 
   @ParameterizedTest

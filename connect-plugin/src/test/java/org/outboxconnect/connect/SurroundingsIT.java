@@ -73,7 +73,7 @@ class SurroundingsIT {
   void should_show_nothing_to_other_slots_when_it_flushes_the_wal() throws Exception {
     database.write("a", "1");
     database.run(
-        "CREATE PUBLICATION neighbour FOR ALL TABLES",
+        "CREATE PUBLICATION neighbour",
         "SELECT pg_create_logical_replication_slot('neighbour', 'pgoutput', true)");
     try (DrivenTask task = new DrivenTask(database.settings())) {
       task.await(1);

@@ -17,8 +17,10 @@ import org.jspecify.annotations.Nullable;
  * @param kind what it is to Connect
  * @param overview Markdown text on what it does
  * @param settings its keys
+ * @param unknownKeys what happens to other keys
  */
-public record ReferencePage(Class<?> plugin, String kind, String overview, ConfigDef settings) {
+public record ReferencePage(
+    Class<?> plugin, String kind, String overview, ConfigDef settings, String unknownKeys) {
 
   private static final Path FOLDER =
       Path.of(System.getProperty("outbox.root"), "docs", "reference");
@@ -35,6 +37,12 @@ public record ReferencePage(Class<?> plugin, String kind, String overview, Confi
       ## Settings
 
       %s""";
+
+  /** The page of a plugin that refuses every unknown key. */
+  public ReferencePage(Class<?> plugin, String kind, String overview, ConfigDef settings) {
+    this(
+        plugin, kind, overview, settings, "An unknown key is refused, with the nearest known one.");
+  }
 
   /**
    * The committed page, written anew if the build was asked to by {@code -Doutbox.regenerate=true}.
@@ -60,8 +68,7 @@ public record ReferencePage(Class<?> plugin, String kind, String overview, Confi
     if (settings.configKeys().isEmpty()) {
       return "None. An unknown key is refused.\n";
     }
-    StringBuilder text =
-        new StringBuilder("An unknown key is refused, with the nearest known one.\n");
+    StringBuilder text = new StringBuilder(unknownKeys + "\n");
     settings.groups().forEach(group -> inGroup(group).forEach(key -> text.append(section(key))));
     return text.toString();
   }

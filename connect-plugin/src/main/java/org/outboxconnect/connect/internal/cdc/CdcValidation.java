@@ -2,11 +2,14 @@ package org.outboxconnect.connect.internal.cdc;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.apache.kafka.common.config.Config;
 import org.apache.kafka.common.config.ConfigValue;
 import org.apache.kafka.connect.errors.ConnectException;
+import org.outboxconnect.smt.internal.plugin.UnknownKeys;
 
 /** Answers Connect's {@code config/validate}: the values first, then the database. */
 public final class CdcValidation {
@@ -19,6 +22,7 @@ public final class CdcValidation {
     if (isValid(values)) {
       CdcConfig config = new CdcConfig(settings);
       settingProblems(config).forEach(problem -> report(values, problem.key(), problem.text()));
+      reportMisspeltKeys(config, values);
       if (isValid(values)) {
         databaseProblems(config).forEach(problem -> report(values, problem.key(), problem.text()));
       }
@@ -46,14 +50,22 @@ public final class CdcValidation {
     }
   }
 
-  private static void addDebeziumErrors(CdcConfig config, Map<String, ConfigValue> values) {
+  /** Other unknown keys pass, because Debezium and the driver read keys that they do not declare. */
+  private static void reportMisspeltKeys(CdcConfig config, Map<String, ConfigValue> values) {
+    Set<String> known = new HashSet<>(CdcConfig.definition().names());
     try {
-      for (ConfigValue value :
-          DebeziumStream.connector().validate(config.forDebezium()).configValues()) {
-        value.errorMessages().forEach(error -> report(values, value.name(), error));
-      }
+      known.addAll(DebeziumStream.connector().config().names());
     } catch (ConnectException e) {
       report(values, "connector.class", String.valueOf(e.getMessage()));
+    }
+    UnknownKeys.misspelt(known, config.given().keySet())
+        .forEach((key, hint) -> report(values, key, "Unknown: " + hint));
+  }
+
+  private static void addDebeziumErrors(CdcConfig config, Map<String, ConfigValue> values) {
+    for (ConfigValue value :
+        DebeziumStream.connector().validate(config.forDebezium()).configValues()) {
+      value.errorMessages().forEach(error -> report(values, value.name(), error));
     }
   }
 

@@ -9,8 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Restarts the task when failed checks pass again, because Connect never restarts a failed task. A
- * task fails only after its checks have failed for two intervals, so this class has seen them fail.
+ * Restarts the task when failed checks pass again or fail for another reason, because Connect never
+ * restarts a failed task or updates its trace. A task fails only after its checks have failed for
+ * two intervals, so this class has seen them fail.
  */
 public final class RecoveryWatch implements AutoCloseable {
 
@@ -20,7 +21,7 @@ public final class RecoveryWatch implements AutoCloseable {
   private final Runnable restartTask;
   private final ScheduledExecutorService thread;
   private @Nullable Database database;
-  private boolean wasBlocked;
+  private @Nullable Problem blockedBy;
 
   private RecoveryWatch(CdcConfig config, Runnable restartTask) {
     this.config = config;
@@ -48,17 +49,22 @@ public final class RecoveryWatch implements AutoCloseable {
       if (database == null) {
         database = Database.open(config);
       }
-      boolean isBlocked = !Findings.of(database, config).problems.isEmpty();
-      if (wasBlocked && !isBlocked) {
-        LOG.info("The checks of slot [{}] pass again. Restarting the task", config.slot());
-        restartTask.run();
-      }
-      wasBlocked = isBlocked;
+      update(Findings.of(database, config).problems.stream().findFirst().orElse(null));
     } catch (SQLException | RuntimeException e) {
       LOG.debug("Cannot check {}", config.address(), e);
-      wasBlocked |= !Failures.isTransient(e);
+      if (!Failures.isTransient(e)) {
+        Failures.sqlCause(e).map(Problem::of).ifPresent(this::update);
+      }
       disconnect();
     }
+  }
+
+  private void update(@Nullable Problem problem) {
+    if (blockedBy != null && !blockedBy.equals(problem)) {
+      LOG.info("The result of checking slot [{}] has changed. Restarting the task", config.slot());
+      restartTask.run();
+    }
+    blockedBy = problem;
   }
 
   private void disconnect() {

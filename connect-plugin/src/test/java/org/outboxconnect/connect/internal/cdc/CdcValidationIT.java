@@ -70,11 +70,16 @@ class CdcValidationIT {
           publication.name                       | missing        | does not exist
           publication.name                       | empty          | rely on slot
           publication.name                       | other_service  | rely on slot
+          slot.nmae                              | outbox         | did you mean slot.name
+          databse.sslmode                        | verify-full    | did you mean database.sslmode
           max.queue.size                         | 1              | max.queue.size
           """)
   void should_reject_a_value_on_its_key(String key, String value, String reason) {
     Map<String, String> errors = errors(key, value);
 
+    if (key.startsWith("database.")) {
+      assertThat(errors.remove("connector.class")).contains(key).doesNotContain(value);
+    }
     assertThat(errors).containsOnlyKeys(key);
     assertThat(errors.get(key)).contains(reason);
   }

@@ -15,7 +15,7 @@ class TaskFailuresIT {
 
   @Test
   @SuppressWarnings("try") // the watch works in the background
-  void should_fail_without_creating_a_dropped_slot_and_be_restarted_once_it_is_back()
+  void should_fail_without_creating_a_dropped_slot_and_be_restarted_after_each_repair()
       throws Exception {
     AtomicInteger restarts = new AtomicInteger();
     try (CdcDatabase database = new CdcDatabase();
@@ -28,8 +28,14 @@ class TaskFailuresIT {
       assertFails(task, "slot \"outbox\" does not exist", "slot-recovery.md");
       assertThat(database.texts("SELECT 1 FROM pg_replication_slots")).isEmpty();
       assertThat(restarts).hasValue(0);
+      database.run(
+          "DROP PUBLICATION outbox",
+          "CREATE PUBLICATION outbox FOR TABLE outbox WITH (publish = 'insert')",
+          "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+      Wait.require("a restart for the new cause", DrivenCdcTask.TIMEOUT, () -> restarts.get() == 1);
+      assertThat(database.status("problem")).contains("lacks outbox_heartbeat");
       database.install();
-      Wait.require("the restart", DrivenCdcTask.TIMEOUT, () -> restarts.get() == 1);
+      Wait.require("the restart", DrivenCdcTask.TIMEOUT, () -> restarts.get() == 2);
     }
   }
 

@@ -52,6 +52,17 @@ public final class UnknownKeys {
     return hints;
   }
 
+  /** The unknown keys that are at most two edits away from a known one, with their hints. */
+  public static SortedMap<String, String> misspelt(Set<String> known, Collection<String> keys) {
+    SortedMap<String, String> hints = new TreeMap<>();
+    for (String key : keys) {
+      if (!known.contains(key) && known.stream().anyMatch(name -> distance(key, name) <= 2)) {
+        hints.put(key, hint(key, known));
+      }
+    }
+    return hints;
+  }
+
   private static String hint(String unknown, Set<String> known) {
     return nearest(unknown, known)
         .map(name -> "did you mean " + name + " in place of " + unknown + "?")

@@ -3,6 +3,7 @@ package org.outboxconnect.it.cdc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.file.Files;
 import java.sql.Connection;
 import java.util.List;
 import java.util.UUID;
@@ -112,6 +113,22 @@ class CdcPathIT {
         .extracting(result -> result.path("name").asText())
         .containsExactly(key);
     assertThatThrownBy(() -> ROAD.rest().create(connector)).hasMessageContainingAll("400", key);
+  }
+
+  @Test
+  void should_give_the_remedy_when_the_worker_hides_the_error_of_a_provided_value()
+      throws Exception {
+    Files.writeString(ROAD.stack().secretsFolder().resolve("wrong-password"), "not-the-password");
+    ConnectorFile connector =
+        ROAD.packagedConnector()
+            .named("rejected")
+            .with(
+                "database.password",
+                "${dir:%s:wrong-password}".formatted(ROAD.stack().secretsFolder()));
+
+    assertThatThrownBy(() -> ROAD.rest().create(connector))
+        .hasMessageContainingAll("400", "database.password was rejected", "trailing newline")
+        .hasMessageNotContaining("not-the-password");
   }
 
   private static OutboxEvent eventWithOddText(String aggregateType) {
