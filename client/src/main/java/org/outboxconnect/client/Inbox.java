@@ -45,7 +45,8 @@ public final class Inbox {
   private static final InboxChecks.Sql SQL =
       InboxChecks.Sql.of(INSERT + ON_CONFLICT + " RETURNING %s, " + Durability.EXPRESSION);
 
-  // The INSERT of no rows fails if the key is missing, which the inbox_record of V5 would not notice.
+  // The INSERT of no rows fails if the key is missing, which the inbox_record of V5 would not
+  // notice.
   private static final InboxChecks.Sql LIST_SQL =
       InboxChecks.Sql.of(
           """

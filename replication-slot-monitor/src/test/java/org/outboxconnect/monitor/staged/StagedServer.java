@@ -141,7 +141,9 @@ abstract class StagedServer {
     Wait.require(
         "temporary slots to be gone",
         GENEROUS,
-        () -> Sql.ask(server, "SELECT count(*) FROM pg_replication_slots WHERE temporary").equals("0"));
+        () ->
+            Sql.ask(server, "SELECT count(*) FROM pg_replication_slots WHERE temporary")
+                .equals("0"));
     Sql.run(server, "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots");
     server.set("max_slot_wal_keep_size", "-1");
   }

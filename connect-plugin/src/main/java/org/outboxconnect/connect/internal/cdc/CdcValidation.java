@@ -50,7 +50,9 @@ public final class CdcValidation {
     }
   }
 
-  /** Other unknown keys pass, because Debezium and the driver read keys that they do not declare. */
+  /**
+   * Other unknown keys pass, because Debezium and the driver read keys that they do not declare.
+   */
   private static void reportMisspeltKeys(CdcConfig config, Map<String, ConfigValue> values) {
     Set<String> known = new HashSet<>(CdcConfig.definition().names());
     try {

@@ -14,7 +14,11 @@ record Problem(String key, String cause, String remedy) {
     String state = String.valueOf(failure.getSQLState());
     String cause = "%s (SQLSTATE %s)".formatted(failure.getMessage(), state);
     return switch (state) {
-      case "28P01" -> new Problem(CdcConfig.PASSWORD, cause, "check the role, and that its password file has no trailing newline");
+      case "28P01" ->
+          new Problem(
+              CdcConfig.PASSWORD,
+              cause,
+              "check the role, and that its password file has no trailing newline");
       case "28000" -> new Problem(CdcConfig.USER, cause, "check the role and pg_hba.conf");
       case "3D000" -> new Problem(CdcConfig.DATABASE, cause, "check the database name");
       case "42501" ->
