@@ -79,9 +79,9 @@ public final class ConnectRest {
     send("PUT", path(name) + "/resume", null);
   }
 
-  /** Restarts the connector and those of its tasks that failed. */
+  /** Restarts the connector and all its tasks. */
   public void restart(String name) {
-    send("POST", path(name) + "/restart?includeTasks=true&onlyFailed=true", null);
+    send("POST", path(name) + "/restart?includeTasks=true", null);
   }
 
   /** Restarts one task, running or failed; returns before it has ended. */

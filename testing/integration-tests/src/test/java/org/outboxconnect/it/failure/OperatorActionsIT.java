@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
-import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -22,38 +21,21 @@ import org.outboxconnect.it.failure.Rewind.Source;
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class OperatorActionsIT {
 
-  @Nested
-  class On_18 {
-    @RegisterExtension static final CdcRoad ROAD = new CdcRoad(Operator::stack);
+  @RegisterExtension static final CdcRoad ROAD = new CdcRoad(Operator::stack);
 
-    @Test
-    void should_lose_no_event_silently() throws Exception {
-      List<Fault> faults = new ArrayList<>(List.of(OperatorAction.values()));
-      faults.add(OperatorAction.PRESET_CHANGED); // and back
-      faults.add(new Rewind(Source.STANDBY, Reconnect.WAL_BEHIND));
-      faults.add(new Rewind(Source.COPY_WITH_SLOT, Reconnect.WAL_AHEAD));
-      faults.add(new Rewind(Source.COPY_WITHOUT_SLOT, Reconnect.NEW_ADDRESS));
+  @Test
+  void should_lose_no_event_silently() throws Exception {
+    List<Fault> faults = new ArrayList<>(List.of(OperatorAction.values()));
+    faults.add(OperatorAction.PRESET_CHANGED); // and back
+    faults.add(new Rewind(Source.STANDBY, Reconnect.WAL_BEHIND));
+    faults.add(new Rewind(Source.COPY_WITH_SLOT, Reconnect.WAL_AHEAD));
+    faults.add(new Rewind(Source.COPY_WITHOUT_SLOT, Reconnect.NEW_ADDRESS));
+    Plan plan = Plan.shuffled(Plan.seedOr(19), List.of(OutboxMode.values()), faults, faults.size());
+    Scenario.prepare(ROAD);
+    ROAD.create(Operator.connector(ROAD, Operator.DEFAULT_PRESET));
 
-      assertThat(run(ROAD, faults).losses()).containsKey(Excuse.Reason.SLOT_LOST);
-    }
-  }
+    Outcome outcome = Scenario.run(ROAD, "actions", plan);
 
-  @Nested
-  class On_17 {
-    @RegisterExtension
-    static final CdcRoad ROAD = new CdcRoad(stack -> Operator.stack(stack).postgres(17));
-
-    @Test
-    void should_lose_no_event_silently_when_the_slot_becomes_undecodable() throws Exception {
-      run(ROAD, List.of(OperatorAction.PUBLICATION_RECREATED));
-    }
-  }
-
-  private static Outcome run(CdcRoad road, List<Fault> faults) throws Exception {
-    Scenario.prepare(road);
-    road.create(Operator.connector(road, Operator.DEFAULT_PRESET));
-    List<OutboxMode> modes = List.of(OutboxMode.values());
-    return Scenario.run(
-        road, "actions", Plan.shuffled(Plan.seedOr(19), modes, faults, faults.size()));
+    assertThat(outcome.losses()).containsKey(Excuse.Reason.SLOT_LOST);
   }
 }

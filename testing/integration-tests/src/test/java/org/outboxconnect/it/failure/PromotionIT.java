@@ -62,6 +62,11 @@ class PromotionIT {
     assertThat(road.stack().postgres().isAlive()).isFalse();
     assertThat(outcome.committed()).isPositive();
     assertThat(fault.lostWithThePrimary()).isGreaterThanOrEqualTo(Promoted.MISSED);
+    // None of the undone commits was published, so only the new timeline shows the loss.
+    assertThat(road.texts(standby, "SELECT possible_gap FROM outbox_status"))
+        .singleElement()
+        .asString()
+        .contains("promoted");
   }
 
   /** What a consumer has done must not be undone by the failover: that is another promise. */

@@ -61,7 +61,7 @@ class StatementRestartIT {
     restartBehindEachRow(statement);
   }
 
-  /** All rows of a COPY share one LSN (debezium/dbz#1554), so an LSN alone cannot resume it. */
+  /** All rows of a COPY share one LSN, so an LSN alone cannot resume it. */
   @Test
   void should_deliver_every_row_when_they_came_by_copy_and_the_task_restarts_after_the_first()
       throws Exception {
