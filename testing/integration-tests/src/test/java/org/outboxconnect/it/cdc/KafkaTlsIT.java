@@ -114,8 +114,9 @@ class KafkaTlsIT {
     ConnectorFile connector = connectorWithASlot("mute");
     try (FurtherWorker worker = worker("mute", without("producer.", lines(BROKER)), PASSWORD);
         ConnectCluster group = worker.start()) {
-      create(group, connector);
+      // Before the first heartbeat, on which the producer would block.
       ROAD.write(List.of(OutboxEvent.of("Mute", "1", "Happened", "{}")));
+      create(group, connector);
 
       Pattern disconnected =
           Pattern.compile("Producer clientId=connector-producer-mute-0].*disconnected");
