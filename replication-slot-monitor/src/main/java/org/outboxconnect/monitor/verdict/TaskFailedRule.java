@@ -28,7 +28,7 @@ final class TaskFailedRule implements Rule {
         .doing(
             "Read the task's trace: GET /connectors/%s/status".formatted(connector.connector()),
             "Repair what it names; a guard violation names event and rule",
-            "Restart the task: POST /connectors/%s/restart?includeTasks=true&onlyFailed=true"
+            "Restart the task: POST /connectors/%s/restart?includeTasks=true"
                 .formatted(connector.connector()));
   }
 }
