@@ -89,8 +89,9 @@ class CataloguePublicationIT extends CatalogueServer {
         });
   }
 
+  /** Confirming a keepalive that precedes the failure would move the slot, which counts as use. */
   private void requireRefusal() throws SQLException {
-    try (Consumer consumer = Consumer.of(server, Manner.CONFIRMS)) {
+    try (Consumer consumer = Consumer.of(server, Manner.TAKES)) {
       Wait.require("the consumer's end", GENEROUS, () -> consumer.failure() != null);
       assertThat(consumer.failure()).hasMessageContaining("does not exist");
     }
