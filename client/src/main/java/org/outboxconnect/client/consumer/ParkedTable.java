@@ -98,8 +98,8 @@ final class ParkedTable {
   }
 
   /**
-   * What is set aside of these records and their keys. Rows of other messages at the same offsets
-   * are moved out of the way.
+   * Returns the dead letters among these records and their keys. Rows of other messages at the same
+   * offsets are moved, so that they no longer conflict.
    */
   Aside look(Connection connection, List<Received> records, Map<TopicPartition, Range> ranges)
       throws SQLException {
