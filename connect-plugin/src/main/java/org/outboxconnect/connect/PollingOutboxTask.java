@@ -11,6 +11,7 @@ import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.source.SourceTask;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.TaskMetrics;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,7 +68,7 @@ public final class PollingOutboxTask extends SourceTask {
     config = new PollingConfig(settings);
     index = Integer.parseInt(settings.get(INDEX));
     count = Integer.parseInt(settings.get(COUNT));
-    counters.showIn(context.pluginMetrics());
+    TaskMetrics.register(counters.all, context);
     RelayRegistration.tryNow(config);
   }
 

@@ -1,13 +1,12 @@
 package org.outboxconnect.connect;
 
 import java.util.concurrent.atomic.LongAdder;
-import org.apache.kafka.common.metrics.PluginMetrics;
 import org.outboxconnect.smt.internal.plugin.PluginCounters;
 
 /** What a task counts as long as it lives, whatever becomes of its sessions. */
 final class RelayCounters {
 
-  private final PluginCounters all = new PluginCounters();
+  final PluginCounters all = new PluginCounters();
 
   final LongAdder sent =
       all.counter("events-sent-total", "Events that were handed to Connect, repeats included");
@@ -31,9 +30,4 @@ final class RelayCounters {
           "query-time-us-total",
           "Microseconds that they took; a growing time for each means that an old transaction"
               + " keeps VACUUM from the index");
-
-  /** Shows them as metrics of the worker. */
-  void showIn(PluginMetrics metrics) {
-    all.showIn(metrics);
-  }
 }

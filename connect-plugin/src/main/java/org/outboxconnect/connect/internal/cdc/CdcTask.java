@@ -11,6 +11,7 @@ import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.source.SourceTask;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.TaskMetrics;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,7 +44,7 @@ public final class CdcTask extends SourceTask {
     if (!problems.isEmpty()) {
       throw new Problem.Blocked(problems.get(0));
     }
-    progress.counters.showIn(context.pluginMetrics());
+    TaskMetrics.register(progress.counters, context);
     connect();
   }
 
