@@ -18,6 +18,9 @@
 
   <modules>
     <module>kafka-4.4</module>
+    <module>connect-3.7</module>
+    <module>connect-3.9</module>
+    <module>connect-4.0</module>
     <module>connect-4.1</module>
     <module>connect-4.2</module>
     <module>connect-4.3</module>

@@ -85,7 +85,7 @@ public final class EmbeddedStackBuilder {
     return this;
   }
 
-  /** Connect version of the workers, 4.1 to 4.4; 4.4 if not set. */
+  /** Connect version of the workers: 3.7, 3.9, or 4.0 to 4.4; 4.4 if not set. */
   public EmbeddedStackBuilder connectVersion(String minor) {
     connect.connectVersion(minor);
     return this;

@@ -163,7 +163,7 @@ public final class ConnectCluster implements AutoCloseable {
       return this;
     }
 
-    /** Connect version 4.1, 4.2, 4.3 or 4.4; 4.4 if not set. */
+    /** Connect version 3.7, 3.9, or 4.0 to 4.4; 4.4 if not set. */
     public Builder connectVersion(String minor) {
       this.version = minor;
       return this;

@@ -164,10 +164,19 @@ public final class ConnectWorker implements AutoCloseable {
   }
 
   private boolean isHealthy() throws Exception {
+    int status = statusOf("/health");
+    if (status == 404 && plan.runtime().equals("connect-3.7")) {
+      // 3.7 has no /health. It looks a connector up only once it has joined the group.
+      return statusOf("/connectors") == 200 && statusOf("/connectors/no-such-connector") == 404;
+    }
+    return status == 200;
+  }
+
+  private int statusOf(String path) throws Exception {
     HttpRequest request =
-        HttpRequest.newBuilder(URI.create(restUrl() + "/health"))
+        HttpRequest.newBuilder(URI.create(restUrl() + path))
             .timeout(Duration.ofSeconds(30))
             .build();
-    return CLIENT.send(request, HttpResponse.BodyHandlers.discarding()).statusCode() == 200;
+    return CLIENT.send(request, HttpResponse.BodyHandlers.discarding()).statusCode();
   }
 }

@@ -120,7 +120,8 @@ class ConnectClusterIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"4.1", "4.2", "4.3"})
+  @Tag("soak") // in tier ci, DemoIT runs 3.7 and GuardOnOlderWorkersIT runs 4.1
+  @ValueSource(strings = {"3.7", "3.9", "4.0", "4.1", "4.2", "4.3"})
   void should_run_a_connector_when_the_worker_is_older(String version) throws Exception {
     runsConnectorWithPlugins(version, TestArchive.zip(archives));
   }
@@ -197,10 +198,10 @@ class ConnectClusterIT {
     assertThatThrownBy(() -> archiveMissing.start(folder, broker.bootstrapServers()))
         .isInstanceOf(StackException.class)
         .hasMessageContainingAll("outbox-connect.zip", "mvn package -pl connect-plugin -am");
-    ConnectCluster.Builder versionMissing = cluster("t").connectVersion("3.9");
+    ConnectCluster.Builder versionMissing = cluster("t").connectVersion("2.8");
     assertThatThrownBy(() -> versionMissing.start(folder, broker.bootstrapServers()))
         .isInstanceOf(StackException.class)
-        .hasMessageContainingAll("[connect-3.9]", "connect-4.1", "connect-4.4");
+        .hasMessageContainingAll("[connect-2.8]", "connect-3.7", "connect-4.4");
     assertThat(folder.log("worker-1")).doesNotExist();
   }
 
