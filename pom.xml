@@ -44,7 +44,9 @@
     <!-- Names one build: tells this run's list of skipped tests from what an earlier one left. -->
     <outbox.build>${maven.build.timestamp}</outbox.build>
 
-    <!-- What we run against. The plugin modules set kafka.version to the floor (SMT metrics begin there). -->
+    <!-- The oldest worker that the archives run on. -->
+    <connect.oldest.version>3.7.2</connect.oldest.version>
+    <!-- The plugin modules set kafka.version to the floor: the first version with plugin metrics. -->
     <kafka.floor.version>4.1.2</kafka.floor.version>
     <kafka.version>4.4.0</kafka.version>
     <!-- 3.6 loses COPY rows on a restart and fails on Connect 4.4. -->

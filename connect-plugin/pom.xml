@@ -13,7 +13,7 @@
   <name>Outbox Connect: plugin archives</name>
 
   <properties>
-    <!-- Runs on workers from this version on, so it compiles against it. -->
+    <!-- Older workers lack only the metrics API; see src/main/assembly/metrics-api.xml. -->
     <kafka.version>${kafka.floor.version}</kafka.version>
   </properties>
 
@@ -26,6 +26,11 @@
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>connect-api</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-clients</artifactId>
       <scope>provided</scope>
     </dependency>
     <dependency>
@@ -217,6 +222,22 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-assembly-plugin</artifactId>
         <executions>
+          <execution>
+            <id>metrics-api</id>
+            <goals>
+              <goal>single</goal>
+            </goals>
+            <phase>prepare-package</phase>
+            <configuration>
+              <attach>false</attach>
+              <appendAssemblyId>false</appendAssemblyId>
+              <outputDirectory>${project.build.directory}/archive</outputDirectory>
+              <finalName>outbox-kafka-metrics-api-${project.version}</finalName>
+              <descriptors>
+                <descriptor>src/main/assembly/metrics-api.xml</descriptor>
+              </descriptors>
+            </configuration>
+          </execution>
           <execution>
             <id>archives</id>
             <goals>

@@ -14,6 +14,14 @@
       "licenses": [{"license": {"id": "Apache-2.0"}}],
       "purl": "${self}"
     },
+    {
+      "type": "library",
+      "bom-ref": "outbox-kafka-metrics-api",
+      "name": "outbox-kafka-metrics-api",
+      "version": "${r"${project.version}"}",
+      "description": "The interfaces Monitorable and PluginMetrics of Apache Kafka ${r"${kafka.version}"}, unmodified",
+      "licenses": [{"license": {"id": "Apache-2.0"}}]
+    },
 <#list dependencyMap as entry>
 <#assign project = entry.getKey()/>
 <#assign purl = "pkg:maven/" + project.groupId + "/" + project.artifactId + "@" + project.version/>

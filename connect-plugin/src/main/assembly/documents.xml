@@ -1,6 +1,12 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- What both archives hold beside the jars. -->
+<!-- What both archives contain besides the dependencies. -->
 <component xmlns="http://maven.apache.org/ASSEMBLY-COMPONENT/2.2.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/ASSEMBLY-COMPONENT/2.2.0 http://maven.apache.org/xsd/component-2.2.0.xsd">
+  <files>
+    <file>
+      <source>${project.build.directory}/archive/outbox-kafka-metrics-api-${project.version}.jar</source>
+      <fileMode>0644</fileMode>
+    </file>
+  </files>
   <fileSets>
     <fileSet>
       <directory>${project.basedir}/..</directory>
@@ -9,6 +15,12 @@
         <include>LICENSE</include>
         <include>NOTICE</include>
         <include>CHANGELOG.md</include>
+        <!-- Under the same paths as in the repository, so that the guides apply to both. -->
+        <include>schema/migrations/**/*.sql</include>
+        <include>schema/admin/**/*.sql</include>
+        <include>schema/recovery/**/*.sql</include>
+        <include>connector-configs/outbox-*.json</include>
+        <include>connector-configs/*.properties</include>
       </includes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>

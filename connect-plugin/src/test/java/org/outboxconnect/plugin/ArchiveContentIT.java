@@ -7,9 +7,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
@@ -47,19 +50,34 @@ class ArchiveContentIT {
   @ParameterizedTest
   @ValueSource(strings = {FULL, SLIM})
   void should_hold_exactly_the_listed_files_when_assembled(String name) throws Exception {
+    List<String> expected = new ArrayList<>(goldenList(name));
+    for (String sql : List.of("migrations", "admin", "recovery")) {
+      expected.addAll(sources("schema/" + sql, ".*\\.sql"));
+    }
+    expected.addAll(sources("connector-configs", "outbox-.*\\.json|.*\\.properties"));
+
     assertThat(Archive.zip(name, folder).files().keySet())
-        .containsExactlyInAnyOrderElementsOf(goldenList(name));
+        .containsExactlyInAnyOrderElementsOf(expected);
   }
 
   @Test
-  void should_hold_no_class_that_a_worker_brings_when_every_jar_is_opened() throws Exception {
-    for (Path jar : Archive.zip(FULL, folder).jars()) {
-      assertThat(Archive.classes(jar))
-          .as(jar.getFileName().toString())
-          .noneMatch(name -> name.startsWith("org/apache/kafka/"))
-          .noneMatch(name -> name.startsWith("org/slf4j/"))
-          .noneMatch(name -> name.startsWith("com/fasterxml/jackson/"));
-    }
+  void should_copy_sql_and_connector_files_without_filtering() throws Exception {
+    assertThat(Archive.zip(SLIM, folder).files().entrySet())
+        .filteredOn(file -> file.getKey().matches("(schema|connector-configs)/.*"))
+        .isNotEmpty()
+        .allSatisfy(
+            file ->
+                assertThat(Archive.ROOT.resolve(file.getKey())).hasBinaryContent(file.getValue()));
+  }
+
+  @Test
+  void should_hold_no_class_of_the_worker_except_the_metrics_api() throws Exception {
+    assertThat(Archive.zip(FULL, folder).jars())
+        .flatMap(Archive::classes)
+        .filteredOn(name -> name.matches("(org/apache/kafka|org/slf4j|com/fasterxml/jackson)/.*"))
+        .containsExactlyInAnyOrder(
+            "org/apache/kafka/common/metrics/Monitorable.class",
+            "org/apache/kafka/common/metrics/PluginMetrics.class");
   }
 
   @Test
@@ -107,6 +125,15 @@ class ArchiveContentIT {
     assertThat(archive.text("README.md") + archive.text("manifest.json"))
         .doesNotContain("${")
         .contains(System.getProperty("outbox.version"));
+  }
+
+  private static List<String> sources(String folder, String namePattern) throws IOException {
+    try (Stream<Path> files = Files.walk(Archive.ROOT.resolve(folder))) {
+      return files
+          .filter(file -> file.getFileName().toString().matches(namePattern))
+          .map(file -> Archive.ROOT.relativize(file).toString())
+          .toList();
+    }
   }
 
   private static List<String> goldenList(String name) throws IOException {

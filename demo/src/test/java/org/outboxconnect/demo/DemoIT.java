@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.testing.RequiredTool;
 
 /** Every run starts a whole stack, so each test covers as many options as it can. */
@@ -30,7 +30,7 @@ class DemoIT {
   @Test
   @Tag("ci")
   void should_deliver_wal_messages_on_the_oldest_worker() throws Exception {
-    RunDemo run = assertGoodRun(0, "--mode", "wal-message", "--connect-version", "4.1");
+    RunDemo run = assertGoodRun(0, "--mode", "wal-message", "--connect-version", "3.7");
 
     // No worker restarts within a second: a smaller figure would come from the killed one.
     assertThat(run.count("outage_ms")).isGreaterThan(1000);
@@ -45,9 +45,16 @@ class DemoIT {
 
   @ParameterizedTest
   @Tag("soak")
-  @ValueSource(strings = {"4.2", "4.3"})
-  void should_deliver_on_the_other_workers(String connectVersion) throws Exception {
-    assertGoodRun(0, "--connect-version", connectVersion);
+  @CsvSource({
+    "3.7, polling", "3.9, cdc", "3.9, polling", "4.0, cdc", "4.0, polling", "4.1, cdc",
+    "4.1, polling", "4.2, cdc", "4.2, polling", "4.3, cdc", "4.3, polling", "4.4, cdc"
+  })
+  void should_deliver_with_both_relays_on_every_worker(String connectVersion, String relay)
+      throws Exception {
+    int retained = relay.equals("polling") ? 1000 : 0;
+    RunDemo run = assertGoodRun(retained, "--connect-version", connectVersion, "--relay", relay);
+
+    assertThat(run.count("outage_ms")).isGreaterThan(1000);
   }
 
   /** Runs the demo, then executes the commands that --keep-running prints. */

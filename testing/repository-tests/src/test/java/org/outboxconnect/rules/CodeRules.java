@@ -26,7 +26,7 @@ final class CodeRules {
               "..internals..")
           .because(
               "Kafka moves its internals between minor releases, and one archive runs on all"
-                  + " workers from 4.1 on; use the public API, or write the few lines that you need"
+                  + " workers from 3.7 on; use the public API, or write the few lines that you need"
                   + " yourself");
 
   static final ArchRule NO_DEBEZIUM =

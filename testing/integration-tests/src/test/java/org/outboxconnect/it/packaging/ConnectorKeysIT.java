@@ -41,7 +41,7 @@ class ConnectorKeysIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"4.1", "4.4"})
+  @ValueSource(strings = {"3.7", "4.4"})
   void should_use_only_keys_and_values_that_are_declared(String connect) throws IOException {
     pluginPath.unpack("outbox-connect", "");
     List<Path> files = files();

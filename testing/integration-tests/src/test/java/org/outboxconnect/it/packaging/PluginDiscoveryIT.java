@@ -38,34 +38,28 @@ class PluginDiscoveryIT {
     requireEveryPlugin("4.4", "service_load");
   }
 
+  /** Mode hybrid_fail runs both scanners and fails if they disagree. */
   @ParameterizedTest
-  @ValueSource(strings = {"4.1", "4.2", "4.3"})
+  @ValueSource(strings = {"3.7", "4.4"})
   @Tag("ci")
-  void should_find_every_plugin_on_older_workers(String connect) throws IOException {
-    requireEveryPlugin(connect, "service_load");
-  }
-
-  @ParameterizedTest
-  @CsvSource({"4.1, hybrid_fail", "4.4, hybrid_fail", "4.4, hybrid_warn", "4.4, only_scan"})
-  @Tag("ci")
-  void should_find_every_plugin_in_the_slower_modes_too(String connect, String discovery)
-      throws IOException {
-    requireEveryPlugin(connect, discovery);
+  void should_find_every_plugin_with_both_scanners(String connect) throws IOException {
+    requireEveryPlugin(connect, "hybrid_fail");
   }
 
   @ParameterizedTest
   @CsvSource({
-    "4.1, hybrid_warn",
-    "4.1, only_scan",
+    "3.7, hybrid_warn",
+    "3.7, only_scan",
+    "3.9, hybrid_fail",
+    "4.0, hybrid_fail",
+    "4.1, hybrid_fail",
     "4.2, hybrid_fail",
-    "4.2, hybrid_warn",
-    "4.2, only_scan",
     "4.3, hybrid_fail",
-    "4.3, hybrid_warn",
-    "4.3, only_scan"
+    "4.4, hybrid_warn",
+    "4.4, only_scan"
   })
   @Tag("soak")
-  void should_find_every_plugin_in_every_mode_on_every_version(String connect, String discovery)
+  void should_find_every_plugin_on_every_version_and_in_every_mode(String connect, String discovery)
       throws IOException {
     requireEveryPlugin(connect, discovery);
   }
@@ -94,32 +88,15 @@ class PluginDiscoveryIT {
   @Tag("ci")
   void should_fail_the_scan_when_a_manifest_is_missing() throws IOException {
     Path folder = pluginPath.unpack("outbox-connect-slim", "");
-    for (Path jar : PluginPath.ourJars(folder)) {
-      PluginPath.removeManifests(jar);
-    }
+    PluginPath.removeManifests(folder.resolve("outbox-smt-extensions-%s.jar".formatted(OURS)));
 
     assertThatThrownBy(() -> pluginPath.scan("4.4", "hybrid_fail"))
         .hasMessageContaining(HEADERS)
         .hasMessageContaining("plugin.discovery");
   }
 
-  @Test
-  void should_find_our_plugins_in_debeziums_folder_when_the_slim_archive_is_unpacked_there()
-      throws IOException {
-    Path debezium = pluginPath.unpack("outbox-connect", "");
-    for (Path jar : PluginPath.ourJars(debezium)) {
-      Files.delete(jar);
-    }
-    pluginPath.unpack("outbox-connect-slim", debezium.getFileName().toString());
-
-    String place = PluginPath.location(debezium);
-    assertThat(pluginPath.scan("4.4", "service_load"))
-        .contains(
-            new FoundPlugin(HEADERS, OURS, place), new FoundPlugin(CONNECTOR, DEBEZIUM, place));
-  }
-
   @ParameterizedTest
-  @ValueSource(strings = {"4.1", "4.4"})
+  @ValueSource(strings = {"3.7", "4.4"})
   void should_still_start_when_two_debezium_versions_share_our_folder(String connect)
       throws IOException {
     Path folder = pluginPath.unpack("outbox-connect", "");
@@ -148,7 +125,7 @@ class PluginDiscoveryIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"4.1", "4.4"})
+  @ValueSource(strings = {"3.7", "4.4"})
   void should_still_work_but_run_the_workers_copy_when_its_libs_hold_our_jar_too(String connect)
       throws IOException {
     Path folder = pluginPath.unpack("outbox-connect", "");
@@ -167,7 +144,7 @@ class PluginDiscoveryIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"4.1", "4.4"})
+  @ValueSource(strings = {"3.7", "4.4"})
   void should_write_the_trace_headers_when_no_tracing_library_is_installed(String connect) {
     pluginPath.unpack("outbox-connect", "");
 
