@@ -1,6 +1,7 @@
 package org.outboxconnect.connect.internal.cdc;
 
 import java.lang.reflect.Proxy;
+import java.sql.Driver;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -33,15 +34,20 @@ final class DebeziumStream implements AutoCloseable {
 
   static SourceConnector connector() {
     try {
-      return Class.forName(CONNECTOR)
-          .asSubclass(SourceConnector.class)
-          .getConstructor()
-          .newInstance();
+      SourceConnector connector = create(CONNECTOR, SourceConnector.class);
+      Driver driver = create("org.postgresql.Driver", Driver.class);
+      Versions.requireSupported(
+          connector.version(), driver.getMajorVersion() + "." + driver.getMinorVersion());
+      return connector;
     } catch (ReflectiveOperationException | LinkageError e) {
       throw new ConnectException(
           "Cannot load Debezium's PostgreSQL connector. [Hint: install the full archive, or put the slim one into Debezium's plugin folder]",
           e);
     }
+  }
+
+  private static <T> T create(String className, Class<T> type) throws ReflectiveOperationException {
+    return Class.forName(className).asSubclass(type).getConstructor().newInstance();
   }
 
   /**
