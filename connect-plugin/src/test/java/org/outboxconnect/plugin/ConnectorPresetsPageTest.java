@@ -58,6 +58,8 @@ class ConnectorPresetsPageTest {
       `outbox-polling.json` uses [`PollingOutboxSource`](PollingOutboxSource.md). These keys have the same
       value and reason as in `outbox-cdc.json`: %s.
 
+      `outbox-polling-no-overrides.json` is the same without the `producer.override` keys.
+
       %s""";
 
   @Test

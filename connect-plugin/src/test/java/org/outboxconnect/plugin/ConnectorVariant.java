@@ -56,7 +56,7 @@ record ConnectorVariant(String file, Map<String, String> changes) {
         lines.set(found, changed(lines.get(found), change.getKey(), change.getValue()));
       }
     }
-    return String.join("\n", lines) + "\n";
+    return String.join("\n", lines).replace("\n\n\n", "\n\n") + "\n";
   }
 
   private int requireFound(int index, String key) {

@@ -47,8 +47,24 @@ class ConnectorVariantTest {
   @MethodSource("variants")
   void should_be_what_base_and_changes_make_when_a_variant_is_read(ConnectorVariant variant)
       throws IOException {
+    assertGenerated(variant, base());
+  }
+
+  @Test
+  void should_remove_every_producer_override_from_the_polling_preset() throws IOException {
+    Map<String, String> removals = new LinkedHashMap<>();
+    ShippedFiles.connectorConfig("outbox-polling.json").keySet().stream()
+        .filter(key -> key.startsWith("producer.override."))
+        .forEach(key -> removals.put(key, null));
+
+    assertGenerated(
+        new ConnectorVariant("outbox-polling-no-overrides.json", removals),
+        ShippedFiles.path("connector-configs/outbox-polling.json"));
+  }
+
+  private static void assertGenerated(ConnectorVariant variant, Path base) throws IOException {
     Path file = ShippedFiles.path("connector-configs").resolve(variant.file());
-    String text = variant.textFrom(Files.readString(base()));
+    String text = variant.textFrom(Files.readString(base));
     if (Boolean.getBoolean("outbox.regenerate")) {
       Files.writeString(file, text);
     }

@@ -24,7 +24,8 @@ final class WorkerRules {
       List.of(
           refused("provider-missing")
               .because("Connect leaves the reference as it is, and uses that text as the value")
-              .fix("add the provider to config.providers, see connector-configs/worker.properties")
+              .fix(
+                  "use a literal value or a provider that the worker has, or add this one to config.providers")
               .seen("Connect's manual on config providers")
               .when(
                   setup ->
@@ -35,7 +36,8 @@ final class WorkerRules {
                           .map(name -> new Found(PROVIDERS, "doesn't list [" + name + "]"))),
           refused("provider-unfenced")
               .because("whoever may POST a connector can read any file or variable of the worker")
-              .fix("set allowed.paths of file and directory providers, allowlist.pattern of env")
+              .fix(
+                  "set allowed.paths of file and directory providers (Connect 3.7 ignores it), allowlist.pattern of env")
               .seen("Kafka's manual on config providers")
               .when(WorkerRules::unfenced),
           refused("provider-refuses")
@@ -57,7 +59,7 @@ final class WorkerRules {
           refused("override-refused")
               .because("the worker refuses a connector with producer.override settings")
               .fix(
-                  "set the policy to All, or list the settings in an Allowlist (Connect 4.2 and later)")
+                  "use outbox-cdc-no-overrides.json, set the policy to All, or list the settings in an Allowlist (Connect 4.2 and later)")
               .seen("Connect's manual on connector.client.config.override.policy")
               .when(WorkerRules::overrides),
           refused("topic-creation-off")

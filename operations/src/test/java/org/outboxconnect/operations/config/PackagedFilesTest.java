@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -38,6 +39,19 @@ class PackagedFilesTest {
   @MethodSource("files")
   void should_find_nothing_when_the_worker_is_not_known(Path file) {
     assertThat(ConnectorCheck.check(Texts.read(file))).isEmpty();
+  }
+
+  @Test
+  void should_refuse_nothing_on_a_worker_with_its_own_provider_that_forbids_overrides() {
+    String connector =
+        Texts.read(FOLDER.resolve("outbox-cdc-no-overrides.json"))
+            .replaceAll("\\$\\{(env|dir):", "\\${vault:");
+    Map<String, String> worker =
+        Map.of("connector.client.config.override.policy", "None", "config.providers", "vault");
+
+    assertThat(ConnectorCheck.check(connector, worker))
+        .filteredOn(finding -> finding.severity() == Severity.REFUSED)
+        .isEmpty();
   }
 
   /** Common lines, and those of {@code worker-x.properties} for {@code outbox-cdc-x.json}. */
