@@ -140,6 +140,40 @@
             </configuration>
           </execution>
           <execution>
+            <!-- Official plugin archives, for the tests of the slim archive. -->
+            <id>debezium-archives</id>
+            <goals>
+              <goal>copy</goal>
+            </goals>
+            <phase>process-test-resources</phase>
+            <configuration>
+              <outputDirectory>${project.build.directory}/debezium-archives</outputDirectory>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>io.debezium</groupId>
+                  <artifactId>debezium-connector-postgres</artifactId>
+                  <version>2.7.4.Final</version>
+                  <type>tar.gz</type>
+                  <classifier>plugin</classifier>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>io.debezium</groupId>
+                  <artifactId>debezium-connector-postgres</artifactId>
+                  <version>3.0.8.Final</version>
+                  <type>tar.gz</type>
+                  <classifier>plugin</classifier>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>io.debezium</groupId>
+                  <artifactId>debezium-connector-postgres</artifactId>
+                  <version>3.2.2.Final</version>
+                  <type>tar.gz</type>
+                  <classifier>plugin</classifier>
+                </artifactItem>
+              </artifactItems>
+            </configuration>
+          </execution>
+          <execution>
             <!-- What an operator forgot to delete when unpacking ours; never on a class path of ours. -->
             <id>other-debezium</id>
             <goals>
@@ -174,6 +208,7 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <systemPropertyVariables>
+            <outbox.debezium.archives>${project.build.directory}/debezium-archives</outbox.debezium.archives>
             <outbox.other.debezium>${project.build.directory}/other-debezium</outbox.other.debezium>
             <outbox.otel.agent>${project.build.directory}/opentelemetry-agent/opentelemetry-javaagent.jar</outbox.otel.agent>
           </systemPropertyVariables>
