@@ -14,6 +14,8 @@
 --                    its rights; so it may delete rows and date them, but sees nothing of the events.
 --                    For whoever is on call, too: may call outbox_release and outbox_discard
 --
+-- It revokes all privileges of PUBLIC on these objects, and warns about other grantees.
+--
 -- The former owner becomes a member of outbox_owner, so that it can go on migrating. A service that
 -- runs the migrations with the login it works with can therefore do more than write.
 
@@ -40,6 +42,8 @@ DECLARE
   homes regnamespace[];
   name text;
   is_write_function boolean;
+  command text;
+  shared_names name[];
 BEGIN
   SET LOCAL search_path = pg_catalog; -- from here on nothing that others have made is used
 
@@ -85,7 +89,8 @@ BEGIN
 
   -- A superuser is a member already.
   IF NOT is_superuser THEN
-    GRANT outbox_owner TO CURRENT_USER;
+    -- By name: a role specifier in this statement crashes unpatched Supabase servers.
+    EXECUTE format('GRANT outbox_owner TO %I', current_user);
   END IF;
   -- To be handed what is there, and because functions and partitions to come belong to it, whoever makes
   -- them.
@@ -113,14 +118,21 @@ BEGIN
       EXECUTE format('ALTER TABLE %s OWNER TO outbox_owner', name);
     END LOOP;
   END IF;
+  -- Before V5 there is no such list, and only the prefix identifies the routines of the migrations.
+  FOR name IN
+    SELECT oid::regprocedure FROM pg_proc
+    WHERE pronamespace = ANY (homes) AND proname = 'outbox_object_names' AND proowner IN (former_owner, 'outbox_owner'::regrole)
+  LOOP
+    EXECUTE format('SELECT $1 || %s', name) INTO shared_names USING shared_names;
+  END LOOP;
   FOR name, is_write_function IN
     SELECT oid::regprocedure, is_of_table
     FROM pg_proc, LATERAL (
-      SELECT pronamespace = outbox_schema
+      SELECT pronamespace = outbox_schema AND starts_with(prosrc, '-- Made by outbox_create')
              AND proname IN (outbox_name || '_write', outbox_name || '_append', outbox_name || '_emit')
     ) AS kind (is_of_table)
     WHERE proowner IN (former_owner, 'outbox_owner'::regrole)
-      AND (is_of_table OR pronamespace = ANY (homes) AND starts_with(proname, 'outbox_')
+      AND (is_of_table OR pronamespace = ANY (homes) AND coalesce(proname = ANY (shared_names), starts_with(proname, 'outbox_'))
            -- The write functions of another outbox have to keep the owner of their table.
            AND NOT starts_with(prosrc, '-- Made by outbox_create'))
   LOOP
@@ -171,6 +183,19 @@ BEGIN
     WHERE pronamespace = ANY (homes) AND proowner = 'outbox_owner'::regrole
   LOOP
     EXECUTE name;
+  END LOOP;
+
+  -- PUBLIC gains privileges from default privileges, and from pg_restore --no-acl.
+  FOR name IN
+    SELECT pronamespace::regnamespace FROM pg_proc
+    WHERE pronamespace = ANY (homes) AND proname = 'outbox_report_grants' AND proowner = 'outbox_owner'::regrole
+  LOOP
+    FOR command IN EXECUTE format(
+      $$SELECT concat_ws(' ', 'REVOKE ALL ON', kind, name, 'FROM PUBLIC') FROM %s.outbox_grants($1) WHERE grantee = 0$$, name) USING outbox
+    LOOP
+      EXECUTE command;
+    END LOOP;
+    EXECUTE format('SELECT %s.outbox_report_grants($1)', name) USING outbox;
   END LOOP;
 
   PERFORM set_config('search_path', callers_path, true);

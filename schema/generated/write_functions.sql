@@ -15,7 +15,7 @@ CREATE OR REPLACE FUNCTION public.outbox_write(ids uuid[], aggregate_types text[
 AS $function$-- Made by outbox_create; a change is lost when it is called again.
 #variable_conflict use_column
 BEGIN
-  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND current_setting('outbox.relay_d5c9e178205fdf13', true) = concat(floor(date_part('epoch', clock_timestamp())), ' ', pg_walfile_name(pg_current_wal_lsn())) AND (pg_stat_get_replication_slot('outbox')).total_txns > 0) IS NOT TRUE THEN
+  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND current_setting('outbox.relay_d5c9e178205fdf13', true) = (CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END)) IS NOT TRUE THEN
     -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
     IF current_setting('transaction_read_only') = 'on' THEN
       RAISE EXCEPTION USING
@@ -37,14 +37,14 @@ BEGIN
     END IF;
     ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
 
-    IF (current_setting('outbox.relay_d5c9e178205fdf13', true) = concat(floor(date_part('epoch', clock_timestamp())), ' ', pg_walfile_name(pg_current_wal_lsn())) AND (pg_stat_get_replication_slot('outbox')).total_txns > 0) IS NOT TRUE THEN DECLARE
-      moment CONSTANT text := concat(floor(date_part('epoch', clock_timestamp())), ' ', pg_walfile_name(pg_current_wal_lsn()));
+    IF (current_setting('outbox.relay_d5c9e178205fdf13', true) = (CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END)) IS NOT TRUE THEN DECLARE
+      moment CONSTANT text := (CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END);
     BEGIN
       IF public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
         PERFORM public.outbox_flag_fallback('public.outbox'::regclass, public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers), ids, aggregate_ids, false);
         RETURN ids;
       END IF;
-      IF (pg_stat_get_replication_slot('outbox')).total_txns > 0 AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
+      IF moment IS NOT NULL AND (pg_stat_get_replication_slot('outbox')).total_txns > 0 AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
         PERFORM set_config('outbox.relay_d5c9e178205fdf13', moment, false) FROM pg_replication_slots
         WHERE slot_name = ANY ('{outbox}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
       END IF;
@@ -240,7 +240,7 @@ CREATE OR REPLACE FUNCTION public.outbox_emit(ids uuid[], aggregate_types text[]
 AS $function$-- Made by outbox_create; a change is lost when it is called again.
 #variable_conflict use_column
 BEGIN
-  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND current_setting('outbox.relay_d5c9e178205fdf13', true) = concat(floor(date_part('epoch', clock_timestamp())), ' ', pg_walfile_name(pg_current_wal_lsn())) AND (pg_stat_get_replication_slot('outbox')).total_txns > 0) IS NOT TRUE THEN
+  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND current_setting('outbox.relay_d5c9e178205fdf13', true) = (CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END)) IS NOT TRUE THEN
     -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
     IF current_setting('transaction_read_only') = 'on' THEN
       RAISE EXCEPTION USING
@@ -262,14 +262,14 @@ BEGIN
     END IF;
     ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
 
-    IF (current_setting('outbox.relay_d5c9e178205fdf13', true) = concat(floor(date_part('epoch', clock_timestamp())), ' ', pg_walfile_name(pg_current_wal_lsn())) AND (pg_stat_get_replication_slot('outbox')).total_txns > 0) IS NOT TRUE THEN DECLARE
-      moment CONSTANT text := concat(floor(date_part('epoch', clock_timestamp())), ' ', pg_walfile_name(pg_current_wal_lsn()));
+    IF (current_setting('outbox.relay_d5c9e178205fdf13', true) = (CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END)) IS NOT TRUE THEN DECLARE
+      moment CONSTANT text := (CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END);
     BEGIN
       IF public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
         PERFORM public.outbox_flag_fallback('public.outbox'::regclass, public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers), ids, aggregate_ids, false);
         RETURN ids;
       END IF;
-      IF (pg_stat_get_replication_slot('outbox')).total_txns > 0 AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
+      IF moment IS NOT NULL AND (pg_stat_get_replication_slot('outbox')).total_txns > 0 AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
         PERFORM set_config('outbox.relay_d5c9e178205fdf13', moment, false) FROM pg_replication_slots
         WHERE slot_name = ANY ('{outbox}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
       END IF;
@@ -328,7 +328,7 @@ CREATE OR REPLACE FUNCTION public.outbox_write(ids uuid[], aggregate_types text[
 AS $function$-- Made by outbox_create; a change is lost when it is called again.
 #variable_conflict use_column
 BEGIN
-  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND current_setting('outbox.relay_ddc0ac477186a09b', true) = concat(floor(date_part('epoch', clock_timestamp())), ' ', pg_walfile_name(pg_current_wal_lsn())) AND (pg_stat_get_replication_slot('outbox_2_0')).total_txns > 0 AND (pg_stat_get_replication_slot('outbox_2_1')).total_txns > 0) IS NOT TRUE THEN
+  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND current_setting('outbox.relay_ddc0ac477186a09b', true) = (CASE WHEN (pg_stat_get_replication_slot('outbox_2_0')).total_txns > 0 AND (pg_stat_get_replication_slot('outbox_2_1')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END)) IS NOT TRUE THEN
     -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
     IF current_setting('transaction_read_only') = 'on' THEN
       RAISE EXCEPTION USING
@@ -350,15 +350,15 @@ BEGIN
     END IF;
     ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
 
-    IF (current_setting('outbox.relay_ddc0ac477186a09b', true) = concat(floor(date_part('epoch', clock_timestamp())), ' ', pg_walfile_name(pg_current_wal_lsn())) AND (pg_stat_get_replication_slot('outbox_2_0')).total_txns > 0 AND (pg_stat_get_replication_slot('outbox_2_1')).total_txns > 0) IS NOT TRUE THEN DECLARE
-      moment CONSTANT text := concat(floor(date_part('epoch', clock_timestamp())), ' ', pg_walfile_name(pg_current_wal_lsn()));
+    IF (current_setting('outbox.relay_ddc0ac477186a09b', true) = (CASE WHEN (pg_stat_get_replication_slot('outbox_2_0')).total_txns > 0 AND (pg_stat_get_replication_slot('outbox_2_1')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END)) IS NOT TRUE THEN DECLARE
+      moment CONSTANT text := (CASE WHEN (pg_stat_get_replication_slot('outbox_2_0')).total_txns > 0 AND (pg_stat_get_replication_slot('outbox_2_1')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END);
     BEGIN
       IF public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_0'::text, 'outbox_2_0'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 0)'::text) IS NOT NULL
          OR public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_1'::text, 'outbox_2_1'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 1)'::text) IS NOT NULL THEN
         PERFORM public.outbox_flag_fallback('public.outbox'::regclass, public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers), ids, aggregate_ids, false);
         RETURN ids;
       END IF;
-      IF (pg_stat_get_replication_slot('outbox_2_0')).total_txns > 0 AND (pg_stat_get_replication_slot('outbox_2_1')).total_txns > 0 AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
+      IF moment IS NOT NULL AND (pg_stat_get_replication_slot('outbox_2_0')).total_txns > 0 AND (pg_stat_get_replication_slot('outbox_2_1')).total_txns > 0 AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
         PERFORM set_config('outbox.relay_ddc0ac477186a09b', moment, false) FROM pg_replication_slots
         WHERE slot_name = ANY ('{outbox_2_0,outbox_2_1}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
       END IF;

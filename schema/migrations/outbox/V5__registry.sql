@@ -138,6 +138,63 @@ $function$;
 COMMENT ON FUNCTION outbox_slot_check(regclass, text, text, text) IS
   'Private: NULL if the slot would deliver a row that is inserted now, otherwise a code that outbox_shard_obstacle explains.';
 
+-- Without logical replication, Aurora raises an error in pg_current_wal_insert_lsn(). No logical slot exists then,
+-- and changing wal_level takes a restart, so the last checkpoint lies after all older slots and before all later ones.
+CREATE FUNCTION outbox_wal_end() RETURNS pg_lsn
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  IF current_setting('wal_level') = 'logical' THEN
+    RETURN pg_current_wal_insert_lsn();
+  END IF;
+  RETURN (pg_control_checkpoint()).checkpoint_lsn;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_wal_end() IS 'Private: an LSN that separates what has been written from what a logical slot reads later.';
+
+-- Aurora does not support pg_walfile_name. From a promotion until the next checkpoint, only the recovery record has the new
+-- timeline. That checkpoint clears the record, so the record is read first.
+CREATE OR REPLACE FUNCTION outbox_cluster() RETURNS text
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  promoted_to CONSTANT integer := (pg_control_recovery()).min_recovery_end_timeline;
+  timeline CONSTANT integer := greatest(promoted_to, (pg_control_checkpoint()).timeline_id);
+BEGIN
+  RETURN concat((pg_control_system()).system_identifier, '/', upper(lpad(to_hex(timeline), 8, '0')));
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION outbox_note_partition_ends(outbox regclass) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  ended record;
+BEGIN
+  DELETE FROM outbox_home.outbox_partition_ends AS note
+  WHERE NOT EXISTS (SELECT FROM pg_class WHERE oid = note.partition AND relispartition)
+     OR EXISTS (
+       SELECT FROM outbox_home.outbox_partitions(outbox) AS found
+       WHERE found.partition = note.partition AND (found.ends, outbox_home.outbox_cluster()) IS DISTINCT FROM (note.ends, note.cluster));
+
+  FOR ended IN
+    SELECT found.partition, found.ends FROM outbox_home.outbox_partitions(outbox) AS found
+    WHERE found.ends <= now()
+      AND NOT EXISTS (SELECT FROM outbox_home.outbox_partition_ends AS note WHERE note.partition = found.partition)
+  LOOP
+    IF outbox_home.outbox_partition_open_because(ended.partition, ended.ends) IS NULL THEN
+      INSERT INTO outbox_home.outbox_partition_ends (partition, ends, cluster, lsn)
+      VALUES (ended.partition, ended.ends, outbox_home.outbox_cluster(), outbox_home.outbox_wal_end())
+      ON CONFLICT DO NOTHING;
+    END IF;
+  END LOOP;
+END
+$function$;
+
 CREATE FUNCTION outbox_flag_fallback(
   outbox regclass, positions bigint[], ids uuid[], aggregate_ids text[], is_retained boolean
 ) RETURNS void
@@ -145,7 +202,7 @@ LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
-  after_insert CONSTANT pg_lsn := pg_current_wal_insert_lsn();
+  after_insert CONSTANT pg_lsn := outbox_home.outbox_wal_end();
 BEGIN
   INSERT INTO outbox_home.outbox_fallback (outbox_table, lsn, position, id, shard_hash, system_identifier, retained)
   SELECT outbox, after_insert, event.position, event.id, hashtextextended(event.aggregate_id, 0) & 9223372036854775807,
@@ -185,7 +242,10 @@ AS $function$
 DECLARE
   cache CONSTANT text := 'outbox.relay_' || to_hex(hashtextextended(
     concat_ws(' ', outbox, array_to_string(slot_names || publication_names, ' ')), 0));
-  moment CONSTANT text := $sql$concat(floor(date_part('epoch', clock_timestamp())), ' ', pg_walfile_name(pg_current_wal_lsn()))$sql$;
+  -- The first 5 bytes of an LSN change every 16 MB, and the first 6 every 64 kB: at least once per WAL segment.
+  moment text := format(
+    $sql$concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, %s))$sql$,
+    CASE WHEN pg_size_bytes(current_setting('wal_segment_size')) >= pg_size_bytes('16MB') THEN 5 ELSE 6 END);
   slots_are_read text;
   check_fails text;
 BEGIN
@@ -203,12 +263,14 @@ BEGIN
       END IF;$template$, check_fails, outbox_home.outbox_template_fallback(outbox));
 
   IF current_setting('server_version_num')::integer >= 150000 THEN
-    known := format('current_setting(%L, true) = %s AND %s', cache, moment, slots_are_read);
+    -- Aurora has no current LSN without logical replication. A slot that has decoded a transaction proves that it is on.
+    moment := format('(CASE WHEN %s THEN %s END)', slots_are_read, moment);
+    known := format('current_setting(%L, true) = %s', cache, moment);
     look := format($template$
     IF (%s) IS NOT TRUE THEN DECLARE
       moment CONSTANT text := %s;
     BEGIN%s
-      IF %s AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
+      IF moment IS NOT NULL AND %s AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
         PERFORM set_config(%L, moment, false) FROM pg_replication_slots
         WHERE slot_name = ANY (%L) HAVING bool_and(wal_status IN ('reserved', 'extended'));
       END IF;
@@ -334,6 +396,79 @@ $function$;
 COMMENT ON FUNCTION outbox_regenerate(regclass) IS
   'Generates the write functions of an outbox, or of all outboxes, from the registry. Call it after a major upgrade of PostgreSQL and after changing the constraints of an outbox. Returns the number of outboxes.';
 
+-- A prefix would also match the application's own functions. These are the names of V1 to V4; outbox_secure_objects adds to them.
+CREATE FUNCTION outbox_object_names() RETURNS name[]
+LANGUAGE sql STABLE
+AS $function$
+  SELECT '{
+    outbox_baseline, outbox_change_obstacle, outbox_change_shards, outbox_check_arguments, outbox_cleanup, outbox_cluster,
+    outbox_confirmed, outbox_create, outbox_create_function, outbox_create_partitioned, outbox_create_partitions,
+    outbox_create_polling, outbox_create_table, outbox_discard, outbox_drop_partition, outbox_drop_partitions,
+    outbox_expired_partitions, outbox_filter_obstacle, outbox_is_outbox, outbox_last_position, outbox_mark_published,
+    outbox_marks, outbox_need_parked_table, outbox_note_partition_ends, outbox_notify, outbox_notify_relay,
+    outbox_parked_table, outbox_partition_ends, outbox_partition_kept_because, outbox_partition_open_because,
+    outbox_partitions, outbox_publication_entry, outbox_refuse, outbox_refuse_null, outbox_refuse_trigger,
+    outbox_relay_obstacle, outbox_release, outbox_resend, outbox_shard_filter, outbox_shard_name, outbox_shard_obstacle,
+    outbox_slot_behind_because, outbox_slot_gone, outbox_slot_made, outbox_start_marks, outbox_template_append,
+    outbox_template_emit, outbox_template_emit_refusal, outbox_template_events, outbox_template_relay,
+    outbox_template_write, outbox_uuidv7}'::pg_catalog.name[]
+$function$;
+
+COMMENT ON FUNCTION outbox_object_names() IS 'Private: the tables, views and routines that the migrations created for all outboxes.';
+
+-- Covers the objects of one outbox, and those that all outboxes share.
+CREATE FUNCTION outbox_grants(outbox regclass, OUT kind text, OUT name text, OUT grantee oid) RETURNS SETOF record
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  WITH own AS (SELECT relnamespace AS schema, relname AS name, relowner AS owner FROM pg_class WHERE oid = outbox),
+  home AS (SELECT relnamespace AS schema, relowner AS owner FROM pg_class WHERE oid = $name$outbox_home.outbox$name$::regclass)
+  SELECT 'TABLE', class.oid::regclass::text, privilege.grantee
+  FROM own, home, pg_class AS class,
+  LATERAL (SELECT class.relacl UNION ALL SELECT attacl FROM pg_attribute WHERE attrelid = class.oid AND NOT attisdropped) AS granted (acl),
+  aclexplode(granted.acl) AS privilege
+  WHERE privilege.grantee <> class.relowner AND class.relowner IN (own.owner, home.owner)
+    AND (class.oid = outbox OR class.oid = to_regclass(pg_get_serial_sequence(outbox::text, 'position'))
+         OR class.oid IN (SELECT inhrelid FROM pg_inherits WHERE inhparent = outbox)
+         OR class.relnamespace = own.schema AND class.relname = own.name || '_parked'
+            AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = class.oid AND attname = 'event_id')
+         OR class.relnamespace = home.schema AND class.relname = ANY (outbox_home.outbox_object_names()))
+  UNION
+  SELECT 'ROUTINE', routine.oid::regprocedure::text, privilege.grantee
+  FROM own, home, pg_proc AS routine, aclexplode(coalesce(routine.proacl, acldefault('f', routine.proowner))) AS privilege
+  WHERE privilege.grantee <> routine.proowner AND routine.proowner IN (own.owner, home.owner)
+    AND CASE WHEN starts_with(routine.prosrc, '-- Made by outbox_create')
+      THEN routine.pronamespace = own.schema AND routine.proname IN (own.name || '_write', own.name || '_append', own.name || '_emit')
+      ELSE routine.pronamespace = home.schema AND routine.proname = ANY (outbox_home.outbox_object_names()) END
+$function$;
+
+COMMENT ON FUNCTION outbox_grants(regclass) IS 'Private: who has privileges on the objects of an outbox, apart from their owner. Grantee 0 is PUBLIC.';
+
+-- It only warns, because a service may depend on such a grant.
+CREATE FUNCTION outbox_report_grants(outbox regclass) RETURNS void
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  other record;
+BEGIN
+  FOR other IN
+    SELECT role, string_agg(format('REVOKE ALL ON %s %s FROM %s CASCADE;', kind, names, role), ' ' ORDER BY kind) AS commands
+    FROM (
+      SELECT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END, kind, string_agg(name, ', ' ORDER BY name)
+      FROM outbox_home.outbox_grants(outbox) GROUP BY grantee, kind) AS granted (role, kind, names)
+    WHERE role NOT IN (
+      'outbox_owner', 'outbox_writer', 'outbox_inserter', 'outbox_relay', 'outbox_poller', 'outbox_monitor', 'outbox_housekeeper')
+    GROUP BY role ORDER BY role
+  LOOP
+    RAISE WARNING 'Role % has privileges on the tables or functions of %, from GRANT or ALTER DEFAULT PRIVILEGES. It may be able to write or read events.', other.role, outbox
+      USING HINT = 'Unless that is intended, run: ' || other.commands;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_report_grants(regclass) IS 'Private: warns about each grantee that is not a role of admin/1_roles.sql.';
+
 CREATE FUNCTION outbox_check_names(table_name text, slot_name text, publication_name text, shards integer) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -407,6 +542,9 @@ BEGIN
     WHERE entry.outbox_table = outbox;
   END IF;
   PERFORM outbox_home.outbox_regenerate(outbox);
+  IF registered IS NULL THEN
+    PERFORM outbox_home.outbox_report_grants(outbox);
+  END IF;
   RETURN outbox;
 END
 $function$;
@@ -468,10 +606,14 @@ BEGIN
     EXECUTE format('REVOKE ALL ON %s FROM PUBLIC', object);
     EXECUTE format('ALTER %s OWNER TO %s', object, owner);
   END LOOP;
+  -- A function, unlike the rows of a table, is part of a schema-only dump.
+  EXECUTE format(
+    'CREATE OR REPLACE FUNCTION %s RETURNS name[] LANGUAGE sql STABLE AS %L', $name$outbox_home.outbox_object_names()$name$,
+    format('SELECT %L::pg_catalog.name[]', ARRAY(SELECT DISTINCT unnest(outbox_home.outbox_object_names() || names::name[]) ORDER BY 1)));
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_secure_objects(text[]) IS 'Private: gives the objects of a migration the owner of table outbox, and no public privileges.';
+COMMENT ON FUNCTION outbox_secure_objects(text[]) IS 'Private: gives the objects of a migration the owner of table outbox and no public privileges, and adds them to outbox_object_names.';
 COMMENT ON FUNCTION outbox_check_names(text, text, text, integer) IS 'Private: part of outbox_create.';
 COMMENT ON FUNCTION outbox_generate_functions(outbox_registry) IS 'Private: part of outbox_regenerate.';
 COMMENT ON FUNCTION outbox_template_call(regclass, text) IS 'Private: part of outbox_regenerate.';
@@ -482,7 +624,8 @@ SET LOCAL search_path = pg_catalog, pg_temp;
 SELECT outbox_home.outbox_secure_objects(ARRAY[
   'outbox_registry', 'outbox_slots', 'outbox_fallback', 'outbox_shards', 'outbox_slot_check', 'outbox_flag_fallback',
   'outbox_template_call', 'outbox_template_fallback', 'outbox_generate_functions', 'outbox_entry', 'outbox_regenerate',
-  'outbox_check_names', 'outbox_secure_objects']::text[]);
+  'outbox_check_names', 'outbox_secure_objects', 'outbox_wal_end', 'outbox_object_names', 'outbox_grants',
+  'outbox_report_grants']::text[]);
 
 -- Until now the arguments of outbox_create were stored only in the generated functions: in their comments, and,
 -- for a dump that was restored without comments, in their source.

@@ -359,7 +359,8 @@ COMMENT ON FUNCTION outbox_resend(boolean, integer, regclass, name, name, intege
 
 SELECT outbox_home.outbox_secure_objects(ARRAY[
   'outbox_note_gap', 'outbox_clear_gap', 'outbox_slot_skip', 'outbox_note_slot_skip', 'outbox_prove_slot',
-  'outbox_end_retirement', 'outbox_discard_stale_marks', 'outbox_mark_published', 'outbox_prune_flags', 'outbox_resend']::text[]);
+  'outbox_end_retirement', 'outbox_discard_stale_marks', 'outbox_mark_published', 'outbox_prune_flags', 'outbox_resend',
+  'outbox_mark_rows', 'outbox_resend_rows']::text[]);
 
 $definitions$, 'outbox_home.', pg_catalog.quote_ident(current_schema()) || '.');
 END

@@ -77,6 +77,8 @@ class ReadmeIT {
       Event.call(service, "outbox_emit", anEvent());
       Event.call(service, "my_schema.my_table_write", anEvent());
       assertThatThrownBy(() -> Sql.run(service, emit)).hasMessageContaining("permission denied");
+      assertThatThrownBy(() -> Sql.run(service, emit.replace("'{}'", "'{}'::bytea")))
+          .hasMessageContaining("permission denied");
       assertThat(DecodedInserts.next(connector, "my_slot", "my_publication")).hasSize(1);
       Sql.run(watcher, "SELECT count(*) FROM my_schema.my_table");
     }
