@@ -1,12 +1,38 @@
 package org.outboxconnect.connect;
 
+import static org.outboxconnect.connect.internal.delivery.EventInspector.sizeOf;
+
 import java.util.Map;
 import org.apache.kafka.connect.data.Schema;
+import org.apache.kafka.connect.header.Header;
 import org.apache.kafka.connect.header.Headers;
 import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.delivery.EventInspector;
 
 /** The record of an event, which knows whom to tell what became of it. */
 final class EventRecord extends SourceRecord {
+
+  static final EventInspector INSPECTOR =
+      new EventInspector() {
+        @Override
+        public long size(SourceRecord record) {
+          long size = sizeOf(record.key()) + sizeOf(record.value());
+          for (Header header : record.headers()) {
+            size += sizeOf(header.key()) + sizeOf(header.value());
+          }
+          return size;
+        }
+
+        @Override
+        public String topic(SourceRecord record) {
+          return record.topic();
+        }
+
+        @Override
+        public String eventId(SourceRecord record) {
+          return eventOf(record).id();
+        }
+      };
 
   private final transient Event event;
   private final transient Outcomes outcomes;
@@ -27,8 +53,12 @@ final class EventRecord extends SourceRecord {
     this.outcomes = outcomes;
   }
 
+  static Event eventOf(SourceRecord record) {
+    return ((EventRecord) record).event;
+  }
+
   /** Called once, by whichever thread learns it. */
   void settle(boolean published) {
-    outcomes.add(event, published);
+    outcomes.add(event, topic(), published);
   }
 }

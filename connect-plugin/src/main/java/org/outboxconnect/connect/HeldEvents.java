@@ -193,15 +193,31 @@ final class HeldEvents {
     }
   }
 
-  /** Kafka doesn't take the event. */
-  void refused(Event event) throws SQLException {
+  /** The event was withdrawn before Connect got it. */
+  void withdrawn(Event event) {
+    Held one = held.get(event);
+    if (one != null) {
+      one.onItsWay = false;
+    }
+  }
+
+  /**
+   * Kafka has refused the event.
+   *
+   * @param retries false parks it, whatever attempts it has left
+   */
+  void refused(Event event, String topic, boolean retries) throws SQLException {
     Held one = heldOrNew(event, 1, State.RETRYING);
     one.onItsWay = false;
     one.pause();
-    if (one.attempts >= mostAttempts) {
-      park(one, REFUSED, "Kafka refuses it, or a transformation drops it; see the log above");
-    } else {
+    if (retries && one.attempts < mostAttempts) {
       save(one, REFUSED);
+    } else {
+      park(
+          one,
+          REFUSED,
+          "Kafka refuses it for topic [%s], or a transformation drops it; see the log above"
+              .formatted(topic));
     }
   }
 

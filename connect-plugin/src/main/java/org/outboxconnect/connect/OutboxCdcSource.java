@@ -15,6 +15,7 @@ import org.outboxconnect.connect.internal.cdc.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.CdcTask;
 import org.outboxconnect.connect.internal.cdc.CdcValidation;
 import org.outboxconnect.connect.internal.cdc.RecoveryWatch;
+import org.outboxconnect.connect.internal.delivery.RestartChannel;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
 
 /**
@@ -65,6 +66,7 @@ public final class OutboxCdcSource extends SourceConnector {
 
   private volatile Map<String, String> taskSettings = Map.of();
   private @Nullable RecoveryWatch watch;
+  private @Nullable RestartChannel restarts;
 
   /** Called by Connect. */
   public OutboxCdcSource() {}
@@ -73,11 +75,17 @@ public final class OutboxCdcSource extends SourceConnector {
   public void start(Map<String, String> settings) {
     taskSettings = new HashMap<>(settings);
     watch = RecoveryWatch.start(new CdcConfig(settings), this::restartTask);
+    restarts = new RestartChannel(settings, () -> CdcTask.connect(new CdcConfig(settings)));
+    restarts.listen(this::restartTask);
   }
 
   private void restartTask() {
+    restartTask(RESTART_KEY, UUID.randomUUID().toString());
+  }
+
+  private synchronized void restartTask(String key, String value) {
     Map<String, String> changed = new HashMap<>(taskSettings);
-    changed.put(RESTART_KEY, UUID.randomUUID().toString());
+    changed.put(key, value);
     taskSettings = changed;
     context.requestTaskReconfiguration();
   }
@@ -102,6 +110,9 @@ public final class OutboxCdcSource extends SourceConnector {
   public void stop() {
     if (watch != null) {
       watch.close();
+    }
+    if (restarts != null) {
+      restarts.close();
     }
   }
 

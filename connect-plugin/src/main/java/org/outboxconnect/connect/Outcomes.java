@@ -17,12 +17,12 @@ final class Outcomes {
    *
    * @param published false if Kafka refused it, or a transformation dropped it
    */
-  record Outcome(Event event, boolean published) {}
+  record Outcome(Event event, String topic, boolean published) {}
 
   private final BlockingQueue<Outcome> queue = new LinkedBlockingQueue<>();
 
-  void add(Event event, boolean published) {
-    queue.add(new Outcome(event, published));
+  void add(Event event, String topic, boolean published) {
+    queue.add(new Outcome(event, topic, published));
   }
 
   /** All that have come, after waiting for the first of them if need be. */

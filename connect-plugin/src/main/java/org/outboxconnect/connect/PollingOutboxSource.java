@@ -16,6 +16,7 @@ import org.apache.kafka.connect.source.ExactlyOnceSupport;
 import org.apache.kafka.connect.source.SourceConnector;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.MaskedErrors;
+import org.outboxconnect.connect.internal.delivery.RestartChannel;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
 
 /**
@@ -47,8 +48,10 @@ public final class PollingOutboxSource extends SourceConnector {
       Kafka refuses is sent again, alone, after 1, 2, 4 seconds and so on, `park.attempts` times. That \
       needs `errors.tolerance=all`, with which nothing is lost here, because only an acknowledgement \
       marks an event; with `none` the task fails instead. `outbox_release` has parked events sent \
-      again, `outbox_discard` gives them up. Events that were on their way when an earlier one of \
-      their aggregate was refused have overtaken it. A transformation that drops a record counts as a \
+      again, `outbox_discard` gives them up. An event that is larger than any its topic has accepted \
+      is sent alone, so that later events cannot pass it. On an exactly-once worker, its refusal parks it \
+      at once and restarts the task; see [topic limits](../failures.md#topic-limits-and-deleted-topics). \
+      After other refusals, events that were already in flight can arrive first. A transformation that drops a record counts as a \
       refusal. A topic that Connect can't make fails the task in any case; list the types that have one \
       in `aggregate.types`.
 
@@ -84,7 +87,8 @@ public final class PollingOutboxSource extends SourceConnector {
       took.
       """;
 
-  private Map<String, String> settings = Map.of();
+  private volatile Map<String, String> settings = Map.of();
+  private @Nullable RestartChannel restarts;
 
   /** Called by Connect. */
   public PollingOutboxSource() {}
@@ -92,6 +96,20 @@ public final class PollingOutboxSource extends SourceConnector {
   @Override
   public void start(Map<String, String> given) {
     settings = Map.copyOf(given);
+    if (context != null) {
+      restarts =
+          new RestartChannel(
+              given, () -> DatabaseSettings.connect(new PollingConfig(given), false));
+      restarts.listen(this::restartTasks);
+    }
+  }
+
+  /** Connect restarts a task, also a failed one, when its configuration changes. */
+  private void restartTasks(String key, String value) {
+    Map<String, String> changed = new HashMap<>(settings);
+    changed.put(key, value);
+    settings = changed;
+    context.requestTaskReconfiguration();
   }
 
   /** Each task has its share of the buckets; more tasks than those would have nothing to do. */
@@ -169,7 +187,11 @@ public final class PollingOutboxSource extends SourceConnector {
   }
 
   @Override
-  public void stop() {}
+  public void stop() {
+    if (restarts != null) {
+      restarts.close();
+    }
+  }
 
   @Override
   public Class<? extends Task> taskClass() {

@@ -1,5 +1,7 @@
 package org.outboxconnect.connect;
 
+import static java.util.Objects.requireNonNull;
+
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -12,6 +14,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.source.SourceTask;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.TaskMetrics;
+import org.outboxconnect.connect.internal.delivery.Delivery;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,6 +45,8 @@ public final class PollingOutboxTask extends SourceTask {
   private PollingConfig config;
   private int index;
   private int count;
+  private boolean toleratesRefusals;
+  private volatile @Nullable Delivery delivery;
   private @Nullable Relay relay;
   private boolean isAway;
   private boolean hasRelayed;
@@ -69,6 +74,15 @@ public final class PollingOutboxTask extends SourceTask {
     index = Integer.parseInt(settings.get(INDEX));
     count = Integer.parseInt(settings.get(COUNT));
     TaskMetrics.register(counters.all, context);
+    toleratesRefusals =
+        settings.getOrDefault("errors.tolerance", "").strip().equalsIgnoreCase("all");
+    delivery =
+        new Delivery(
+            settings,
+            index,
+            context,
+            EventRecord.INSPECTOR,
+            () -> DatabaseSettings.connect(config, false));
     RelayRegistration.tryNow(config);
   }
 
@@ -80,15 +94,19 @@ public final class PollingOutboxTask extends SourceTask {
    */
   @Override
   public synchronized @Nullable List<SourceRecord> poll() throws InterruptedException {
+    Delivery started = requireNonNull(delivery);
     try {
       if (relay == null) {
-        relay = Relay.open(config, Buckets.ofTask(index, count), counters, checkInterval);
+        relay =
+            Relay.open(
+                config, Buckets.ofTask(index, count), started.gate(), counters, checkInterval);
         LOG.info("Relaying {} as task {} of {}", DatabaseSettings.describe(config), index, count);
         isAway = false;
         hasRelayed = true;
         unusableSinceNanos = null;
       }
-      return relay.next();
+      List<SourceRecord> records = relay.next();
+      return records.isEmpty() ? null : started.handOver(records, this::onFatalRefusal);
     } catch (UnusableTableException e) {
       closeRelay();
       awaitTable(e.problem());
@@ -101,6 +119,24 @@ public final class PollingOutboxTask extends SourceTask {
       warnOnce(e);
       TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
       return null;
+    }
+  }
+
+  /**
+   * An exactly-once worker fails the task whatever {@code errors.tolerance} says, so each further
+   * attempt would cost a restart.
+   */
+  private synchronized String onFatalRefusal(SourceRecord record) {
+    if (!toleratesRefusals) {
+      return "[Hint: raise the topic's max.message.bytes and restart the task, or set errors.tolerance=all to park such events]";
+    }
+    try {
+      requireNonNull(relay).park(record);
+      return "The event is parked, and the connector restarts the task. [Hint: if this error stays, restart the task]";
+    } catch (SQLException e) {
+      return "The connector restarts the task, which could not park the event: " + e.getMessage();
+    } finally {
+      requireNonNull(delivery).restart();
     }
   }
 
@@ -148,14 +184,28 @@ public final class PollingOutboxTask extends SourceTask {
     if (record instanceof EventRecord event) {
       event.settle(metadata != null);
     }
+    requireNonNull(delivery).gate().settle(record, metadata);
+  }
+
+  @Override
+  public void commit() {
+    Delivery started = delivery;
+    if (started != null) {
+      started.gate().committed();
+    }
   }
 
   /** Marks what is acknowledged by then, so that a planned restart repeats little. */
   @Override
   public synchronized void stop() {
+    Delivery started = delivery;
+    if (started == null) {
+      return;
+    }
+    started.close();
     if (relay != null) {
       try {
-        relay.finish();
+        relay.finish(!started.isRestarting());
       } catch (SQLException e) {
         LOG.warn(
             "Could not mark the last events as published; they will come again: {}",

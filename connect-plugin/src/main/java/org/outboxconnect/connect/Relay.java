@@ -5,9 +5,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.delivery.SendGate;
 import org.outboxconnect.smt.internal.guard.Violation;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +35,7 @@ final class Relay implements AutoCloseable {
   private final RelayCounters counters;
   private final OutboxSession session;
   private final Buckets buckets;
+  private final SendGate gate;
   private final Pace pace;
   private final Outcomes outcomes = new Outcomes();
   private final ReadWindow window = new ReadWindow();
@@ -51,6 +53,7 @@ final class Relay implements AutoCloseable {
       PollingConfig config,
       OutboxSession session,
       Buckets buckets,
+      SendGate gate,
       RelayCounters counters,
       Duration checkInterval)
       throws SQLException {
@@ -58,6 +61,7 @@ final class Relay implements AutoCloseable {
     this.counters = counters;
     this.session = session;
     this.buckets = buckets;
+    this.gate = gate;
     this.pace = config.pace();
     this.horizon = new Horizon(session.connection(), session.table());
     this.sequence = new SequenceWatch(session.connection(), session.table());
@@ -76,12 +80,16 @@ final class Relay implements AutoCloseable {
    * @param checkInterval how often the table is checked and read from its first position
    */
   static Relay open(
-      PollingConfig config, Buckets buckets, RelayCounters counters, Duration checkInterval)
+      PollingConfig config,
+      Buckets buckets,
+      SendGate gate,
+      RelayCounters counters,
+      Duration checkInterval)
       throws SQLException {
     OutboxSession session = OutboxSession.open(config);
     counters.sessions.increment();
     try {
-      return new Relay(config, session, buckets, counters, checkInterval);
+      return new Relay(config, session, buckets, gate, counters, checkInterval);
     } catch (SQLException | RuntimeException e) {
       session.close();
       if (e instanceof SQLException failure && Problem.concernsTable(failure)) {
@@ -92,11 +100,11 @@ final class Relay implements AutoCloseable {
   }
 
   /**
-   * The next records, or null if none came within a moment.
+   * The next records, or none if none came within a moment.
    *
    * @throws UnusableTableException if the table was dropped or replaced, or fails its check
    */
-  @Nullable List<SourceRecord> next() throws SQLException, InterruptedException {
+  List<SourceRecord> next() throws SQLException, InterruptedException {
     try {
       return poll();
     } catch (SQLException e) {
@@ -107,18 +115,27 @@ final class Relay implements AutoCloseable {
     }
   }
 
-  private @Nullable List<SourceRecord> poll() throws SQLException, InterruptedException {
+  private List<SourceRecord> poll() throws SQLException, InterruptedException {
+    // In this order: a refusal that opens the gate has to withdraw the aggregate's later events.
+    boolean isOpen = gate.awaitOpen(LONGEST_WAIT_MILLIS);
     settle(0);
+    if (isOpen && gate.isEmpty()) {
+      gate.add(read());
+    } else if (!published.isEmpty()) {
+      mark(false);
+    }
+    List<SourceRecord> released = isOpen ? gate.release() : List.of();
+    counters.sent.add(released.size());
+    return released;
+  }
+
+  private List<SourceRecord> read() throws SQLException, InterruptedException {
     if (!hasRoom()) {
       settle(LONGEST_WAIT_MILLIS);
     } else if (pace.remainingMillis() > 0) {
       rest(Math.min(pace.remainingMillis(), LONGEST_WAIT_MILLIS));
     }
-    if (!hasRoom() || pace.remainingMillis() > 0) {
-      return null;
-    }
-    List<SourceRecord> next = readAndMark();
-    return next.isEmpty() ? null : next;
+    return !hasRoom() || pace.remainingMillis() > 0 ? List.of() : readAndMark();
   }
 
   private boolean hasRoom() {
@@ -135,15 +152,40 @@ final class Relay implements AutoCloseable {
 
   /** Takes in what became of the records that were handed out. */
   private void settle(long mostMillis) throws SQLException, InterruptedException {
+    boolean anyRefused = false;
     for (Outcomes.Outcome outcome : outcomes.take(mostMillis)) {
       if (outcome.published()) {
         acknowledged(outcome.event());
       } else {
-        counters.refused.increment();
-        held.refused(outcome.event());
-        window.remove(List.of(outcome.event()));
+        refused(outcome.event(), outcome.topic(), true);
+        anyRefused = true;
       }
     }
+    if (anyRefused) {
+      withdraw(held::holdsBack);
+    }
+  }
+
+  private void refused(Event event, String topic, boolean retries) throws SQLException {
+    counters.refused.increment();
+    gate.forgetAcceptedSize(topic);
+    held.refused(event, topic, retries);
+    window.remove(List.of(event));
+  }
+
+  /** Parks an event whose refusal Connect does not report. */
+  void park(SourceRecord record) throws SQLException {
+    refused(EventRecord.eventOf(record), record.topic(), false);
+  }
+
+  /** Takes events that were read out of the gate. They are read again when they can be sent. */
+  private void withdraw(Predicate<Event> unwanted) {
+    List<Event> events =
+        gate.withdraw(record -> unwanted.test(EventRecord.eventOf(record))).stream()
+            .map(EventRecord::eventOf)
+            .toList();
+    events.forEach(held::withdrawn);
+    window.remove(events);
   }
 
   private void acknowledged(Event event) {
@@ -245,31 +287,34 @@ final class Relay implements AutoCloseable {
         sendable.add(records.of(row));
       }
     }
-    counters.sent.add(sendable.size());
     return sendable;
   }
 
   /**
    * Marks what is acknowledged, after a moment for what is on its way. What is refused now says
    * only that Connect has closed the producer.
+   *
+   * @param waits false if the producer is known to be stuck
    */
-  void finish() throws SQLException, InterruptedException {
-    long end = System.nanoTime() + LONGEST_FINISH_NANOS;
+  void finish(boolean waits) throws SQLException, InterruptedException {
+    withdraw(event -> true);
+    long end = System.nanoTime() + (waits ? LONGEST_FINISH_NANOS : 0);
     int left = window.size() - published.size();
-    while (left > 0 && System.nanoTime() - end < 0) {
-      for (Outcomes.Outcome outcome : outcomes.take(LONGEST_WAIT_MILLIS)) {
+    do {
+      for (Outcomes.Outcome outcome : outcomes.take(waits && left > 0 ? LONGEST_WAIT_MILLIS : 0)) {
         left--;
         if (outcome.published()) {
           acknowledged(outcome.event());
         }
       }
-    }
+    } while (left > 0 && System.nanoTime() - end < 0);
     mark(false);
   }
 
   /** Gives the locks back. What was handed out and isn't marked will come again. */
   @Override
   public void close() {
+    withdraw(event -> true);
     session.close();
   }
 }

@@ -117,10 +117,10 @@ class PollingOutboxTaskIT {
   @Test
   void should_end_a_batch_where_payloads_get_too_large() throws Exception {
     database.run(
-        "SELECT outbox_append(ARRAY[NULL::uuid], '{Order}', ARRAY['a' || n], '{Made}', ARRAY[to_jsonb(repeat('x', 800000))::text], '{NULL}') FROM generate_series(1, 60) AS n");
+        "SELECT outbox_append(ARRAY[NULL::uuid], '{Order}', ARRAY['a' || n % 10], '{Made}', ARRAY[to_jsonb(repeat('x', 800000))::text], '{NULL}') FROM generate_series(1, 60) AS n");
     try (DrivenTask task = new DrivenTask(database.settings())) {
-      List<SourceRecord> first = task.await(1);
-      assertThat(first).hasSize(21); // the last one crosses 16 MiB
+      task.acknowledge(task.await(1)); // the first one is sent alone
+      assertThat(task.await(1)).hasSize(20); // the last one crosses 16 MiB
       assertThat(task.await(39)).hasSize(39);
     }
   }
@@ -131,7 +131,9 @@ class PollingOutboxTaskIT {
     database.run("UPDATE outbox SET headers = jsonb_build_object('h', repeat('x', 60000))");
     try (DrivenTask task = new DrivenTask(database.settings())) {
       for (int read = 0; read < 800; ) {
-        int batch = task.await(1).size();
+        List<SourceRecord> records = task.await(1);
+        task.acknowledge(records);
+        int batch = records.size();
         assertThat((batch - 1) * 60_000L).isLessThan(OutboxReader.MOST_BYTES);
         read += batch;
       }

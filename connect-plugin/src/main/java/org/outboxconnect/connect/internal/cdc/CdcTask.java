@@ -1,5 +1,8 @@
 package org.outboxconnect.connect.internal.cdc;
 
+import static java.util.Objects.requireNonNull;
+
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -12,6 +15,8 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.source.SourceTask;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.TaskMetrics;
+import org.outboxconnect.connect.internal.delivery.Delivery;
+import org.outboxconnect.connect.internal.delivery.SendGate;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,6 +26,9 @@ public final class CdcTask extends SourceTask {
 
   private static final Logger LOG = LoggerFactory.getLogger(CdcTask.class);
   private static final Duration FIRST_BACKOFF = Duration.ofMillis(250);
+  private static final long GATE_WAIT_MILLIS = 200;
+  private static final String REFUSAL_HINT =
+      "No later event was sent. [Hint: raise the topic's max.message.bytes and restart the task; or set the guard's payload.max.bytes below that limit, with on.violation=quarantine]";
 
   private final Progress progress = new Progress();
 
@@ -28,6 +36,7 @@ public final class CdcTask extends SourceTask {
   private final AtomicReference<@Nullable SourceRecord> uncommitted = new AtomicReference<>();
 
   private CdcConfig config;
+  private volatile @Nullable Delivery delivery;
   private volatile @Nullable Session session;
   private Duration backoff = FIRST_BACKOFF;
   private long nextAttempt = System.nanoTime();
@@ -37,6 +46,11 @@ public final class CdcTask extends SourceTask {
   /** Called by Connect. */
   public CdcTask() {}
 
+  /** A connection with the connector's login, for its {@code RestartChannel}. */
+  public static Connection connect(CdcConfig config) throws SQLException {
+    return Database.connect(config, config.driverProperties());
+  }
+
   @Override
   public synchronized void start(Map<String, String> settings) {
     config = new CdcConfig(settings);
@@ -45,11 +59,25 @@ public final class CdcTask extends SourceTask {
       throw new Problem.Blocked(problems.get(0));
     }
     TaskMetrics.register(progress.counters, context);
+    delivery =
+        new Delivery(settings, 0, context, new ChangeInspector(settings), () -> connect(config));
     connect();
   }
 
   @Override
   public synchronized List<SourceRecord> poll() throws InterruptedException {
+    Delivery started = requireNonNull(delivery);
+    SendGate gate = started.gate();
+    if (!gate.awaitOpen(GATE_WAIT_MILLIS)) {
+      return List.of();
+    }
+    if (gate.isEmpty()) {
+      gate.add(read());
+    }
+    return started.handOver(gate.release(), refused -> REFUSAL_HINT);
+  }
+
+  private List<SourceRecord> read() throws InterruptedException {
     Session current = session;
     if (current == null) {
       // Under exactly-once, the stored offset has to include the previous session's records.
@@ -137,10 +165,15 @@ public final class CdcTask extends SourceTask {
       progress.acknowledged.add(flagged.flag);
     }
     uncommitted.compareAndSet(record, null);
+    requireNonNull(delivery).gate().settle(record, metadata);
   }
 
   @Override
   public void commit() throws InterruptedException {
+    Delivery started = delivery;
+    if (started != null) {
+      started.gate().committed();
+    }
     Session current = session;
     if (current != null) {
       current.commit();
@@ -149,6 +182,10 @@ public final class CdcTask extends SourceTask {
 
   @Override
   public synchronized void stop() {
+    Delivery started = delivery;
+    if (started != null) {
+      started.close();
+    }
     Session current = session;
     session = null;
     if (current != null) {

@@ -76,7 +76,7 @@ final class Database implements AutoCloseable {
     connect(config, properties).close();
   }
 
-  private static Connection connect(CdcConfig config, Properties properties) throws SQLException {
+  static Connection connect(CdcConfig config, Properties properties) throws SQLException {
     Connection connection = new Driver().connect(config.jdbcUrl(), properties);
     if (connection == null) {
       throw new SQLException("Invalid address " + config.address(), "08001");

@@ -1,0 +1,107 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.kafka.connect.data.Field;
+import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.delivery.EventInspector;
+
+/** Describes Debezium's rows and logical decoding messages, which no SMT has validated yet. */
+final class ChangeInspector implements EventInspector {
+
+  private static final List<String> SENT_COLUMNS =
+      List.of("aggregate_id", "event_type", "payload", "headers");
+
+  /** The SMT parses the whole message. Doing that here too would cost throughput. */
+  private static final Pattern MESSAGE_START =
+      Pattern.compile("\\{\"id\":\"([^\"]*)\",\"aggregate_type\":\"([^\"]*)\"");
+
+  private static final int MESSAGE_START_BYTES = 320;
+
+  /** A message's ID, member names and punctuation. */
+  private static final int MESSAGE_FRAME_BYTES = 121;
+
+  private static final Pattern NOT_IN_NAMES = Pattern.compile("[^\\w.-]");
+  private static final int MAX_NAME = 249;
+
+  private final String routeColumn;
+  private final String topicPattern;
+
+  ChangeInspector(Map<String, String> settings) {
+    this.routeColumn = routerSetting(settings, "route.by.field", "aggregate_type");
+    this.topicPattern =
+        routerSetting(settings, "route.topic.replacement", "outbox.event.${routedByValue}");
+  }
+
+  private static String routerSetting(Map<String, String> settings, String name, String fallback) {
+    return settings.entrySet().stream()
+        .filter(each -> each.getKey().startsWith("transforms.") && each.getKey().endsWith(name))
+        .map(each -> String.valueOf(each.getValue()).strip())
+        .findFirst()
+        .orElse(fallback);
+  }
+
+  @Override
+  public long size(SourceRecord record) {
+    Object row = field(record.value(), "after");
+    if (row == null) {
+      return Math.max(0, EventInspector.sizeOf(content(record)) - MESSAGE_FRAME_BYTES);
+    }
+    long size = 0;
+    for (String column : SENT_COLUMNS) {
+      size += EventInspector.sizeOf(field(row, column));
+    }
+    return size;
+  }
+
+  @Override
+  public String topic(SourceRecord record) {
+    String route = text(record, routeColumn, 2);
+    return name(route == null ? record.topic() : topicPattern.replace("${routedByValue}", route));
+  }
+
+  @Override
+  public String eventId(SourceRecord record) {
+    String id = text(record, "id", 1);
+    return id == null ? "none" : name(id);
+  }
+
+  private static @Nullable String text(SourceRecord record, String column, int messageGroup) {
+    Object value = field(field(record.value(), "after"), column);
+    if (value != null) {
+      return value.toString();
+    }
+    Object content = content(record);
+    ByteBuffer start =
+        content instanceof ByteBuffer buffer
+            ? buffer.slice()
+            : ByteBuffer.wrap(content instanceof byte[] bytes ? bytes : new byte[0]);
+    start.limit(Math.min(start.limit(), MESSAGE_START_BYTES));
+    Matcher members = MESSAGE_START.matcher(StandardCharsets.ISO_8859_1.decode(start));
+    return members.lookingAt() ? members.group(messageGroup) : null;
+  }
+
+  private static @Nullable Object content(SourceRecord record) {
+    return field(field(record.value(), "message"), "content");
+  }
+
+  private static @Nullable Object field(@Nullable Object value, String name) {
+    if (!(value instanceof Struct struct)) {
+      return null;
+    }
+    Field field = struct.schema().field(name);
+    return field == null ? null : struct.get(field);
+  }
+
+  private static String name(String text) {
+    return NOT_IN_NAMES
+        .matcher(text.substring(0, Math.min(text.length(), MAX_NAME)))
+        .replaceAll("_");
+  }
+}

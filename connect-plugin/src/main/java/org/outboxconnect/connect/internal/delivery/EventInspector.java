@@ -1,0 +1,36 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import java.nio.ByteBuffer;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+
+/** Describes a relay's records as they are before the SMTs. */
+public interface EventInspector {
+
+  /** The bytes of key, payload and headers, give or take a constant. Called for every record. */
+  long size(SourceRecord record);
+
+  /** The topic that the record is expected to go to. */
+  String topic(SourceRecord record);
+
+  /** For messages. */
+  String eventId(SourceRecord record);
+
+  /** The length of bytes, or of a string in UTF-8; 0 for anything else. */
+  static long sizeOf(@Nullable Object value) {
+    if (value instanceof String text) {
+      long bytes = text.length();
+      for (int i = 0; i < text.length(); i++) {
+        char c = text.charAt(i);
+        if (c >= 0x80) {
+          bytes += c < 0x800 || Character.isSurrogate(c) ? 1 : 2;
+        }
+      }
+      return bytes;
+    }
+    if (value instanceof ByteBuffer buffer) {
+      return buffer.remaining();
+    }
+    return value instanceof byte[] bytes ? bytes.length : 0;
+  }
+}

@@ -1,0 +1,49 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import java.lang.management.ManagementFactory;
+import java.util.Map;
+import javax.management.JMException;
+import javax.management.ObjectName;
+
+/**
+ * The metrics of the producer that Connect uses for a task. Connect's API does not tell a task that
+ * a send has failed or is stuck, but the producer's JMX metrics do.
+ */
+@FunctionalInterface
+interface ProducerMetrics {
+
+  /** NaN if the producer has no JMX reporter, or another client ID than expected. */
+  double value(String name);
+
+  default double errors() {
+    return value("record-error-total");
+  }
+
+  default double batchSplits() {
+    return value("batch-split-total");
+  }
+
+  /** Whether the producer is known to have no record in its buffer. */
+  default boolean isIdle() {
+    return value("buffer-available-bytes") >= value("buffer-total-bytes");
+  }
+
+  static ProducerMetrics ofTask(Map<String, String> settings, int task) {
+    String id =
+        settings.getOrDefault(
+            "producer.override.client.id",
+            "connector-producer-" + settings.get("name") + "-" + task);
+    String bean =
+        "kafka.producer:type=producer-metrics,client-id="
+            + (id.matches("[\\w%. \t-]*") ? id : ObjectName.quote(id));
+    return name -> {
+      try {
+        Object value =
+            ManagementFactory.getPlatformMBeanServer().getAttribute(new ObjectName(bean), name);
+        return value instanceof Number number ? number.doubleValue() : Double.NaN;
+      } catch (JMException e) {
+        return Double.NaN;
+      }
+    };
+  }
+}

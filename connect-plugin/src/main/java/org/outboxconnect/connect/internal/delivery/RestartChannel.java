@@ -1,0 +1,141 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import org.postgresql.PGConnection;
+import org.postgresql.PGNotification;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries a task's request for a restart to its connector. Only a restart gives a task a new
+ * producer, only the connector can cause one, and the two may run on different workers. They share
+ * the database, so the request is a PostgreSQL notification.
+ */
+public final class RestartChannel implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RestartChannel.class);
+  private static final int RECONNECT_SECONDS = 5;
+  private static final int WAIT_MILLIS = 500;
+  private static final int WAITS_PER_PING = 20;
+  private static final int NETWORK_TIMEOUT_MILLIS = 30_000;
+
+  /** The sender stays connected for this long, so that the listener can look up its role. */
+  private static final int LINGER_SECONDS = 10;
+
+  private static final String SESSION =
+      "SET application_name = 'outbox-restarts'; SET idle_session_timeout = 0; SET synchronous_commit = local";
+  private static final String IS_OWN_ROLE =
+      "SELECT FROM pg_catalog.pg_stat_activity WHERE pid = ? AND usename = session_user";
+
+  /** Opens a connection in autocommit with the connector's login. */
+  @FunctionalInterface
+  public interface Connections {
+    /** The caller closes it. */
+    Connection open() throws SQLException;
+  }
+
+  private final String connector;
+  private final String channel;
+  private final Connections connections;
+  private final CountDownLatch closed = new CountDownLatch(1);
+
+  /** Does not connect yet. */
+  public RestartChannel(Map<String, String> settings, Connections connections) {
+    this.connector = String.valueOf(settings.get("name"));
+    this.channel = "outbox_restart_" + Integer.toHexString(connector.hashCode());
+    this.connections = connections;
+  }
+
+  /**
+   * Listens on a thread of its own until it is closed.
+   *
+   * @param restart gets the key and value of a setting with which to reconfigure the tasks
+   */
+  public void listen(BiConsumer<String, String> restart) {
+    start(
+        () -> {
+          try {
+            do {
+              listenUntilFailure(restart);
+            } while (!closed.await(RECONNECT_SECONDS, TimeUnit.SECONDS));
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+          }
+        });
+  }
+
+  private void listenUntilFailure(BiConsumer<String, String> restart) {
+    try (Connection connection = connections.open();
+        Statement statement = connection.createStatement()) {
+      connection.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MILLIS);
+      statement.execute(SESSION + "; LISTEN " + channel);
+      for (long waits = 1; closed.getCount() > 0; waits++) {
+        for (PGNotification received :
+            connection.unwrap(PGConnection.class).getNotifications(WAIT_MILLIS)) {
+          RestartRequest request = RestartRequest.parse(received.getParameter());
+          if (!request.equals(RestartRequest.NONE)
+              && isOwnRole(connection, received.getPID())
+              && closed.getCount() > 0) {
+            LOG.info("Restarting the tasks of connector [{}] at a task's request", connector);
+            restart.accept(RestartRequest.KEY, request.text());
+          }
+        }
+        if (waits % WAITS_PER_PING == 0) {
+          statement.execute("SELECT 1");
+        }
+      }
+    } catch (SQLException | RuntimeException e) {
+      LOG.debug("Cannot listen for the restart requests of connector [{}]", connector, e);
+    }
+  }
+
+  /** Any role can send a notification. */
+  private static boolean isOwnRole(Connection connection, int pid) throws SQLException {
+    try (PreparedStatement query = connection.prepareStatement(IS_OWN_ROLE)) {
+      query.setInt(1, pid);
+      try (ResultSet rows = query.executeQuery()) {
+        return rows.next();
+      }
+    }
+  }
+
+  /** Returns at once. A request is lost if the connector is not listening. */
+  void send(RestartRequest request) {
+    start(
+        () -> {
+          try (Connection connection = connections.open();
+              Statement statement = connection.createStatement();
+              PreparedStatement notify =
+                  connection.prepareStatement("SELECT pg_catalog.pg_notify(?, ?)")) {
+            statement.execute(SESSION);
+            notify.setString(1, channel);
+            notify.setString(2, request.text());
+            notify.execute();
+            TimeUnit.SECONDS.sleep(LINGER_SECONDS);
+          } catch (SQLException e) {
+            LOG.warn("Cannot ask connector [{}] for a restart: {}", connector, e.getMessage());
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+          }
+        });
+  }
+
+  private void start(Runnable work) {
+    Thread thread = new Thread(work, "outbox-restarts-" + connector);
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  @Override
+  public void close() {
+    closed.countDown();
+  }
+}

@@ -1,0 +1,79 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a task tells its successor. It reaches the connector as text, and the successor as a task
+ * setting.
+ *
+ * @param atMillis makes each request a new configuration, which is what restarts a task
+ * @param topics the stalled ones, separated by commas
+ * @param windows the most bytes in flight, by topic
+ */
+record RestartRequest(Reason reason, long atMillis, String topics, Map<String, Long> windows) {
+
+  static final String KEY = "task.restart.request";
+  static final RestartRequest NONE = new RestartRequest(Reason.NEW_PRODUCER, 0, "", Map.of());
+
+  /** A notification has at most 8,000 bytes. */
+  private static final int MAX_WINDOW_CHARACTERS = 6_000;
+
+  /** Without a dollar sign, which Connect would hand to a config provider. */
+  private static final Pattern FORM =
+      Pattern.compile(
+          "(NEW_PRODUCER|STALLED|MISSING_TOPIC|METRICS) (\\d{1,18}) ([\\w.,-]*) ([\\w.,=-]*);");
+
+  private static final Pattern WINDOW = Pattern.compile("([\\w.-]+)=(\\d{1,9})");
+
+  enum Reason {
+    /** The producer splits batches endlessly, or its transaction has failed. */
+    NEW_PRODUCER,
+    /** Kafka is reachable, and does not acknowledge. */
+    STALLED,
+    /** The successor is to fail, because this task's thread is blocked and cannot. */
+    MISSING_TOPIC,
+    /** The producer's metrics have disappeared. */
+    METRICS
+  }
+
+  /** Returns {@link #NONE} for anything but the result of {@link #text}. */
+  static RestartRequest parse(@Nullable String text) {
+    Matcher form = FORM.matcher(String.valueOf(text));
+    if (!form.matches()) {
+      return NONE;
+    }
+    Map<String, Long> windows = new TreeMap<>();
+    WINDOW
+        .matcher(form.group(4))
+        .results()
+        .forEach(window -> windows.put(window.group(1), Long.valueOf(window.group(2))));
+    return new RestartRequest(
+        Reason.valueOf(form.group(1)), Long.parseLong(form.group(2)), form.group(3), windows);
+  }
+
+  String text() {
+    String list =
+        windows.entrySet().stream()
+            .filter(window -> window.getKey().matches("[\\w.-]+"))
+            .map(window -> window.getKey() + "=" + window.getValue() + ",")
+            .collect(Collectors.joining());
+    return reason
+        + " "
+        + atMillis
+        + " "
+        + topics
+        + " "
+        + list.substring(0, list.lastIndexOf(',', MAX_WINDOW_CHARACTERS) + 1)
+        + ";";
+  }
+
+  /** The setting stays until the connector restarts, so a reason counts only for a while. */
+  boolean isRecent(Reason expected, long nowMillis, long maxAgeMillis) {
+    return reason == expected && nowMillis - atMillis < maxAgeMillis;
+  }
+}

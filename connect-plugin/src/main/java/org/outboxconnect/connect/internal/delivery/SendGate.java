@@ -1,0 +1,263 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A queue between the records that a task has read and those that it returns from {@code poll}.
+ *
+ * <p>A task cannot ask for a topic's size limit, and the producer goes on sending after a refusal.
+ * A record that is larger than any its topic has accepted is therefore sent alone: nothing else is
+ * in flight until its outcome is known. A topic can also have a window, which limits its bytes in
+ * flight and with them the producer's batches. Records never change places, because Connect commits
+ * offsets in the order of sending.
+ *
+ * <p>Thread-safe. Only the task's thread adds, releases and withdraws records.
+ */
+public final class SendGate {
+
+  /** Every topic is assumed to accept a record of this size. */
+  static final int SMALL = 1_024;
+
+  /** Allows for the headers and framing that a record gets later. */
+  private static final int OVERHEAD = 256;
+
+  private static final int MAX_TOPICS = 10_000;
+
+  /** Compared by identity, because two records can be equal. */
+  private static final class Entry {
+    final SourceRecord record;
+    final long size;
+
+    /** Null if neither the size nor a window makes it matter. */
+    final @Nullable String topic;
+
+    Entry(SourceRecord record, long size, @Nullable String topic) {
+      this.record = record;
+      this.size = size;
+      this.topic = topic;
+    }
+  }
+
+  private final EventInspector inspector;
+  private final Map<String, Long> windows;
+  private final Set<String> quarantineTopics;
+  private final boolean enabled;
+
+  private final Deque<Entry> waiting = new ArrayDeque<>();
+  private final Set<Entry> inFlight = new LinkedHashSet<>();
+  private final IdentityHashMap<SourceRecord, Entry> byRecord = new IdentityHashMap<>();
+  private final Map<String, Long> largestAccepted = new HashMap<>();
+  private final Map<String, Long> windowUsed = new HashMap<>();
+  private @Nullable Entry alone;
+  private @Nullable Thread taskThread;
+  private boolean transactionEnded;
+  private boolean transactional;
+
+  /**
+   * @param windows the most bytes in flight, by topic
+   * @param quarantineTopics what these accept says nothing about an event's own topic
+   * @param enabled false passes all records through
+   */
+  SendGate(
+      EventInspector inspector,
+      Map<String, Long> windows,
+      Set<String> quarantineTopics,
+      boolean enabled) {
+    this.inspector = inspector;
+    this.windows = windows;
+    this.quarantineTopics = quarantineTopics;
+    this.enabled = enabled;
+  }
+
+  /** Appends records to the queue. */
+  public void add(List<SourceRecord> records) {
+    List<Entry> entries = new ArrayList<>(records.size());
+    for (SourceRecord record : records) {
+      long size = inspector.size(record);
+      boolean needsTopic = size > SMALL || !windows.isEmpty();
+      entries.add(new Entry(record, size, needsTopic ? inspector.topic(record) : null));
+    }
+    synchronized (this) {
+      waiting.addAll(entries);
+    }
+  }
+
+  /** Whether no record is waiting to be released. */
+  public synchronized boolean isEmpty() {
+    return waiting.isEmpty();
+  }
+
+  /**
+   * Waits until the task can go on. Call it at the start of each poll.
+   *
+   * @return whether no record is in flight alone, and the first waiting one, if any, can be
+   *     released
+   */
+  public synchronized boolean awaitOpen(long maxMillis) throws InterruptedException {
+    taskThread = Thread.currentThread();
+    if (transactionEnded) {
+      // Connect reports dropped records only with the next transaction that contains a record.
+      transactionEnded = false;
+      transactional = true;
+      List.copyOf(inFlight).forEach(this::remove);
+    }
+    return await(
+        () -> alone == null && (waiting.isEmpty() || mayRelease(waiting.getFirst())), maxMillis);
+  }
+
+  /** Takes the records that can be sent now from the head of the queue. */
+  public synchronized List<SourceRecord> release() {
+    List<SourceRecord> records = new ArrayList<>();
+    while (alone == null && !waiting.isEmpty() && mayRelease(waiting.getFirst())) {
+      Entry entry = waiting.removeFirst();
+      records.add(entry.record);
+      if (enabled) {
+        track(entry);
+      }
+    }
+    return records;
+  }
+
+  private boolean mayRelease(Entry entry) {
+    if (isLargest(entry)) {
+      return inFlight.isEmpty();
+    }
+    long used = windowUsed.getOrDefault(entry.topic, 0L);
+    return used == 0 || used + entry.size + OVERHEAD <= windows.getOrDefault(entry.topic, 0L);
+  }
+
+  private boolean isLargest(Entry entry) {
+    return entry.size > SMALL && entry.size > largestAccepted.getOrDefault(entry.topic, 0L);
+  }
+
+  private void track(Entry entry) {
+    alone = isLargest(entry) ? entry : null;
+    inFlight.add(entry);
+    byRecord.put(entry.record, entry);
+    useWindow(entry, entry.size + OVERHEAD);
+  }
+
+  private void remove(Entry entry) {
+    alone = null;
+    inFlight.remove(entry);
+    byRecord.remove(entry.record);
+    useWindow(entry, -(entry.size + OVERHEAD));
+  }
+
+  private void useWindow(Entry entry, long bytes) {
+    if (entry.topic != null && windows.containsKey(entry.topic)) {
+      windowUsed.merge(entry.topic, bytes, Long::sum);
+    }
+  }
+
+  /** Removes the waiting records that match, and returns them. */
+  public synchronized List<SourceRecord> withdraw(Predicate<SourceRecord> unwanted) {
+    List<SourceRecord> withdrawn = new ArrayList<>();
+    waiting.removeIf(entry -> unwanted.test(entry.record) && withdrawn.add(entry.record));
+    return withdrawn;
+  }
+
+  /**
+   * Call it from {@code commitRecord}.
+   *
+   * @param metadata null if Kafka refused the record, or an SMT dropped it
+   */
+  public synchronized void settle(SourceRecord record, @Nullable RecordMetadata metadata) {
+    Entry entry = byRecord.get(record);
+    if (entry == null) {
+      return;
+    }
+    if (entry.topic != null && entry.size > SMALL) {
+      learn(entry.topic, entry.size, metadata);
+    }
+    remove(entry);
+    notifyAll();
+  }
+
+  private void learn(String topic, long size, @Nullable RecordMetadata metadata) {
+    if (metadata != null && !quarantineTopics.contains(metadata.topic())) {
+      if (largestAccepted.size() > MAX_TOPICS) {
+        largestAccepted.clear();
+      }
+      largestAccepted.merge(topic, size, Math::max);
+    }
+  }
+
+  /** Call it after a refusal: the topic's limit may have been lowered. */
+  public synchronized void forgetAcceptedSize(String topic) {
+    largestAccepted.remove(topic);
+  }
+
+  /**
+   * Call it from {@code commit}. Between polls, only an exactly-once worker calls that on the
+   * task's thread, at the end of each transaction.
+   */
+  public synchronized void committed() {
+    transactionEnded |= Thread.currentThread().equals(taskThread);
+  }
+
+  /** The record that is in flight alone. */
+  synchronized @Nullable SourceRecord alone() {
+    return alone == null ? null : alone.record;
+  }
+
+  /** Returns whether no record is in flight alone, after waiting for that. */
+  synchronized boolean awaitOutcome(long maxMillis) throws InterruptedException {
+    return await(() -> alone == null, maxMillis);
+  }
+
+  /** The first of the records in flight. */
+  synchronized @Nullable SourceRecord oldest() {
+    return inFlight.isEmpty() ? null : inFlight.iterator().next().record;
+  }
+
+  /** Whether Connect may still owe the outcome of dropped records. */
+  synchronized boolean hasTransactionEnded() {
+    return transactionEnded;
+  }
+
+  /** The thread that polls the task, and that Connect sends the records on. */
+  synchronized @Nullable Thread taskThread() {
+    return taskThread;
+  }
+
+  /** Whether the worker is known to send in transactions. */
+  synchronized boolean isTransactional() {
+    return transactional;
+  }
+
+  /** The bytes in flight, by topic. */
+  synchronized Map<String, Long> bytesInFlight() {
+    Map<String, Long> bytes = new HashMap<>();
+    inFlight.forEach(
+        entry -> bytes.merge(inspector.topic(entry.record), entry.size + OVERHEAD, Long::sum));
+    return bytes;
+  }
+
+  private synchronized boolean await(BooleanSupplier condition, long maxMillis)
+      throws InterruptedException {
+    long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(maxMillis);
+    while (!condition.getAsBoolean()) {
+      long left = deadline - System.nanoTime();
+      if (left <= 0) {
+        return false;
+      }
+      TimeUnit.NANOSECONDS.timedWait(this, left);
+    }
+    return true;
+  }
+}

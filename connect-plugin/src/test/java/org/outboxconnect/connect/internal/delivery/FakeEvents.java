@@ -1,0 +1,33 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import java.util.Map;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.connect.source.SourceRecord;
+
+/** Records whose value is their size. */
+final class FakeEvents implements EventInspector {
+
+  static SourceRecord event(String topic, long size) {
+    return new SourceRecord(Map.of(), Map.of(), topic, null, size);
+  }
+
+  static RecordMetadata storedIn(String topic) {
+    return new RecordMetadata(new TopicPartition(topic, 0), 0, 0, 0, 0, 0);
+  }
+
+  @Override
+  public long size(SourceRecord record) {
+    return (Long) record.value();
+  }
+
+  @Override
+  public String topic(SourceRecord record) {
+    return record.topic();
+  }
+
+  @Override
+  public String eventId(SourceRecord record) {
+    return "any";
+  }
+}

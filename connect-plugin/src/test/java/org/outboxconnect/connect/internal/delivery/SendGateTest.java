@@ -1,0 +1,135 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.outboxconnect.connect.internal.delivery.FakeEvents.event;
+import static org.outboxconnect.connect.internal.delivery.FakeEvents.storedIn;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Test;
+
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class SendGateTest {
+
+  private SendGate gate = gate(Map.of(), true);
+
+  private static SendGate gate(Map<String, Long> windows, boolean enabled) {
+    return new SendGate(new FakeEvents(), windows, Set.of("quarantine"), enabled);
+  }
+
+  @Test
+  void should_send_the_largest_record_so_far_alone() throws Exception {
+    add("t", 10, 20, 51_000, 30, 51_000, 40_000, 51_001, 40);
+
+    assertThat(roundTrips())
+        .containsExactly(
+            List.of(10L, 20L),
+            List.of(51_000L),
+            List.of(30L, 51_000L, 40_000L),
+            List.of(51_001L),
+            List.of(40L));
+  }
+
+  @Test
+  void should_learn_nothing_from_another_topic_a_refusal_or_the_quarantine() throws Exception {
+    add("other", 9_000);
+    roundTrips();
+    add("t", 5_000, 5_000, 5_000, 5_000, 5_000);
+
+    gate.settle(releaseOne(), null);
+    gate.settle(releaseOne(), storedIn("quarantine"));
+    gate.settle(releaseOne(), storedIn("renamed-by-an-smt"));
+    assertThat(gate.release()).hasSize(2);
+  }
+
+  @Test
+  void should_start_over_when_the_limit_may_have_been_lowered() throws Exception {
+    add("t", 5_000);
+    roundTrips();
+    gate.forgetAcceptedSize("t");
+    add("t", 5_000, 10);
+
+    assertThat(roundTrips()).containsExactly(List.of(5_000L), List.of(10L));
+  }
+
+  @Test
+  void should_need_few_round_trips_for_many_topics_with_random_sizes() throws Exception {
+    SplittableRandom random = new SplittableRandom(1);
+    gate.add(
+        IntStream.range(0, 100_000)
+            .mapToObj(n -> event("t" + random.nextInt(50), random.nextInt(100, 20_000)))
+            .toList());
+
+    assertThat(roundTrips()).hasSizeLessThan(1_000);
+  }
+
+  @Test
+  void should_keep_the_bytes_of_a_topic_within_its_window() throws Exception {
+    gate = gate(Map.of("t", 2_000L), true);
+    add("t", 700, 700, 700);
+    add("free", 700, 700, 700);
+    add("t", 3_000, 3_000, 10);
+
+    assertThat(roundTrips()).extracting(List::size).containsExactly(2, 4, 1, 1, 1);
+  }
+
+  @Test
+  void should_open_when_a_transaction_ends_without_an_outcome() throws Exception {
+    add("t", 5_000, 10);
+    assertThat(gate.awaitOpen(0)).isTrue();
+    releaseOne();
+
+    CompletableFuture.runAsync(gate::committed, work -> new Thread(work).start()).get();
+    assertThat(gate.awaitOpen(0)).as("after an at-least-once offset commit").isFalse();
+    gate.committed();
+    assertThat(gate.awaitOpen(0)).isTrue();
+    assertThat(gate.release()).hasSize(1);
+  }
+
+  @Test
+  void should_pass_everything_through_when_disabled() {
+    gate = gate(Map.of(), false);
+    add("t", 10, 51_000, 10);
+
+    assertThat(gate.release()).hasSize(3);
+    assertThat(gate.oldest()).isNull();
+  }
+
+  @Test
+  void should_measure_strings_in_utf_8() {
+    assertThat(EventInspector.sizeOf("aä€😀")).isEqualTo("aä€😀".getBytes(UTF_8).length);
+  }
+
+  private void add(String topic, long... sizes) {
+    gate.add(LongStream.of(sizes).mapToObj(size -> event(topic, size)).toList());
+  }
+
+  private SourceRecord releaseOne() {
+    List<SourceRecord> released = gate.release();
+    assertThat(released).hasSize(1);
+    return released.get(0);
+  }
+
+  /** The sizes that are in flight together, if each release is acknowledged before the next. */
+  private List<List<Long>> roundTrips() throws InterruptedException {
+    List<List<Long>> trips = new ArrayList<>();
+    while (!gate.isEmpty()) {
+      assertThat(gate.awaitOpen(0)).isTrue();
+      List<SourceRecord> released = gate.release();
+      assertThat(gate.release()).isEmpty();
+      released.forEach(record -> gate.settle(record, storedIn(record.topic())));
+      trips.add(released.stream().map(record -> (Long) record.value()).toList());
+    }
+    return trips;
+  }
+}
