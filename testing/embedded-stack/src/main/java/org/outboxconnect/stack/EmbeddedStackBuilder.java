@@ -52,6 +52,12 @@ public final class EmbeddedStackBuilder {
     return this;
   }
 
+  /** Number of brokers, 1 if not set; see {@link KafkaBroker.Builder#nodes}. */
+  public EmbeddedStackBuilder brokers(int number) {
+    broker.nodes(number);
+    return this;
+  }
+
   /** A broker property. */
   public EmbeddedStackBuilder brokerSetting(String key, String value) {
     broker.setting(key, value);

@@ -7,6 +7,8 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** The settings of one broker that is its own controller. */
@@ -22,6 +24,23 @@ record BrokerSettings(
    * @param login who may come; null for everybody, in plain text
    */
   record Detour(int listenerPort, String address, @Nullable ScramLogin login) {}
+
+  /** What differs for a node of a cluster, in which each broker is also a controller. */
+  static Map<String, String> ofClusterNode(int node, List<Integer> controllerPorts) {
+    int replicas = Math.min(3, controllerPorts.size());
+    Map<String, String> all = new LinkedHashMap<>();
+    all.put("node.id", Integer.toString(node));
+    all.put(
+        "controller.quorum.voters",
+        IntStream.range(0, controllerPorts.size())
+            .mapToObj(index -> (index + 1) + "@127.0.0.1:" + controllerPorts.get(index))
+            .collect(Collectors.joining(",")));
+    for (String topics : List.of("default", "offsets.topic", "transaction.state.log")) {
+      all.put(topics + ".replication.factor", Integer.toString(replicas));
+    }
+    all.put("min.insync.replicas", Integer.toString(replicas - 1));
+    return all;
+  }
 
   String bootstrapServers() {
     return "127.0.0.1:" + port;

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +26,7 @@ import org.outboxconnect.stack.process.WorkFolder;
 /**
  * One Kafka 4.4 broker (KRaft, its own controller) that listens on the loopback address only.
  * Topics have one replica; they are made by {@link #createTopic} or by Connect, never by a client
- * that asks for one.
+ * that asks for one. With {@link Builder#nodes} it is one of several.
  *
  * <p>It can be killed and started again on its data and its port. Not safe for use by many threads,
  * except {@link #bootstrapServers()}.
@@ -39,13 +40,22 @@ public final class KafkaBroker implements AutoCloseable {
   private final BrokerSettings settings;
   private final Path settingsFile;
   private final JvmSize size;
+  private final String name;
+  private final List<KafkaBroker> cluster;
   private @Nullable ChildProcess process;
 
-  private KafkaBroker(WorkFolder folder, BrokerSettings settings, JvmSize size) {
+  private KafkaBroker(
+      WorkFolder folder,
+      String name,
+      BrokerSettings settings,
+      JvmSize size,
+      List<KafkaBroker> cluster) {
+    this.name = name;
+    this.cluster = cluster;
     this.folder = folder;
     this.settings = settings;
     this.size = size;
-    this.settingsFile = folder.path().resolve("broker.properties");
+    this.settingsFile = folder.path().resolve(name + ".properties");
   }
 
   /** Starts a broker with default settings on free ports; see {@link Builder#start}. */
@@ -58,9 +68,15 @@ public final class KafkaBroker implements AutoCloseable {
     return new Builder();
   }
 
-  /** Address for clients, {@code host:port}; the same for the whole life of the broker. */
+  /** Address for clients, {@code host:port} of each node; the same for the broker's whole life. */
   public String bootstrapServers() {
-    return settings.bootstrapServers();
+    return String.join(
+        ",", cluster.stream().map(node -> node.settings.bootstrapServers()).toList());
+  }
+
+  /** All brokers of its cluster, including this one, in the order of their node IDs from 1. */
+  public List<KafkaBroker> cluster() {
+    return List.copyOf(cluster);
   }
 
   /**
@@ -70,6 +86,11 @@ public final class KafkaBroker implements AutoCloseable {
    *     two minutes
    */
   public void start() {
+    launch();
+    awaitReady(running());
+  }
+
+  private void launch() {
     if (process != null && process.isAlive()) {
       throw new StackException("The broker runs already, pid " + process.pid());
     }
@@ -78,8 +99,7 @@ public final class KafkaBroker implements AutoCloseable {
     if (settings.detour() != null) {
       FreePorts.requireFree("broker's second listener", settings.detour().listenerPort());
     }
-    process = launch("broker", command("kafka.Kafka", settingsFile.toString()));
-    awaitReady(process);
+    process = launch(name, command("kafka.Kafka", settingsFile.toString()));
   }
 
   /** Process id of the broker, also after its end. */
@@ -104,7 +124,7 @@ public final class KafkaBroker implements AutoCloseable {
 
   /** The log; a restart appends to it. */
   public Path logFile() {
-    return folder.log("broker");
+    return folder.log(name);
   }
 
   /**
@@ -134,12 +154,12 @@ public final class KafkaBroker implements AutoCloseable {
     }
   }
 
-  /** Ends the broker by SIGKILL. Its data stays until the work folder is closed. */
+  /**
+   * Ends all brokers of the cluster by SIGKILL. Their data stays until the work folder is closed.
+   */
   @Override
   public void close() {
-    if (process != null) {
-      process.kill();
-    }
+    cluster.stream().filter(node -> node.process != null).forEach(KafkaBroker::kill);
   }
 
   private ChildProcess running() {
@@ -171,7 +191,7 @@ public final class KafkaBroker implements AutoCloseable {
     arguments.addAll(settings.formatArguments());
     ChildProcess tool =
         launch(
-            "broker-format", command("kafka.tools.StorageTool", arguments.toArray(String[]::new)));
+            name + "-format", command("kafka.tools.StorageTool", arguments.toArray(String[]::new)));
     boolean ended = tool.awaitExit(PATIENCE);
     OptionalInt exit = tool.exitCode();
     tool.kill();
@@ -231,6 +251,7 @@ public final class KafkaBroker implements AutoCloseable {
     private int heapMegabytes = 256;
     private boolean fullSpeed;
     private int port;
+    private int nodes = 1;
     private @Nullable Detour detour;
 
     private Builder() {}
@@ -258,6 +279,19 @@ public final class KafkaBroker implements AutoCloseable {
       return this;
     }
 
+    /**
+     * Starts a cluster of this many brokers, each also a controller. Topics that Kafka or Connect
+     * creates with the default replication factor get up to three replicas. A fixed port and a
+     * detour apply to the first broker, which {@link #start} returns.
+     */
+    public Builder nodes(int number) {
+      if (number < 1) {
+        throw new IllegalArgumentException("A cluster needs at least one broker: " + number);
+      }
+      this.nodes = number;
+      return this;
+    }
+
     /** Largest heap in megabytes; 256 if not set. */
     public Builder heapMegabytes(int megabytes) {
       this.heapMegabytes = megabytes;
@@ -280,13 +314,34 @@ public final class KafkaBroker implements AutoCloseable {
     public KafkaBroker start(WorkFolder folder) {
       int clientPort = port == 0 ? FreePorts.next() : port;
       FreePorts.requireFree("broker", clientPort);
-      Path data = folder.folder("broker");
-      BrokerSettings settings =
-          new BrokerSettings(clientPort, FreePorts.next(), detour, data, Map.copyOf(extra));
-      KafkaBroker broker = new KafkaBroker(folder, settings, new JvmSize(heapMegabytes, fullSpeed));
-      broker.format();
-      broker.start();
-      return broker;
+      List<Integer> controllerPorts = Stream.generate(FreePorts::next).limit(nodes).toList();
+      List<KafkaBroker> cluster = new ArrayList<>();
+      for (int node = 1; node <= nodes; node++) {
+        String name = node == 1 ? "broker" : "broker-" + node;
+        Map<String, String> own =
+            new HashMap<>(
+                nodes == 1 ? Map.of() : BrokerSettings.ofClusterNode(node, controllerPorts));
+        own.putAll(extra);
+        BrokerSettings settings =
+            new BrokerSettings(
+                node == 1 ? clientPort : FreePorts.next(),
+                controllerPorts.get(node - 1),
+                node == 1 ? detour : null,
+                folder.folder(name),
+                own);
+        cluster.add(
+            new KafkaBroker(
+                folder, name, settings, new JvmSize(heapMegabytes, fullSpeed), cluster));
+      }
+      try {
+        cluster.forEach(KafkaBroker::format);
+        cluster.forEach(KafkaBroker::launch); // none is ready without a quorum
+        cluster.forEach(broker -> broker.awaitReady(broker.running()));
+      } catch (RuntimeException failure) {
+        cluster.get(0).close();
+        throw failure;
+      }
+      return cluster.get(0);
     }
   }
 }
