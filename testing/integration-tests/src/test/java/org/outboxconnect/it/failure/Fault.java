@@ -5,6 +5,7 @@ sealed interface Fault
     permits BadRows,
         ClusterFault,
         Interleaved,
+        LeaderKilled,
         OperatorAction,
         OperatorFault,
         PollingFault,

@@ -27,7 +27,8 @@ final class MixedSoak {
     List<Fault> round = new ArrayList<>(Rewind.all());
     round.addAll(List.of(ServerFault.values()));
     round.addAll(List.of(OperatorFault.values()));
-    round.remove(OperatorFault.TASK_RESTARTED); // takes as long as half a round
+    round.remove(OperatorFault.TASK_RESTARTED);
+    round.remove(OperatorFault.TASK_RESTARTED_OFTEN); // takes as long as half a round
     round.addAll(List.of(OperatorAction.values()));
     round.addAll(List.of(OperatorAction.values()));
     round.addAll(

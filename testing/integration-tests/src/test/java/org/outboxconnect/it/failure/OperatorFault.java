@@ -55,16 +55,17 @@ enum OperatorFault implements Fault {
     }
   },
 
-  TASK_RESTARTED("Task restarted 50 times") {
+  TASK_RESTARTED("Task restarted 10 times") {
     @Override
     public String strike(Scenario scenario) {
-      WorkerLog log = new WorkerLog(scenario.road());
-      long starts = log.count(TASK_STARTED);
-      for (int restart = 1; restart <= RESTARTS; restart++) {
-        scenario.road().rest().restartTask(CONNECTOR, 0);
-        log.await(TASK_STARTED, starts + restart);
-      }
-      return "the worker has started the task %d times".formatted(log.count(TASK_STARTED) - starts);
+      return restartTask(scenario, 10);
+    }
+  },
+
+  TASK_RESTARTED_OFTEN("Task restarted 50 times") {
+    @Override
+    public String strike(Scenario scenario) {
+      return restartTask(scenario, 50);
     }
   },
 
@@ -106,7 +107,6 @@ enum OperatorFault implements Fault {
       "SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE active";
   private static final String NO_REPLICATION = "permission denied to start WAL sender";
   private static final int MEANWHILE = 200;
-  private static final int RESTARTS = 50;
 
   private final String title;
 
@@ -117,6 +117,16 @@ enum OperatorFault implements Fault {
   @Override
   public String title() {
     return title;
+  }
+
+  private static String restartTask(Scenario scenario, int times) {
+    WorkerLog log = new WorkerLog(scenario.road());
+    long starts = log.count(TASK_STARTED);
+    for (int restart = 1; restart <= times; restart++) {
+      scenario.road().rest().restartTask(CONNECTOR, 0);
+      log.await(TASK_STARTED, starts + restart);
+    }
+    return "the worker has started the task %d times".formatted(log.count(TASK_STARTED) - starts);
   }
 
   private static Path secret(CdcRoad road) {

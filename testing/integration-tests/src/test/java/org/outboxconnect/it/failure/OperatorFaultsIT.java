@@ -8,6 +8,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,8 +33,18 @@ class OperatorFaultsIT {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "TASK_RESTARTED_OFTEN")
   void should_deliver_everything_in_order_when_it_happens(OperatorFault fault) throws Exception {
+    strike(fault);
+  }
+
+  @Test
+  @Tag("soak")
+  void should_deliver_everything_in_order_when_the_task_is_restarted_often() throws Exception {
+    strike(OperatorFault.TASK_RESTARTED_OFTEN);
+  }
+
+  private static void strike(OperatorFault fault) throws Exception {
     Plan plan = Plan.of(Plan.seedOr(fault.name().hashCode()), MODES, fault);
 
     Outcome outcome = Scenario.run(ROAD, fault.name().toLowerCase(Locale.ROOT), plan);

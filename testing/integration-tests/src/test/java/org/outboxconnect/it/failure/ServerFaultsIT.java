@@ -76,6 +76,7 @@ class ServerFaultsIT {
   }
 
   @Test
+  @Tag("soak")
   void should_deliver_everything_in_order_when_faults_follow_one_another() throws Exception {
     Plan plan = Plan.mixed(Plan.seedOr(20), MODES, SHORT, 5);
 

@@ -1,0 +1,219 @@
+package org.outboxconnect.it.cdc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.config.ConfigResource;
+import org.outboxconnect.stack.connect.ConnectorFile;
+import org.outboxconnect.stack.process.Wait;
+
+/**
+ * Topics with a small size limit, and deleted topics. Both relays read one outbox at the same time:
+ * CDC writes to {@code <type>.events}, and polling to {@code <type>.polled}.
+ */
+public final class TopicFaults {
+
+  private static final String POLLING = "outbox-polling";
+  private static final String LIMIT = "max.message.bytes";
+  private static final List<String> SUFFIXES = List.of(".events", ".polled");
+
+  private final CdcRoad road;
+
+  /** Removes the connectors and events of an earlier test. */
+  public TopicFaults(CdcRoad road) throws SQLException {
+    this.road = road;
+    removeRelays();
+    road.run(
+        "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')",
+        "GRANT outbox_poller TO " + CdcRoad.RELAY);
+  }
+
+  /** Leaves no connector, slot or event. */
+  public void removeRelays() throws SQLException {
+    if (road.rest().get("/connectors").toString().contains(POLLING)) {
+      road.rest().delete(POLLING);
+    }
+    road.removeRelay();
+    road.run("TRUNCATE outbox_parked");
+  }
+
+  ConnectorFile polling() {
+    return road.packagedConnector("outbox-polling.json")
+        .with("topic.pattern", "${aggregate_type}.polled")
+        .with("park.attempts", "2");
+  }
+
+  /** An oversized event between two small ones stops its aggregate, until the limit is lifted. */
+  public void requireOrderAroundOversizedEvent(ConnectorFile cdc) throws Exception {
+    createLimitedTopics("Large");
+    append("Large", "a", 1, 1, 10);
+    append("Large", "a", 2, 2, 51_000);
+    append("Large", "a", 3, 3, 10);
+    append("Large", "b", 4, 4, 10);
+    String id = road.texts("SELECT id FROM outbox WHERE payload::text LIKE '\"2 %'").get(0);
+    road.rest().create(cdc);
+    road.rest().create(polling());
+
+    try (TopicReader captured = road.reader("Large.events");
+        TopicReader polled = road.reader("Large.polled")) {
+      assertThat(road.awaitFailure()).contains("[" + id + "]", "[Large.events]");
+      Wait.require(
+          "the event to be parked",
+          CdcRoad.GENEROUS,
+          () ->
+              road.texts("SELECT event_id FROM outbox_parked WHERE state = 'parked'").contains(id));
+      assertThat(numbers(polled, 4)).containsExactly(1, 4);
+      assertThat(numbers(captured, 1)).containsExactly(1);
+      assertThat(log()).containsPattern("Parked event \\[" + id + ".*\\[Large.polled]");
+
+      liftLimits("Large");
+      road.rest().restartTask(CdcRoad.CONNECTOR, 0);
+      road.run("SELECT outbox_release()");
+      assertThat(numbers(captured, 4)).containsExactly(1, 2, 3, 4);
+      assertThat(numbers(polled, 3)).containsExactly(1, 4, 2, 3);
+    }
+  }
+
+  /** Events that fit the topic arrive, although a batch of them does not fit. */
+  void requireDeliveryOfOversizedBatches(ConnectorFile cdc) throws Exception {
+    createLimitedTopics("Batch");
+    append("Batch", "a", 1, 200, 1_000);
+    road.rest().create(cdc);
+    road.rest().create(polling());
+
+    for (String suffix : SUFFIXES) {
+      try (TopicReader reader = road.reader("Batch" + suffix)) {
+        assertThat(numbers(reader, 200)).isEqualTo(IntStream.rangeClosed(1, 200).boxed().toList());
+      }
+      assertThat(log()).containsPattern("Batch" + suffix + "-0, splitting and retrying");
+    }
+  }
+
+  /** Connect creates the topic again, and the events of another topic arrive too. */
+  void requireRecoveryFromDeletedTopic(ConnectorFile cdc) throws Exception {
+    road.rest().create(cdc);
+    road.rest().create(polling());
+    deleteAfterFirstEvent("Deleted");
+    append("Deleted", "a", 2, 3, 10);
+    append("Other", "a", 4, 4, 10);
+
+    for (String suffix : SUFFIXES) {
+      try (TopicReader deleted = road.reader("Deleted" + suffix);
+          TopicReader other = road.reader("Other" + suffix)) {
+        assertThat(numbers(deleted, 3)).endsWith(2, 3);
+        assertThat(numbers(other, 4)).containsExactly(4);
+      }
+    }
+  }
+
+  /** If nothing creates the topic, the task fails with its name, and a restart loses nothing. */
+  void requireFailureThatNamesMissingTopic(ConnectorFile cdc) throws Exception {
+    createLimitedTopics("Missing");
+    road.stack().broker().createTopic("__debezium-heartbeat.missing", 1);
+    road.rest().create(withoutTopicCreation(cdc.with("topic.prefix", "missing")));
+    road.rest().create(withoutTopicCreation(polling()));
+    deleteAfterFirstEvent("Missing");
+    append("Missing", "a", 2, 3, 10);
+
+    assertThat(road.awaitFailure()).contains("Missing.events", "does not exist");
+    Wait.require("polling to fail", CdcRoad.GENEROUS, () -> road.rest().status(POLLING).failed());
+    assertThat(road.rest().status(POLLING).traces()).contains("Missing.polled", "does not exist");
+
+    createLimitedTopics("Missing");
+    road.rest().restart(CdcRoad.CONNECTOR);
+    road.rest().restart(POLLING);
+    for (String suffix : SUFFIXES) {
+      try (TopicReader reader = road.reader("Missing" + suffix)) {
+        assertThat(numbers(reader, 3)).endsWith(2, 3);
+      }
+    }
+  }
+
+  private static ConnectorFile withoutTopicCreation(ConnectorFile connector) {
+    ConnectorFile result = connector;
+    for (String key : List.copyOf(connector.keys())) {
+      result = key.startsWith("topic.creation.") ? result.without(key) : result;
+    }
+    return result;
+  }
+
+  private void deleteAfterFirstEvent(String type) throws Exception {
+    append(type, "a", 1, 1, 10);
+    List<String> topics = SUFFIXES.stream().map(suffix -> type + suffix).toList();
+    for (String topic : topics) {
+      try (TopicReader reader = road.reader(topic)) {
+        reader.await(1);
+      }
+    }
+    try (Admin admin = admin()) {
+      admin.deleteTopics(topics).all().get();
+      Wait.require(
+          "the topics to be deleted",
+          CdcRoad.GENEROUS,
+          () -> admin.listTopics().names().get().stream().noneMatch(topics::contains));
+    }
+  }
+
+  private void createLimitedTopics(String type) {
+    SUFFIXES.forEach(
+        suffix -> road.stack().broker().createTopic(type + suffix, 1, Map.of(LIMIT, "20000")));
+  }
+
+  private void liftLimits(String type) throws Exception {
+    AlterConfigOp lift = new AlterConfigOp(new ConfigEntry(LIMIT, ""), AlterConfigOp.OpType.DELETE);
+    try (Admin admin = admin()) {
+      for (String suffix : SUFFIXES) {
+        ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, type + suffix);
+        admin.incrementalAlterConfigs(Map.of(topic, List.of(lift))).all().get();
+        Wait.require(
+            "the broker to apply the limit",
+            CdcRoad.GENEROUS,
+            () ->
+                admin
+                    .describeConfigs(List.of(topic))
+                    .all()
+                    .get()
+                    .get(topic)
+                    .get(LIMIT)
+                    .isDefault());
+      }
+    }
+  }
+
+  /** Each payload starts with its number. */
+  private void append(String type, String aggregate, int first, int last, int bytes)
+      throws SQLException {
+    road.run(
+        """
+        SELECT outbox_append(ARRAY[NULL::uuid], '{%s}', '{%s}', '{Made}',
+          ARRAY[to_jsonb(n || ' ' || repeat('x', %d))::text], '{NULL}')
+        FROM generate_series(%d, %d) AS n"""
+            .formatted(type, aggregate, bytes, first, last));
+  }
+
+  /** The numbers in the order of their first delivery, once this one has arrived. */
+  private static List<Integer> numbers(TopicReader reader, int awaited) {
+    return reader.awaitText("\"" + awaited + " ").stream()
+        .map(TopicReader::value)
+        .map(value -> Integer.valueOf(value.substring(1, value.indexOf(' '))))
+        .distinct()
+        .toList();
+  }
+
+  private String log() throws Exception {
+    return Files.readString(
+        road.stack().connect().worker(0).logFile(), StandardCharsets.ISO_8859_1);
+  }
+
+  private Admin admin() {
+    return Admin.create(Map.of("bootstrap.servers", road.stack().broker().bootstrapServers()));
+  }
+}

@@ -1,0 +1,79 @@
+package org.outboxconnect.it.cdc;
+
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Both relays against topics that refuse or are deleted. Before 4.2, Connect splits endlessly. */
+@Tag("ci")
+@Timeout(300)
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class TopicFaultsIT {
+
+  abstract static class OnWorker {
+
+    abstract CdcRoad road();
+
+    @Test
+    void should_keep_the_order_and_name_event_and_topic_when_an_event_is_too_large()
+        throws Exception {
+      new TopicFaults(road()).requireOrderAroundOversizedEvent(road().packagedConnector());
+    }
+
+    @Test
+    void should_deliver_when_the_limit_of_the_topic_is_below_the_batch_size() throws Exception {
+      new TopicFaults(road()).requireDeliveryOfOversizedBatches(road().packagedConnector());
+    }
+
+    @Test
+    void should_recover_when_a_topic_is_deleted() throws Exception {
+      new TopicFaults(road()).requireRecoveryFromDeletedTopic(road().packagedConnector());
+    }
+  }
+
+  @Nested
+  @Tag("soak")
+  class On_3_7 extends OnWorker {
+
+    @RegisterExtension
+    static final CdcRoad ROAD = new CdcRoad(stack -> stack.connectVersion("3.7"));
+
+    @Override
+    CdcRoad road() {
+      return ROAD;
+    }
+  }
+
+  @Nested
+  class On_4_1 extends OnWorker {
+
+    @RegisterExtension
+    static final CdcRoad ROAD = new CdcRoad(stack -> stack.connectVersion("4.1"));
+
+    @Override
+    CdcRoad road() {
+      return ROAD;
+    }
+  }
+
+  @Nested
+  @Tag("soak")
+  class On_4_4 extends OnWorker {
+
+    @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+
+    @Override
+    CdcRoad road() {
+      return ROAD;
+    }
+
+    @Test
+    void should_fail_with_the_name_of_a_deleted_topic_that_nothing_creates() throws Exception {
+      new TopicFaults(ROAD).requireFailureThatNamesMissingTopic(ROAD.packagedConnector());
+    }
+  }
+}
