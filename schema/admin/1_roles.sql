@@ -53,6 +53,12 @@ BEGIN
       MESSAGE = format('No table "%s" in database %I along search_path %s.', setting, current_database(), callers_path),
       HINT = 'Run migrations/outbox first, or set search_path or outbox.table_name to the schema that holds it.';
   END IF;
+  IF NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = outbox AND attname = 'position' AND attidentity <> '') THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'wrong_object_type',
+      MESSAGE = format('%s was not created by the outbox migrations or by outbox_create. Nothing was changed.', outbox),
+      HINT = 'Set search_path to the schema in which the migrations ran, for example with PGOPTIONS=''-c search_path=outbox_connect''. For your own table, see docs/guides/existing-tables.md.';
+  END IF;
   SELECT rolsuper INTO STRICT is_superuser FROM pg_roles WHERE rolname = current_user;
   SELECT relname, relnamespace::regnamespace, relowner::regrole INTO STRICT outbox_name, outbox_schema, former_owner
   FROM pg_class WHERE oid = outbox;
@@ -113,7 +119,7 @@ BEGIN
              OR oid IN (SELECT inhrelid FROM pg_inherits WHERE inhparent = outbox)
              OR relnamespace = ANY (homes) AND relname IN (
                'outbox_marks', 'outbox_partition_ends', 'outbox_registry', 'outbox_shards', 'outbox_slots', 'outbox_fallback',
-               'outbox_heartbeat', 'outbox_status'))
+               'outbox_heartbeat', 'outbox_status', 'outbox_adoptions', 'outbox_adoption_queue'))
     LOOP
       EXECUTE format('ALTER TABLE %s OWNER TO outbox_owner', name);
     END LOOP;
@@ -161,7 +167,7 @@ BEGIN
   END LOOP;
   FOR name IN
     SELECT oid::regclass FROM pg_class
-    WHERE relnamespace = ANY (homes) AND relname IN ('outbox_registry', 'outbox_status') AND relowner = 'outbox_owner'::regrole
+    WHERE relnamespace = ANY (homes) AND relname IN ('outbox_registry', 'outbox_adoptions', 'outbox_status') AND relowner = 'outbox_owner'::regrole
   LOOP
     EXECUTE format('GRANT SELECT ON %s TO outbox_relay, outbox_poller, outbox_monitor, outbox_housekeeper', name);
   END LOOP;
@@ -173,7 +179,7 @@ BEGIN
         outbox_relay_obstacle, outbox_shard_obstacle, outbox_filter_obstacle, outbox_shard_name, outbox_shard_filter,
         outbox_confirmed, outbox_last_position, outbox_publication_entry, outbox_baseline, outbox_start_marks,
         outbox_release, outbox_discard, outbox_need_parked_table, outbox_parked_table, outbox_clear_gap,
-        outbox_discard_stale_marks}'::name[]),
+        outbox_discard_stale_marks, outbox_is_forwarded, outbox_cleanup_adopted, outbox_column_type}'::name[]),
       ('outbox_relay', '{
         outbox_beat, outbox_note_gap, outbox_cdc_check, outbox_cdc_register, outbox_cdc_confirm, outbox_cdc_undecodable,
         outbox_cdc_fallback, outbox_cdc_delivered, outbox_cdc_messages_until}'),

@@ -18,6 +18,7 @@ DECLARE
   shards integer := nullif(pg_catalog.current_setting('outbox.shards', true), '');
   home regnamespace;
   registered record;
+  adopted text;
   heartbeat regclass;
   registry regclass;
   other regclass;
@@ -37,6 +38,12 @@ BEGIN
       MESSAGE = format('No table "%s" in database %I along search_path %s.', setting, current_database(), callers_path),
       HINT = 'Run migrations/outbox first, or set search_path or outbox.table_name to the schema that holds it.';
   END IF;
+  IF NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = outbox AND attname = 'position' AND attidentity <> '') THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'wrong_object_type',
+      MESSAGE = format('%s was not created by the outbox migrations or by outbox_create. Nothing was changed.', outbox),
+      HINT = 'Set search_path to the schema in which the migrations ran, for example with PGOPTIONS=''-c search_path=outbox_connect''. For your own table, see docs/guides/existing-tables.md.';
+  END IF;
   SELECT relkind = 'p' INTO STRICT is_partitioned FROM pg_class WHERE oid = outbox;
 
   -- The schema in which the migrations ran. A database can have several.
@@ -48,6 +55,7 @@ BEGIN
     CONTINUE WHEN registered.outbox_table IS NULL;
     publication_name := coalesce(publication_name, registered.publication_name);
     shards := coalesce(shards, registered.shards);
+    adopted := registered.adopted_publication;
     heartbeat := to_regclass(home || '.outbox_heartbeat');
     registry := to_regclass(home || '.outbox_shards');
   END LOOP;
@@ -102,7 +110,8 @@ BEGIN
       EXECUTE format('CREATE PUBLICATION %I FOR TABLE %s %s%s WITH (publish = ''insert'', publish_via_partition_root = true)',
                      name, outbox, columns, ' WHERE ' || filter);
     -- One that is there may have been adapted on purpose: nothing of it is changed.
-    ELSIF NOT publication.pubinsert OR publication.pubupdate OR publication.pubdelete OR publication.pubtruncate THEN
+    ELSIF NOT publication.pubinsert
+          OR (publication.pubupdate OR publication.pubdelete OR publication.pubtruncate) AND name IS DISTINCT FROM adopted THEN
       RAISE EXCEPTION USING
         ERRCODE = 'object_not_in_prerequisite_state',
         MESSAGE = format('Publication "%s" exists, but must publish only inserts for %s: its setting publish is not ''insert''.', name, outbox),

@@ -1,4 +1,5 @@
 -- inbox_record refuses an inbox without its key, and makes its transaction durable, for callers without the Java client.
+-- inbox_record_local serves an inbox whose schema is not on the caller's search_path.
 
 CREATE OR REPLACE FUNCTION inbox_record(consumer text, message_ids uuid[]) RETURNS SETOF uuid
 LANGUAGE plpgsql VOLATILE
@@ -32,3 +33,22 @@ BEGIN
   END;
 END
 $function$;
+
+CREATE FUNCTION inbox_record_local(consumer text, message_ids uuid[]) RETURNS SETOF uuid
+LANGUAGE plpgsql VOLATILE
+AS $function$
+BEGIN
+  RETURN QUERY SELECT inbox_record(consumer, message_ids);
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_record_local(text, uuid[]) IS 'Like inbox_record, but always uses the inbox in the schema of this function.';
+
+DO $block$
+BEGIN
+  EXECUTE pg_catalog.format(
+    'ALTER FUNCTION inbox_record_local(text, uuid[]) SET search_path = pg_catalog, %I, pg_temp', pg_catalog.current_schema());
+END
+$block$;
+
+GRANT EXECUTE ON FUNCTION inbox_record_local(text, uuid[]) TO PUBLIC; -- it runs with the caller's privileges

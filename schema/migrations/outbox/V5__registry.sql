@@ -8,17 +8,18 @@
 -- writers can keep running. Run it in one transaction, in the schema of V1.
 
 CREATE TABLE outbox_registry (
-  outbox_table      regclass    NOT NULL,
-  slot_name         text        NOT NULL,
-  publication_name  text        NOT NULL,
-  shards            integer     NOT NULL,
-  relay             text        NOT NULL DEFAULT 'unknown',
-  relay_since       timestamptz NOT NULL DEFAULT now(),
-  messages_until    timestamptz NOT NULL DEFAULT '-infinity',
-  publication_entry text,
-  retired_after     bigint,
-  possible_gap      text,
-  possible_gap_at   timestamptz,
+  outbox_table        regclass    NOT NULL,
+  slot_name           text        NOT NULL,
+  publication_name    text        NOT NULL,
+  shards              integer     NOT NULL,
+  relay               text        NOT NULL DEFAULT 'unknown',
+  relay_since         timestamptz NOT NULL DEFAULT now(),
+  messages_until      timestamptz NOT NULL DEFAULT '-infinity',
+  publication_entry   text,
+  retired_after       bigint,
+  possible_gap        text,
+  possible_gap_at     timestamptz,
+  adopted_publication text,
 
   CONSTRAINT outbox_registry_pkey PRIMARY KEY (outbox_table),
   CONSTRAINT outbox_registry_relay CHECK (relay IN ('unknown', 'cdc', 'polling', 'switching'))
@@ -34,6 +35,30 @@ COMMENT ON COLUMN outbox_registry.publication_entry IS 'Private: outbox_publicat
 COMMENT ON COLUMN outbox_registry.retired_after IS
   'Private: set from recovery/retire_slot.sql until admin/3_slot.sql, while writers keep and flag every row. The last position before that.';
 COMMENT ON COLUMN outbox_registry.possible_gap IS 'The latest reason why events may have been skipped. outbox_clear_gap resets it.';
+COMMENT ON COLUMN outbox_registry.adopted_publication IS
+  'Private: the publication that outbox_adopt took over with a slot. Others may need its updates and deletes.';
+
+CREATE TABLE outbox_adoptions (
+  source_table     regclass NOT NULL,
+  outbox_table     regclass NOT NULL,
+  id               uuid     NOT NULL,
+  columns          jsonb    NOT NULL,
+  constants        jsonb    NOT NULL,
+  header_columns   jsonb    NOT NULL,
+  backlog          text     NOT NULL CHECK (backlog IN ('table', 'slot', 'none')),
+  slot_name        text,
+  publication_name text,
+  state            text     NOT NULL CHECK (state IN ('queueing', 'draining', 'done')),
+
+  CONSTRAINT outbox_adoptions_pkey PRIMARY KEY (source_table)
+);
+
+COMMENT ON TABLE outbox_adoptions IS 'One row per table whose inserts are forwarded to an outbox. Change it with outbox_adopt.';
+COMMENT ON COLUMN outbox_adoptions.id IS 'Names the trigger function, and is the namespace of the UUIDs that are derived from other IDs.';
+COMMENT ON COLUMN outbox_adoptions.columns IS 'The column of source_table for each field of an event.';
+COMMENT ON COLUMN outbox_adoptions.constants IS 'The value of each field that has no column.';
+COMMENT ON COLUMN outbox_adoptions.header_columns IS 'The column for each additional header.';
+COMMENT ON COLUMN outbox_adoptions.backlog IS 'Where the events were that the previous relay had not published.';
 
 CREATE TABLE outbox_slots (
   slot_name         text NOT NULL,
@@ -598,7 +623,7 @@ DECLARE
 BEGIN
   SELECT relnamespace, relowner INTO STRICT home, owner FROM pg_class WHERE oid = $name$outbox_home.outbox$name$::regclass;
   FOR object IN
-    SELECT 'FUNCTION ' || oid::regprocedure FROM pg_proc
+    SELECT 'ROUTINE ' || oid::regprocedure FROM pg_proc
     WHERE pronamespace = home AND proname = ANY (names) AND pg_get_userbyid(proowner) = current_user
     UNION ALL
     SELECT 'TABLE ' || oid::regclass FROM pg_class WHERE relnamespace = home AND relname = ANY (names)
@@ -622,7 +647,7 @@ COMMENT ON FUNCTION outbox_template_fallback(regclass) IS 'Private: part of outb
 SET LOCAL search_path = pg_catalog, pg_temp;
 
 SELECT outbox_home.outbox_secure_objects(ARRAY[
-  'outbox_registry', 'outbox_slots', 'outbox_fallback', 'outbox_shards', 'outbox_slot_check', 'outbox_flag_fallback',
+  'outbox_registry', 'outbox_adoptions', 'outbox_slots', 'outbox_fallback', 'outbox_shards', 'outbox_slot_check', 'outbox_flag_fallback',
   'outbox_template_call', 'outbox_template_fallback', 'outbox_generate_functions', 'outbox_entry', 'outbox_regenerate',
   'outbox_check_names', 'outbox_secure_objects', 'outbox_wal_end', 'outbox_object_names', 'outbox_grants',
   'outbox_report_grants']::text[]);

@@ -77,6 +77,48 @@ AS $function$
   SELECT EXISTS (SELECT FROM pg_class WHERE oid = outbox AND pg_has_role(relowner, 'USAGE'))
 $function$;
 
+CREATE FUNCTION outbox_is_forwarded(source_table regclass) RETURNS boolean
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT bool_and(tgenabled IN ('O', 'A')) IS TRUE AND bool_or(tgname = 'outbox_forward')
+  FROM pg_trigger
+  WHERE (tgrelid = source_table OR tgrelid IN (SELECT inhrelid FROM pg_inherits WHERE inhparent = source_table))
+    AND tgname IN ('outbox_forward', 'outbox_forward_mark')
+$function$;
+
+CREATE FUNCTION outbox_unadopted_tables(publication text) RETURNS SETOF regclass
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT class.oid::regclass
+  FROM pg_class AS class JOIN pg_attribute ON attrelid = class.oid
+  WHERE relkind IN ('r', 'p') AND NOT relispartition AND relname <> 'outbox_adoption_queue'
+    AND replace(lower(attname), '_', '') IN ('aggregateid', 'payload')
+  GROUP BY class.oid
+  HAVING count(*) = 2 AND outbox_home.outbox_is_published(class.oid::regclass, publication)
+    AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = class.oid AND attname = 'position' AND attidentity <> '')
+    AND NOT outbox_home.outbox_is_forwarded(class.oid::regclass)
+$function$;
+
+-- The connector skips the rows of other tables, and then confirms them. In another relay's slot, these can be events.
+CREATE FUNCTION outbox_takeover_problem(slot text, publication text) RETURNS text
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  source regclass := (SELECT source_table FROM outbox_home.outbox_adoptions WHERE slot_name = slot AND state = 'queueing' LIMIT 1);
+BEGIN
+  IF source IS NULL AND NOT EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND relay_cluster IS NOT NULL)
+     AND NOT EXISTS (SELECT FROM outbox_home.outbox_registry WHERE slot_name = slot AND adopted_publication = publication) THEN
+    source := (SELECT * FROM outbox_home.outbox_unadopted_tables(publication) LIMIT 1);
+  END IF;
+  RETURN CASE WHEN source IS NOT NULL THEN format(
+    'slot "%s" may hold undelivered events of %s, which would be skipped. First run CALL outbox_adopt(%L, slot_name => %1$L) (docs/guides/migrating-from-debezium.md)',
+    slot, source, source) END;
+END
+$function$;
+
 CREATE FUNCTION outbox_set_relay(relay text, messages boolean DEFAULT NULL, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -155,6 +197,8 @@ BEGIN
     RETURN;
   END IF;
   RETURN QUERY
+  SELECT 'slot.name', problem FROM outbox_home.outbox_takeover_problem(slot, publication) AS problem WHERE problem IS NOT NULL
+  UNION ALL
   SELECT 'heartbeat', heartbeat::text WHERE outbox_home.outbox_is_published(heartbeat, publication)
   UNION ALL
   SELECT 'outbox', home.nspname || '.' || class.relname
@@ -386,8 +430,14 @@ DECLARE
   obstacle text;
   missed bigint;
   is_used boolean;
+  adoption outbox_home.outbox_adoptions;
 BEGIN
-  IF relay = 'switching' THEN
+  SELECT adopted.* INTO adoption FROM outbox_home.outbox_adoptions AS adopted JOIN pg_class ON pg_class.oid = source_table
+  WHERE outbox_table = outbox AND (state <> 'done' OR NOT outbox_home.outbox_is_forwarded(source_table));
+  IF FOUND THEN
+    RETURN format('Events of %1$s are not being published, because %2$s. Run CALL outbox_adopt(%1$L) (docs/guides/existing-tables.md).',
+      adoption.source_table, CASE adoption.state WHEN 'done' THEN 'its trigger is missing or disabled' ELSE 'its adoption has not finished' END);
+  ELSIF relay = 'switching' THEN
     RETURN format('%s is switching between relays, so writers keep every row. End the switch with outbox_set_relay (docs/operations/switching-relays.md).', outbox);
   ELSIF relay = 'polling' THEN
     RETURN (
@@ -490,6 +540,9 @@ COMMENT ON COLUMN outbox_status.fallback_rows IS 'Events that stayed in the tabl
 COMMENT ON COLUMN outbox_status.problem IS 'What needs an operator now, and what to do. NULL if nothing does.';
 COMMENT ON COLUMN outbox_status.possible_gap IS 'The latest reason why events may have been lost. outbox_clear_gap resets it.';
 COMMENT ON FUNCTION outbox_is_published(regclass, text) IS 'Private: whether a publication contains a table.';
+COMMENT ON FUNCTION outbox_is_forwarded(regclass) IS 'Private: whether the triggers of outbox_adopt are active on a table.';
+COMMENT ON FUNCTION outbox_unadopted_tables(text) IS 'Private: the tables of a publication that look like another relay''s outbox.';
+COMMENT ON FUNCTION outbox_takeover_problem(text, text) IS 'Private: part of outbox_cdc_check.';
 COMMENT ON FUNCTION outbox_is_owned(regclass) IS 'Private: whether the current role has the privileges of the table''s owner.';
 COMMENT ON FUNCTION outbox_missed_rows(regclass) IS 'Private: part of outbox_status.';
 COMMENT ON FUNCTION outbox_relay_problem(regclass) IS 'Private: part of outbox_status.';
@@ -499,7 +552,8 @@ SELECT outbox_home.outbox_secure_objects(ARRAY[
   'outbox_heartbeat', 'outbox_read_until', 'outbox_beat', 'outbox_is_published', 'outbox_is_owned', 'outbox_set_relay',
   'outbox_polling_register', 'outbox_cdc_check', 'outbox_cdc_register', 'outbox_cdc_confirm', 'outbox_cdc_undecodable',
   'outbox_cdc_fallback', 'outbox_cdc_delivered', 'outbox_cdc_messages_until', 'outbox_missed_rows', 'outbox_relay_problem',
-  'outbox_read_status', 'outbox_status']::text[]);
+  'outbox_read_status', 'outbox_status', 'outbox_is_forwarded', 'outbox_unadopted_tables',
+  'outbox_takeover_problem']::text[]);
 
 $definitions$, 'outbox_home.', pg_catalog.quote_ident(current_schema()) || '.');
 END

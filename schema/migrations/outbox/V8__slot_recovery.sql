@@ -178,30 +178,23 @@ BEGIN
 END
 $function$;
 
--- Copies the events that a slot holds up to an LSN into their outbox tables, and consumes nothing. The message
--- formats are those of the logical replication protocol, version 1. "reader" is a role that may replicate.
-CREATE FUNCTION outbox_restore_events(slot text, publication text, upto pg_lsn, reader name) RETURNS void
+-- The inserts into some tables, and the transactional messages, that a slot holds up to an LSN. It consumes nothing. The
+-- message formats are those of the logical replication protocol, version 1. "reader" is a role that may replicate.
+CREATE FUNCTION outbox_read_slot(slot text, publication text, upto pg_lsn, reader name, tables oid[])
+RETURNS TABLE (change_lsn pg_lsn, committed_at timestamptz, table_oid oid, column_texts jsonb, prefix text, content bytea)
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
 SET client_encoding = 'UTF8'
 AS $function$
 DECLARE
   callers_role CONSTANT name := current_user;
-  event_columns CONSTANT text[] := '{id, aggregate_type, aggregate_id, event_type, payload, headers}';
   changes NO SCROLL CURSOR FOR
     SELECT lsn, data FROM pg_logical_slot_peek_binary_changes(
       slot::name, upto, NULL, 'proto_version', '1', 'publication_names', quote_ident(publication), 'messages', 'true');
-  -- Rises in commit order, and stays below the commit record of the event.
-  flag_lsn pg_lsn := (SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = slot);
-  change_lsn pg_lsn;
-  committed_at timestamptz;
   columns_of jsonb := '{}'; -- column names by table OID
   columns text[];
   message bytea;
   rest bytea;
-  entry outbox_home.outbox_registry;
-  event jsonb;
-  value text;
   size integer;
 BEGIN
   -- The first FETCH decodes everything.
@@ -211,6 +204,9 @@ BEGIN
   EXECUTE format('SET LOCAL ROLE %I', callers_role);
 
   WHILE message IS NOT NULL LOOP
+    table_oid := NULL;
+    prefix := NULL;
+    content := NULL;
     CASE chr(get_byte(message, 0))
       WHEN 'B' THEN -- final LSN, commit time in microseconds since 2000
         committed_at := to_timestamp(946684800 + outbox_home.outbox_read_integer(message, 10, 8) / 1e6);
@@ -223,49 +219,70 @@ BEGIN
         END LOOP;
         columns_of := columns_of || jsonb_build_object(outbox_home.outbox_read_integer(message, 2, 4), columns);
       WHEN 'I' THEN -- OID, 'N', column count; per column: 'n' for NULL, or 't', length, text
-        SELECT registered.* INTO entry
-        FROM outbox_home.outbox_registry AS registered JOIN pg_class ON pg_class.oid = outbox_table
-        WHERE outbox_table = outbox_home.outbox_read_integer(message, 2, 4)::oid;
-        columns := ARRAY(SELECT jsonb_array_elements_text(columns_of -> entry.outbox_table::oid::text));
-        -- While a publication lacks event columns, writers keep their rows.
-        IF columns @> event_columns THEN
+        table_oid := outbox_home.outbox_read_integer(message, 2, 4);
+        IF table_oid = ANY (tables) THEN
+          columns := ARRAY(SELECT jsonb_array_elements_text(columns_of -> table_oid::text));
           rest := substr(message, 9);
-          event := '{}';
+          column_texts := '{}';
           FOR i IN 1 .. cardinality(columns) LOOP
-            IF chr(get_byte(rest, 0)) = 't' THEN
-              size := outbox_home.outbox_read_integer(rest, 2, 4);
-              value := convert_from(substr(rest, 6, size), 'UTF8');
-              event := event || jsonb_build_object(
-                columns[i], CASE WHEN columns[i] IN ('payload', 'headers') THEN value::jsonb ELSE to_jsonb(value) END);
-              rest := substr(rest, 6 + size);
-            ELSE
-              rest := substr(rest, 2);
-            END IF;
+            size := CASE chr(get_byte(rest, 0)) WHEN 't' THEN outbox_home.outbox_read_integer(rest, 2, 4) END;
+            column_texts := column_texts || jsonb_build_object(columns[i], convert_from(substr(rest, 6, size), 'UTF8'));
+            rest := substr(rest, coalesce(6 + size, 2));
           END LOOP;
-          flag_lsn := greatest(flag_lsn + 1, change_lsn);
-          PERFORM outbox_home.outbox_restore_event(entry, event, flag_lsn);
+          RETURN NEXT;
         END IF;
       WHEN 'M' THEN -- flags, LSN, prefix, length, content
-        SELECT field.rest, field.value INTO rest, value FROM outbox_home.outbox_read_string(substr(message, 11)) AS field;
-        -- Every slot sees every message. Take the transactional ones that OutboxCdcSource would accept.
-        SELECT registered.* INTO entry
-        FROM outbox_home.outbox_registry AS registered
-        JOIN pg_class AS class ON class.oid = outbox_table
-        JOIN pg_namespace AS home ON home.oid = class.relnamespace
-        WHERE value = concat('outbox.', home.nspname, '.', class.relname) AND get_byte(message, 1) = 1;
-        IF FOUND AND committed_at <= outbox_home.outbox_cdc_messages_until(slot, publication, value) THEN
-          BEGIN
-            flag_lsn := greatest(flag_lsn + 1, change_lsn);
-            PERFORM outbox_home.outbox_restore_event(entry, convert_from(substr(rest, 5), 'UTF8')::jsonb, flag_lsn);
-          EXCEPTION WHEN data_exception OR not_null_violation THEN
-            RAISE WARNING 'Skipped a logical decoding message with prefix "%": it is not an event.', value;
-          END;
+        IF get_byte(message, 1) = 1 THEN
+          SELECT field.value, substr(field.rest, 5) INTO prefix, content FROM outbox_home.outbox_read_string(substr(message, 11)) AS field;
+          column_texts := NULL;
+          RETURN NEXT;
         END IF;
       ELSE -- commit, type, origin, and changes other than inserts
     END CASE;
     FETCH changes INTO change_lsn, message;
   END LOOP;
   CLOSE changes;
+END
+$function$;
+
+-- Copies the events that a slot holds up to an LSN into their outbox tables.
+CREATE FUNCTION outbox_restore_events(slot text, publication text, upto pg_lsn, reader name) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  outboxes CONSTANT oid[] := ARRAY(SELECT oid FROM outbox_home.outbox_registry JOIN pg_class ON pg_class.oid = outbox_table);
+  -- Rises in commit order, and stays below the commit record of the event.
+  flag_lsn pg_lsn := (SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = slot);
+  change record;
+  entry outbox_home.outbox_registry;
+BEGIN
+  FOR change IN SELECT * FROM outbox_home.outbox_read_slot(slot, publication, upto, reader, outboxes) LOOP
+    -- While a publication lacks event columns, writers keep their rows.
+    IF change.column_texts ?& '{id, aggregate_type, aggregate_id, event_type, payload, headers}' THEN
+      flag_lsn := greatest(flag_lsn + 1, change.change_lsn);
+      PERFORM outbox_home.outbox_restore_event(
+        outbox_home.outbox_entry(change.table_oid::regclass),
+        change.column_texts || jsonb_build_object(
+          'payload', (change.column_texts ->> 'payload')::jsonb, 'headers', (change.column_texts ->> 'headers')::jsonb),
+        flag_lsn);
+    ELSIF change.prefix IS NOT NULL THEN
+      -- Every slot sees every message. Take the ones that OutboxCdcSource would accept.
+      SELECT registered.* INTO entry
+      FROM outbox_home.outbox_registry AS registered
+      JOIN pg_class AS class ON class.oid = outbox_table
+      JOIN pg_namespace AS home ON home.oid = class.relnamespace
+      WHERE change.prefix = concat('outbox.', home.nspname, '.', class.relname);
+      IF FOUND AND change.committed_at <= outbox_home.outbox_cdc_messages_until(slot, publication, change.prefix) THEN
+        BEGIN
+          flag_lsn := greatest(flag_lsn + 1, change.change_lsn);
+          PERFORM outbox_home.outbox_restore_event(entry, convert_from(change.content, 'UTF8')::jsonb, flag_lsn);
+        EXCEPTION WHEN data_exception OR not_null_violation THEN
+          RAISE WARNING 'Skipped a logical decoding message with prefix "%": it is not an event.', change.prefix;
+        END;
+      END IF;
+    END IF;
+  END LOOP;
 END
 $function$;
 
@@ -391,7 +408,7 @@ DO $block$
 DECLARE
   names CONSTANT text[] := '{
     outbox_recovery_slots, outbox_recovery_deadline, outbox_await_slot, outbox_await_transactions, outbox_read_string,
-    outbox_read_integer, outbox_restore_event, outbox_restore_events, outbox_begin_repair, outbox_note_undecodable,
+    outbox_read_integer, outbox_read_slot, outbox_restore_event, outbox_restore_events, outbox_begin_repair, outbox_note_undecodable,
     outbox_end_repair, outbox_begin_retirement, outbox_forget_slots}';
   name text;
 BEGIN

@@ -27,7 +27,8 @@ public enum SchemaScripts {
       "V5__registry.sql",
       "V6__slot_history.sql",
       "V7__relays.sql",
-      "V8__slot_recovery.sql"),
+      "V8__slot_recovery.sql",
+      "V9__adoption.sql"),
 
   /** Table {@code inbox}, its housekeeping and the tables of the consumer, for its database. */
   INBOX(
