@@ -1,5 +1,6 @@
 package org.outboxconnect.connect;
 
+import java.util.Objects;
 import org.apache.kafka.connect.header.ConnectHeaders;
 import org.apache.kafka.connect.header.Headers;
 import org.jspecify.annotations.Nullable;
@@ -32,8 +33,10 @@ final class EventRecords {
 
   /** The record of a row that breaks no rule. */
   EventRecord of(EventRow row) {
-    Headers headers = HeaderSet.of(row, selection).replacingIn(NONE);
-    headers.addString("id", row.id()); // as EventRouter does, behind the others
+    HeaderSet set = HeaderSet.of(row, selection);
+    Headers headers = set.replacingIn(NONE);
+    // Last, where EventRouter puts it.
+    headers.addString("id", Objects.requireNonNullElse(set.adoptedId(), row.id()));
     return new EventRecord(row, table, rules.topicOf(row), headers, outcomes);
   }
 }

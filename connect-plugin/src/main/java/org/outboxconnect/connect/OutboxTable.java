@@ -25,10 +25,12 @@ record OutboxTable(long oid, String name, @Nullable String sequence, String park
           THEN pg_get_serial_sequence(format('%I.%I', home.nspname, class.relname), 'position') END,
         format('%I.%I', home.nspname, class.relname || '_parked')
       FROM pg_class AS class JOIN pg_namespace AS home ON home.oid = class.relnamespace
-      WHERE class.oid = to_regclass(?) AND class.relkind IN ('r', 'p')
+      WHERE class.relkind IN ('r', 'p') AND class.oid = (
+        SELECT coalesce(to_regclass(convert_from(rtrim(tgargs, '\\x00'), 'UTF8')), named)
+        FROM to_regclass(?) AS named LEFT JOIN pg_trigger ON tgrelid = named AND tgname = 'outbox_forward')
       """;
 
-  /** Looks the table up; empty if there is none of that name. */
+  /** Empty if there is no such table. An adopted table stands for the outbox that it feeds. */
   static Optional<OutboxTable> find(Connection connection, String configured) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(FIND)) {
       statement.setString(1, configured);

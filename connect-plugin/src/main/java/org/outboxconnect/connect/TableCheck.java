@@ -32,7 +32,7 @@ final class TableCheck {
         missing (names) AS (
           SELECT string_agg(name, ', ') FROM needed, outbox
           WHERE NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = outbox.oid AND attname = name))
-      SELECT 'It lacks the columns ' || names || '. [Hint: compare it with the outbox migration]'
+      SELECT 'It lacks the columns ' || names || '. [Hint: if it is your own table, adopt it with outbox_adopt; see docs/guides/existing-tables.md]'
       FROM missing WHERE names IS NOT NULL
       UNION ALL
       SELECT 'No valid index on position WHERE published_at IS NULL. [Hint: the outbox migration creates it]'

@@ -17,6 +17,8 @@ import org.outboxconnect.smt.internal.plugin.PluginCounters;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.outboxconnect.smt.internal.plugin.UnknownKeys;
 import org.outboxconnect.smt.internal.row.CapturedRow;
+import org.outboxconnect.smt.internal.row.Column;
+import org.outboxconnect.smt.internal.row.Misplacement;
 import org.outboxconnect.smt.internal.row.OutboxRow;
 import org.outboxconnect.smt.internal.row.OutboxTables;
 import org.slf4j.Logger;
@@ -57,6 +59,8 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
       - A `tracestate` with more than 32 members or 512 characters loses whole members until it \
       fits: first those of more than 128 characters, the longest first, then from the end.
       - `baggage`: the name as above, the value as it is.
+      - The member `__outbox.id` is not sent. It holds the original ID of an event from an adopted \
+      table, and replaces the row's `id`, so that EventRouter sends it as the header `id`.
 
       The names `id`, `eventId`, `eventType`, `createdAt`, and all that begin with `__debezium` or \
       `__connect` are reserved. A row whose headers use one fails the task with the event's id, \
@@ -72,11 +76,15 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
 
       A row without one of the columns, or with headers that are no JSON, fails the task as well. \
       Messages name event, table and column, never content.
+
+      It logs one warning if it cannot do its job: when it gets events that EventRouter has \
+      already routed, or rows of an outbox table with other column names.
       """;
 
   private static final Logger LOG = LoggerFactory.getLogger(OutboxHeaders.class);
 
   private final OutboxTables tables = new OutboxTables();
+  private final Misplacement misplacement = new Misplacement(LOG);
   private final Counters counters = new Counters();
   private HeaderSelection selection; // set once by configure(), read-only from then on
 
@@ -111,12 +119,14 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
     Optional<CapturedRow> row = tables.insertedBy(record);
     if (row.isEmpty()) {
       counters.passed.increment();
+      misplacement.warnIfRouted(record);
+      misplacement.warnIfOtherOutbox(record);
       return record; // heartbeat, tombstone, delete or another table: not ours to change
     }
     HeaderSet headers = HeaderSet.of(row.get(), selection);
     counters.expanded.increment();
     countDropped(headers, row.get(), record);
-    return withHeaders(record, headers);
+    return withHeaders(record, row.get(), headers);
   }
 
   private void countDropped(HeaderSet headers, OutboxRow row, R record) {
@@ -131,14 +141,18 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
     }
   }
 
-  private R withHeaders(R record, HeaderSet headers) {
+  private R withHeaders(R record, CapturedRow row, HeaderSet headers) {
+    String adoptedId = headers.adoptedId();
+    if (row.text(Column.ID).equals(adoptedId) && record.headers().lastWithName("eventId") != null) {
+      return record; // applied before, and the row no longer has the UUID
+    }
     return record.newRecord(
         record.topic(),
         record.kafkaPartition(),
         record.keySchema(),
         record.key(),
         record.valueSchema(),
-        record.value(),
+        adoptedId == null ? record.value() : row.changeWithId(adoptedId),
         record.timestamp(),
         headers.replacingIn(record.headers()));
   }

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.apache.kafka.connect.data.Schema;
+import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.header.Header;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.storage.StringConverter;
@@ -59,6 +60,37 @@ class EventRouterChainTest {
     settings.remove("predicate");
     settings.remove("negate");
     return settings;
+  }
+
+  @Test
+  void should_send_the_original_id_of_an_adopted_event() {
+    SourceRecord insert = anOutboxInsert().with("headers", "{\"__outbox.id\": \"42\"}").build();
+
+    SourceRecord routed = router.apply(headers.apply(headers.apply(insert)));
+
+    assertThat(routed.headers())
+        .extracting(header -> header.key() + "=" + header.value())
+        .containsExactly("eventId=" + EVENT_ID, "eventType=OrderPlaced", "id=42");
+    assertThat(((Struct) insert.value()).getStruct("after").get("id")).isEqualTo(EVENT_ID);
+  }
+
+  @Test
+  void should_warn_once_when_the_headers_come_after_the_router() {
+    SourceRecord routed = router.apply(anOutboxInsert().build());
+
+    String log = LogCapture.of(() -> Stream.of(routed, routed).forEach(headers::apply));
+
+    assertThat(log).containsOnlyOnce("list OutboxHeaders before EventRouter");
+  }
+
+  @Test
+  void should_warn_when_the_headers_get_rows_with_the_columns_of_debezium() {
+    SourceRecord row =
+        OutboxRecordBuilder.aRow().with("aggregateid", "1").with("payload", "{}").build();
+
+    assertThat(LogCapture.of(() -> headers.apply(anOutboxInsert().operation("u").build())))
+        .doesNotContain("WARN");
+    assertThat(LogCapture.of(() -> headers.apply(row))).contains("WARN", "outbox_adopt");
   }
 
   @Test

@@ -20,6 +20,19 @@ final class ChangeFilter {
 
   private static final List<String> EVENT_COLUMNS =
       List.of("id", "aggregate_type", "aggregate_id", "event_type", "payload", "headers");
+
+  /**
+   * The events of an adopted table arrive through its outbox. A publication of all tables has no
+   * column lists, so there an outbox shows its position, unlike an archive of an adopted table.
+   */
+  private static final String LOOKALIKE =
+      """
+      SELECT EXISTS (
+          SELECT FROM pg_trigger JOIN pg_class AS class ON class.oid = tgrelid JOIN pg_namespace AS home ON home.oid = relnamespace
+          WHERE tgname = 'outbox_forward' AND nspname || '.' || relname = ?)
+        OR NOT ? AND EXISTS (SELECT FROM pg_publication WHERE pubname = ?::name AND puballtables)
+      """;
+
   private static final int MAX_CACHED = 10_000;
   private static final int MAX_PREFIX = 200; // longer than that of any table
   private static final Schema HEARTBEAT_KEY =
@@ -72,24 +85,37 @@ final class ChangeFilter {
    *
    * @param outboxes the registered ones, whose rows must fail in the guard if they lack a column
    */
-  Kind kindOf(SourceRecord record, List<String> outboxes) {
-    if (kinds.size() > MAX_CACHED) {
-      kinds.clear();
+  Kind kindOf(SourceRecord record, List<String> outboxes) throws SQLException {
+    Kind kind = kinds.get(record.valueSchema());
+    if (kind == null) {
+      if (kinds.size() > MAX_CACHED) {
+        kinds.clear();
+      }
+      kind = classify(record, outboxes);
+      kinds.put(record.valueSchema(), kind);
     }
-    return kinds.computeIfAbsent(record.valueSchema(), schema -> classify(record, outboxes));
+    return kind;
   }
 
-  private static Kind classify(SourceRecord record, List<String> outboxes) {
+  private Kind classify(SourceRecord record, List<String> outboxes) throws SQLException {
     if (!(record.value() instanceof Struct change) || change.schema().field("after") == null) {
       return Kind.NOT_A_ROW;
     }
     List<String> columns =
         change.schema().field("after").schema().fields().stream().map(Field::name).toList();
     String table = tableOf(change);
-    if (columns.containsAll(EVENT_COLUMNS) || outboxes.contains(table)) {
+    if (outboxes.contains(table)
+        || (columns.containsAll(EVENT_COLUMNS) && !isLookalike(table, columns))) {
       return Kind.EVENT;
     }
     return table.endsWith(".outbox_heartbeat") ? Kind.HEARTBEAT : Kind.OTHER_TABLE;
+  }
+
+  private boolean isLookalike(String table, List<String> columns) throws SQLException {
+    boolean hasPosition = columns.contains("position");
+    return database
+        .query(LOOKALIKE, row -> row.getBoolean(1), table, hasPosition, config.publication())
+        .get(0);
   }
 
   static String tableOf(Struct change) {

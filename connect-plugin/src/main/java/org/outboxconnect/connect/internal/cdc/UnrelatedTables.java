@@ -21,11 +21,19 @@ final class UnrelatedTables {
       """;
   private static final String PUBLISHED =
       "SELECT schemaname || '.' || tablename FROM pg_publication_tables WHERE pubname = ?::name";
+  private static final String ALL_TABLES =
+      "SELECT EXISTS (SELECT FROM pg_publication WHERE pubname = ?::name AND puballtables)";
+  private static final String REGISTERED =
+      """
+      SELECT nspname || '.' || relname FROM %s.outbox_registry
+      JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace
+      """;
 
   private final Database database;
   private final CdcConfig config;
   private final Set<String> excluded = new HashSet<>();
-  private long verifiedTables;
+  private boolean publishesAllTables;
+  private Slot.Moment verifiedAt = new Slot.Moment(0, 0, 0);
 
   UnrelatedTables(Database database, CdcConfig config) {
     this.database = database;
@@ -35,7 +43,9 @@ final class UnrelatedTables {
   /** Finds them, and returns the value for Debezium's {@code table.exclude.list}. */
   String find() throws SQLException {
     excluded.addAll(database.query(WITHOUT_EVENTS, row -> row.getString(1)));
-    excluded.removeAll(published());
+    publishesAllTables =
+        database.query(ALL_TABLES, row -> row.getBoolean(1), config.publication()).get(0);
+    excluded.removeAll(wanted());
     return excluded.stream()
         .map(UnrelatedTables::escaped)
         .collect(Collectors.joining("|", "(?-i:", ")"));
@@ -57,15 +67,26 @@ final class UnrelatedTables {
    * changes again, because no later change has been handed over.
    */
   void verify(Slot.Moment moment) throws SQLException {
-    if (moment.publishedTables() != verifiedTables) {
-      if (published().stream().anyMatch(excluded::contains)) {
+    if (publishesAllTables
+        ? !moment.equals(verifiedAt)
+        : moment.publishedTables() != verifiedAt.publishedTables()) {
+      if (wanted().stream().anyMatch(excluded::contains)) {
         throw new SQLException("The publication has a table that Debezium ignores so far", "55000");
       }
-      verifiedTables = moment.publishedTables();
+      verifiedAt = moment;
     }
   }
 
-  private Set<String> published() throws SQLException {
-    return new HashSet<>(database.query(PUBLISHED, row -> row.getString(1), config.publication()));
+  /** A publication of all tables does not say which ones matter, so the registry decides. */
+  private Set<String> wanted() throws SQLException {
+    Set<String> tables = new HashSet<>();
+    if (publishesAllTables) {
+      for (String home : database.homes()) {
+        tables.addAll(database.query(REGISTERED.formatted(home), row -> row.getString(1)));
+      }
+    } else {
+      tables.addAll(database.query(PUBLISHED, row -> row.getString(1), config.publication()));
+    }
+    return tables;
   }
 }

@@ -71,6 +71,38 @@ class CapturedEventsIT {
   }
 
   @Test
+  void should_relay_only_outboxes_from_a_publication_of_all_tables() throws Exception {
+    String columns =
+        "(id uuid PRIMARY KEY, aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb, position serial)";
+    String row = " VALUES (gen_random_uuid(), 'order', 'a', 'Placed', '%d')";
+    database.dropSlots();
+    database.run(
+        "CREATE TABLE adopted " + columns,
+        "CREATE TABLE events (\"Name\" text, \"name\" text)",
+        "CREATE PUBLICATION everything FOR ALL TABLES",
+        "SELECT pg_create_logical_replication_slot('previous', 'pgoutput')",
+        "INSERT INTO adopted" + row.formatted(1),
+        "CALL outbox_adopt('adopted', slot_name => 'previous')");
+
+    try (DrivenCdcTask task =
+        new DrivenCdcTask(
+            database.settings("slot.name", "previous", "publication.name", "everything"))) {
+      task.await(1);
+      database.run(
+          "CREATE TABLE archive " + columns.replace(", position serial", ""),
+          "INSERT INTO archive" + row.formatted(1),
+          "INSERT INTO adopted" + row.formatted(2));
+      assertThat(task.await(2)).containsExactly(1, 2);
+
+      database.run(
+          "DROP TABLE events",
+          "SELECT outbox_create('public', 'events', 'previous', 'everything')");
+      database.write("events_write", 3, 3);
+      assertThat(task.await(3)).endsWith(3);
+    }
+  }
+
+  @Test
   void should_ignore_tables_that_debezium_cannot_load_until_an_outbox_takes_their_name()
       throws Exception {
     database.run(

@@ -18,6 +18,9 @@ public final class HeaderSet {
   private static final DateTimeFormatter MICROSECONDS =
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSS'Z'");
 
+  /** The member in which outbox_adopt keeps an ID that is not a UUID. */
+  private static final String ADOPTED_ID = "__outbox.id";
+
   /** Reads the members of one JSON text. */
   private interface MemberReader {
     void read(String json) throws JsonSyntaxException;
@@ -33,6 +36,7 @@ public final class HeaderSet {
   private final HeaderTexts texts = new HeaderTexts();
   private @Nullable String droppedTraceHeader;
   private int droppedMembers;
+  private @Nullable String adoptedId;
 
   private HeaderSet(HeaderSelection selection, OutboxRow row) {
     this.selection = selection;
@@ -72,6 +76,11 @@ public final class HeaderSet {
     if (selection.createdAt()) {
       createdAt(row);
     }
+  }
+
+  /** The value for the header {@code id} if it is not the row's UUID, otherwise null. */
+  public @Nullable String adoptedId() {
+    return adoptedId;
   }
 
   /**
@@ -122,6 +131,10 @@ public final class HeaderSet {
   }
 
   private void addMember(String member, @Nullable String text) {
+    if (member.equals(ADOPTED_ID)) {
+      adoptedId = text;
+      return;
+    }
     String name = HeaderNames.outgoing(member);
     if (text == null || !selection.wants(name)) {
       return;

@@ -55,6 +55,22 @@ public final class CapturedRow implements OutboxRow {
         : value;
   }
 
+  /** A copy of the change event whose row has another ID. */
+  public Struct changeWithId(String id) {
+    return copyOf(change).put("after", copyOf(row).put(Column.ID.toString(), id));
+  }
+
+  private static Struct copyOf(Struct original) {
+    Struct copy = new Struct(original.schema());
+    for (Field field : original.schema().fields()) {
+      Object value = original.getWithoutDefault(field.name());
+      if (value != null) {
+        copy.put(field, value);
+      }
+    }
+    return copy;
+  }
+
   private DataException missing(Column column) {
     return new DataException(
         ("%s has no column [%s], found columns %s."

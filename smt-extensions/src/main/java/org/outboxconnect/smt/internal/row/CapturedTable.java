@@ -61,7 +61,7 @@ final class CapturedTable {
     return Optional.of(new CapturedTable(operation, after, schema.field("source")));
   }
 
-  private static boolean isOutboxRow(Schema row) {
+  static boolean isOutboxRow(Schema row) {
     return row.type() == Schema.Type.STRUCT
         && SIGNATURE.stream().allMatch(column -> row.field(column) != null);
   }
@@ -106,7 +106,7 @@ final class CapturedTable {
     return new DataException(
         ("Change [%s] of table [%s] at LSN [%s] is none of an outbox: expected a row with columns %s,"
                 + " found columns %s. [Hint: take the table out of table.include.list and of the"
-                + " publication, or rename the columns]")
+                + " publication; if it is an outbox with other columns, adopt it with outbox_adopt]")
             .formatted(
                 operationOf(change), nameIn(change), sourceOf(change, "lsn"), SIGNATURE, columns));
   }

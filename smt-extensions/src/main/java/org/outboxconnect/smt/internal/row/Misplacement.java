@@ -1,0 +1,54 @@
+package org.outboxconnect.smt.internal.row;
+
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.kafka.connect.connector.ConnectRecord;
+import org.apache.kafka.connect.data.Field;
+import org.apache.kafka.connect.data.Schema;
+import org.apache.kafka.connect.data.Struct;
+import org.slf4j.Logger;
+
+/** Warns once when events pass a plugin that does not recognise them. Thread-safe. */
+public final class Misplacement {
+
+  private static final List<String> AGGREGATE_ID =
+      List.of("aggregateid", "aggregateId", "aggregate_id");
+
+  private final Logger log;
+  private final AtomicBoolean warned = new AtomicBoolean();
+
+  /** Logs in the name of the plugin. */
+  public Misplacement(Logger log) {
+    this.log = log;
+  }
+
+  /** Checks a record that is not an outbox insert for the header that EventRouter adds. */
+  public void warnIfRouted(ConnectRecord<?> record) {
+    if (!warned.get() && record.headers().lastWithName("id") != null && !warned.getAndSet(true)) {
+      log.warn(
+          "Events for topic [{}] get no headers, because they were routed before this SMT. [Hint: list OutboxHeaders before EventRouter in transforms]",
+          record.topic());
+    }
+  }
+
+  /** Checks a record that is not an outbox insert for the columns of another kind of outbox. */
+  public void warnIfOtherOutbox(ConnectRecord<?> record) {
+    if (warned.get() || !(record.value() instanceof Struct change)) {
+      return;
+    }
+    Field after = change.schema().field("after");
+    if (after != null && isOtherOutbox(after.schema()) && !warned.getAndSet(true)) {
+      log.warn(
+          "Changes on topic [{}] are not treated as events and get no headers: expected the columns aggregate_type and aggregate_id, found {}. [Hint: adopt the table with outbox_adopt; see docs/guides/existing-tables.md]",
+          record.topic(),
+          after.schema().fields().stream().map(Field::name).toList());
+    }
+  }
+
+  private static boolean isOtherOutbox(Schema row) {
+    return row.type() == Schema.Type.STRUCT
+        && row.field("payload") != null
+        && !CapturedTable.isOutboxRow(row)
+        && AGGREGATE_ID.stream().anyMatch(name -> row.field(name) != null);
+  }
+}
