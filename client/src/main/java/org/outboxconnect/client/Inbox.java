@@ -3,19 +3,13 @@ package org.outboxconnect.client;
 import static java.util.Objects.requireNonNull;
 
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Savepoint;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
-import org.outboxconnect.client.internal.Durability;
+import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.client.internal.Transactions;
 
 /**
@@ -36,29 +30,13 @@ import org.outboxconnect.client.internal.Transactions;
  */
 public final class Inbox {
 
-  private static final String MIGRATIONS = "schema/migrations/inbox";
-  private static final String GRANT =
-      "GRANT INSERT, SELECT ON inbox to the role of this connection";
   private static final int MAX_NAME_LENGTH = 200;
-  private static final String INSERT = "INSERT INTO inbox (consumer, message_id) VALUES (?, ?)";
-  private static final String ON_CONFLICT = " ON CONFLICT (consumer, message_id) DO NOTHING";
-  private static final InboxChecks.Sql SQL =
-      InboxChecks.Sql.of(INSERT + ON_CONFLICT + " RETURNING %s, " + Durability.EXPRESSION);
-
-  // The INSERT of no rows fails if the key is missing, which the inbox_record of V5 would not
-  // notice.
-  private static final InboxChecks.Sql LIST_SQL =
-      InboxChecks.Sql.of(
-          """
-          WITH needs_key AS (INSERT INTO inbox (consumer, message_id) SELECT NULL, NULL WHERE false %s)
-          SELECT %%s, ARRAY(SELECT * FROM inbox_record(?::text, ?::uuid[])), %s"""
-              .formatted(ON_CONFLICT, Durability.EXPRESSION));
-
   private final String consumer;
-  private final InboxChecks checks = new InboxChecks();
+  private final InboxRecorder recorder;
 
-  private Inbox(String consumer) {
+  private Inbox(String consumer, InboxSchema schema) {
     this.consumer = consumer;
+    this.recorder = new InboxRecorder(consumer, schema);
   }
 
   /**
@@ -79,7 +57,18 @@ public final class Inbox {
     } else if (unstorable.isPresent()) {
       throw badName(consumer, "holds %s, which PostgreSQL can't store".formatted(unstorable.get()));
     }
-    return new Inbox(consumer);
+    return new Inbox(consumer, InboxSchema.SEARCH_PATH);
+  }
+
+  /**
+   * Returns this consumer's inbox in the given schema, instead of on the connection's search path.
+   * Use it if the application has a table named {@code inbox} of its own.
+   *
+   * @param schema where the inbox migrations ran: 1 to 63 ASCII letters, digits, _ or -
+   * @throws IllegalArgumentException if it is not such a name
+   */
+  public Inbox inSchema(String schema) {
+    return new Inbox(consumer, InboxSchema.named(schema));
   }
 
   private static IllegalArgumentException badName(String consumer, String problem) {
@@ -111,46 +100,7 @@ public final class Inbox {
     requireNonNull(connection, "connection");
     String what = "record " + describe(messageId);
     CallerTransaction.require(connection, what);
-    return insert(connection, messageId, what);
-  }
-
-  private InboxOutcome insert(Connection connection, UUID messageId, String what)
-      throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(checks.choose(SQL))) {
-      statement.setString(1, consumer);
-      statement.setObject(2, messageId);
-      try (ResultSet row = statement.executeQuery()) {
-        if (row.next()) {
-          checks.verify(connection, row, what);
-          return InboxOutcome.FIRST_TIME;
-        }
-      }
-      checks.check(connection, what);
-      forceFlushAtCommit(connection, messageId);
-      return InboxOutcome.DUPLICATE;
-    } catch (SQLException e) {
-      throw explained(e, what, "table inbox");
-    }
-  }
-
-  /**
-   * The row that made a message a duplicate may be visible but not yet flushed or replicated, and a
-   * commit waits for that only if its transaction wrote WAL. An insert that is rolled back writes
-   * WAL and needs no further privilege. {@code inbox_record} has the same effect by its failed
-   * insert.
-   */
-  private void forceFlushAtCommit(Connection connection, UUID messageId) throws SQLException {
-    long random = ThreadLocalRandom.current().nextLong();
-    Savepoint savepoint = connection.setSavepoint();
-    try (PreparedStatement statement = connection.prepareStatement(INSERT)) {
-      statement.setString(1, consumer);
-      statement.setObject(
-          2, new UUID(messageId.getMostSignificantBits(), random)); // same partition
-      statement.executeUpdate();
-    }
-    connection.rollback(savepoint);
-    connection.releaseSavepoint(savepoint);
-    Durability.require(connection);
+    return recorder.insert(connection, messageId, what);
   }
 
   /**
@@ -174,36 +124,7 @@ public final class Inbox {
     List<UUID> ids = List.copyOf(messageIds);
     String what = "record " + describe(ids);
     CallerTransaction.require(connection, what);
-    return insertAll(connection, ids, what);
-  }
-
-  private List<InboxOutcome> insertAll(Connection connection, List<UUID> ids, String what)
-      throws SQLException {
-    if (ids.isEmpty()) {
-      return List.of();
-    }
-    Set<UUID> fresh = new LinkedHashSet<>(ids); // mostly sorted already, which the server likes
-    try (PreparedStatement statement = connection.prepareStatement(checks.choose(LIST_SQL))) {
-      statement.setString(1, consumer);
-      statement.setArray(2, connection.createArrayOf("uuid", fresh.toArray()));
-      try (ResultSet row = statement.executeQuery()) {
-        row.next();
-        Object[] duplicates = (Object[]) row.getArray(3).getArray();
-        if (duplicates.length == 0) {
-          checks.verify(connection, row, what);
-        } else {
-          checks.check(connection, what); // inbox_record takes any conflict for a duplicate
-        }
-        for (Object duplicate : duplicates) {
-          fresh.remove((UUID) duplicate);
-        }
-      }
-    } catch (SQLException e) {
-      throw explained(e, what, "function inbox_record or table inbox");
-    }
-    return ids.stream()
-        .map(id -> fresh.remove(id) ? InboxOutcome.FIRST_TIME : InboxOutcome.DUPLICATE)
-        .toList();
+    return recorder.insertAll(connection, ids, what);
   }
 
   /**
@@ -240,7 +161,7 @@ public final class Inbox {
         connection,
         what,
         () -> {
-          InboxOutcome outcome = insert(connection, messageId, what);
+          InboxOutcome outcome = recorder.insert(connection, messageId, what);
           if (outcome == InboxOutcome.FIRST_TIME) {
             handler.handle(HandlerConnection.of(connection, what), messageId);
           }
@@ -271,7 +192,7 @@ public final class Inbox {
         connection,
         what,
         () -> {
-          List<InboxOutcome> outcomes = insertAll(connection, ids, what);
+          List<InboxOutcome> outcomes = recorder.insertAll(connection, ids, what);
           List<UUID> fresh = firstTimes(ids, outcomes);
           if (!fresh.isEmpty()) {
             handler.handle(HandlerConnection.of(connection, what), fresh);
@@ -326,11 +247,5 @@ public final class Inbox {
 
   private String describe(List<UUID> ids) {
     return "%d messages for consumer [%s]".formatted(ids.size(), consumer);
-  }
-
-  private static OutboxException explained(SQLException e, String what, String uses)
-      throws SQLException {
-    InboxChecks.refuseIfDefect(e, what);
-    return ServerRefusal.explain(e, new Call(what, uses, MIGRATIONS, GRANT, List.of()));
   }
 }

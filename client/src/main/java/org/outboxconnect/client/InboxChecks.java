@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.outboxconnect.client.internal.InboxDefect;
+import org.outboxconnect.client.internal.InboxSchema;
 
 /**
  * Refuses an inbox table that cannot detect duplicates. A missing key fails the insert itself. The
@@ -27,8 +28,13 @@ final class InboxChecks {
   private static final String ABORT =
       "DO $$ BEGIN RAISE 'Table inbox cannot detect duplicates' USING ERRCODE = '55000'; END $$";
 
+  private final InboxSchema schema;
   private final Set<String> checkedTables = ConcurrentHashMap.newKeySet();
   private volatile long expiresAt = System.nanoTime();
+
+  InboxChecks(InboxSchema schema) {
+    this.schema = schema;
+  }
 
   /**
    * A statement that returns {@link #TABLE_IDENTITY} and whether it found the table sound. Only its
@@ -66,7 +72,7 @@ final class InboxChecks {
 
   /** A defect aborts the transaction, so that the insert cannot commit without its effect. */
   void check(Connection connection, String what) throws SQLException {
-    Optional<InboxDefect> defect = InboxDefect.find(connection);
+    Optional<InboxDefect> defect = InboxDefect.find(connection, schema);
     if (defect.isPresent()) {
       checkedTables.clear();
       try (Statement statement = connection.createStatement()) {
@@ -82,6 +88,7 @@ final class InboxChecks {
     switch (String.valueOf(e.getSQLState())) {
       // No index matches ON CONFLICT, or it is deferrable.
       case "42P10", "55000" -> throw refused(InboxDefect.NO_KEY, what, e);
+      case "42703" -> throw refused(InboxDefect.OTHER_TABLE, what, e);
       case "23505", "23P01" -> throw refused(InboxDefect.CONFLICTING_INDEX, what, e);
       default -> {}
     }

@@ -5,6 +5,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Optional;
+import org.outboxconnect.client.internal.InboxSchema;
 
 /**
  * Table {@code inbox_attempt}: how often a record was tried on its own. Column {@code topic} holds
@@ -53,9 +54,11 @@ final class AttemptTable {
         AND partition = ? AND record_offset = ?""";
 
   private final String consumer;
+  private final InboxSchema schema;
 
-  AttemptTable(String consumer) {
+  AttemptTable(String consumer, InboxSchema schema) {
     this.consumer = consumer;
+    this.schema = schema;
   }
 
   /**
@@ -72,7 +75,7 @@ final class AttemptTable {
    * @param numberIfFirst its number if no attempt on this record is known
    */
   Attempt start(Connection connection, Received record, int numberIfFirst) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(START)) {
+    try (PreparedStatement statement = schema.prepare(connection, START)) {
       bind(statement, 1, record);
       bind(statement, 5, record);
       statement.setInt(9, numberIfFirst);
@@ -85,7 +88,7 @@ final class AttemptTable {
 
   /** Notes how an attempt failed, and returns its number: 1 if its beginning was not noted. */
   int fail(Connection connection, Received record, String error) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(FAIL)) {
+    try (PreparedStatement statement = schema.prepare(connection, FAIL)) {
       bind(statement, 1, record);
       statement.setString(5, error);
       try (ResultSet row = statement.executeQuery()) {
@@ -97,7 +100,7 @@ final class AttemptTable {
 
   /** Notes that an attempt was broken off on request: as if it had not begun. */
   int takeBack(Connection connection, Received record, Attempt attempt) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(TAKE_BACK)) {
+    try (PreparedStatement statement = schema.prepare(connection, TAKE_BACK)) {
       bind(statement, 1, record);
       statement.setString(5, attempt.lastError().orElse(null));
       bind(statement, 6, record);
@@ -107,7 +110,7 @@ final class AttemptTable {
 
   /** Forgets the attempts on a record, in the transaction that ends them. */
   void delete(Connection connection, Received record) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(DELETE)) {
+    try (PreparedStatement statement = schema.prepare(connection, DELETE)) {
       bind(statement, 1, record);
       statement.executeUpdate();
     }

@@ -28,7 +28,7 @@ final class Attempts {
     this.database = database;
     this.effects = effects;
     this.settingAside = settingAside;
-    this.table = new AttemptTable(settings.name());
+    this.table = new AttemptTable(settings.name(), settings.schema());
     this.stop = stop;
   }
 

@@ -39,8 +39,8 @@ final class BatchWork {
     effects = new Effects(settings, this::handle, database);
     settingAside = new SettingAside(settings, database, topic);
     attempts = new Attempts(settings, database, effects, settingAside, stop);
-    progress = new ProgressTable(settings.name());
-    parked = new ParkedTable(settings.name(), settings.keyPolicy());
+    progress = new ProgressTable(settings.name(), settings.schema());
+    parked = new ParkedTable(settings.name(), settings.schema(), settings.keyPolicy());
   }
 
   private void handle(Connection connection, List<InboxMessage> messages) throws Exception {
@@ -58,7 +58,7 @@ final class BatchWork {
    * @throws InboxConsumerException if the consumer can't go on
    */
   void run(Batch batch) {
-    List<Received> records = batch.records().stream().map(RecordReader::read).toList();
+    List<Received> records = batch.records().stream().map(settings.reader()::read).toList();
     Aside aside = database.own(connection -> begin(connection, batch, records));
     batch.awaitTurn();
     if (records.isEmpty()) {
@@ -98,7 +98,7 @@ final class BatchWork {
 
   /** For batches that may dead-letter a record before they use the inbox, or never use it. */
   private void requireSoundInbox(Connection connection) throws SQLException {
-    Optional<InboxDefect> defect = InboxDefect.find(connection);
+    Optional<InboxDefect> defect = InboxDefect.find(connection, settings.schema());
     if (defect.isPresent()) {
       throw new InboxConsumerException(
           "Inbox consumer [%s] cannot continue: %s"

@@ -160,7 +160,7 @@ final class Database {
     }
     return new InboxConsumerException(
         ("The inbox consumer can't use its tables: %s. [Hint: run schema/migrations/inbox, and"
-                + " grant what schema/README.md says to the role of the data source]")
+                + " grant what schema/README.md says to the role of the data source; if they ran in a separate schema, call schema(…) on the builder]")
             .formatted(Failures.describe(failure)),
         failure);
   }

@@ -60,7 +60,7 @@ final class DeadLetterReader {
         consumer.endOffsets(partitions).forEach((each, end) -> ends.merge(each, end, Math::min));
       }
       for (ConsumerRecord<byte[], byte[]> record : records) {
-        original(record).map(RecordReader::read).ifPresent(taker);
+        original(record).map(settings.reader()::read).ifPresent(taker);
       }
     }
   }

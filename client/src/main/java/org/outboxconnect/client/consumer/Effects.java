@@ -24,7 +24,7 @@ final class Effects {
 
   Effects(Settings settings, BatchHandler handler, Database database) {
     this.database = database;
-    this.inbox = Inbox.forConsumer(settings.name());
+    this.inbox = settings.inbox();
     this.handler = handler;
     this.listener = settings.listener();
   }

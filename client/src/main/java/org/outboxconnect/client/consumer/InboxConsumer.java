@@ -6,6 +6,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -14,6 +15,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.Inbox;
+import org.outboxconnect.client.MessageIds;
+import org.outboxconnect.client.internal.InboxSchema;
 
 /**
  * Reads topics as a member of a consumer group and applies each message once: what the handler
@@ -132,6 +135,8 @@ public final class InboxConsumer implements AutoCloseable {
     private @Nullable KafkaSettings kafka;
     private List<String> topics = List.of();
     private @Nullable DataSource dataSource;
+    private @Nullable String schema;
+    private final Map<String, String> idSources = new HashMap<>();
     private @Nullable BatchHandler handler;
     private TransactionPer transactionPer = TransactionPer.BATCH;
     private int attempts = DEFAULT_ATTEMPTS;
@@ -176,6 +181,28 @@ public final class InboxConsumer implements AutoCloseable {
     /** Gives connections to the database of the effects, where the inbox is as well. */
     public Builder dataSource(DataSource dataSource) {
       this.dataSource = requireNonNull(dataSource, "dataSource");
+      return this;
+    }
+
+    /**
+     * Names the schema in which the inbox migrations ran, as {@link Inbox#inSchema} does. By
+     * default the connection's search path decides.
+     */
+    public Builder schema(String name) {
+      this.schema = requireNonNull(name, "name");
+      return this;
+    }
+
+    /**
+     * Accepts records of a topic whose header {@code id} is not a UUID, and maps it with {@link
+     * MessageIds#of}. This is needed only for records of another relay: those of an adopted table
+     * carry a UUID in {@code eventId}. Only one table may write such IDs to the topic.
+     *
+     * @param source a fixed name for that table; changing it makes applied messages look new
+     */
+    public Builder idSource(String topic, String source) {
+      MessageIds.of(source, ""); // checks the name
+      idSources.put(requireNonNull(topic, "topic"), source);
       return this;
     }
 
@@ -268,9 +295,11 @@ public final class InboxConsumer implements AutoCloseable {
     Settings settings() {
       KafkaSettings clients = given(kafka, "kafka");
       String inbox = name == null ? clients.groupId() : name;
-      Inbox.forConsumer(inbox); // refuses what is no name
       return new Settings(
           inbox,
+          schema == null ? Inbox.forConsumer(inbox) : Inbox.forConsumer(inbox).inSchema(schema),
+          schema == null ? InboxSchema.SEARCH_PATH : InboxSchema.named(schema),
+          new RecordReader(idSources),
           clients,
           topics,
           given(dataSource, "dataSource"),

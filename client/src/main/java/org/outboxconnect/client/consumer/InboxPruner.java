@@ -14,6 +14,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.internal.InboxSchema;
 
 /**
  * Deletes messages from the inbox that can't come again, in batches, after it has asked Kafka
@@ -68,7 +69,7 @@ public final class InboxPruner {
     this.settings = builder;
     this.listener = new SafeListener<>(builder.listener);
     this.keep = requireNonNull(builder.keep);
-    this.table = new InboxTable(requireNonNull(builder.dataSource));
+    this.table = new InboxTable(requireNonNull(builder.dataSource), builder.schema);
     this.checker =
         new PruneChecker(
             Map.copyOf(builder.kafka),
@@ -164,6 +165,7 @@ public final class InboxPruner {
     private static final int DEFAULT_BATCH = 10_000;
 
     private @Nullable DataSource dataSource;
+    private InboxSchema schema = InboxSchema.SEARCH_PATH;
     private @Nullable Duration keep;
     private Map<String, ?> kafka = Map.of();
     private List<InboxSource> sources = new ArrayList<>();
@@ -178,6 +180,7 @@ public final class InboxPruner {
 
     private Builder(Builder other) {
       this.dataSource = other.dataSource;
+      this.schema = other.schema;
       this.keep = other.keep;
       this.kafka = other.kafka;
       this.sources = other.sources;
@@ -195,6 +198,16 @@ public final class InboxPruner {
      */
     public Builder dataSource(DataSource inboxDatabase) {
       this.dataSource = requireNonNull(inboxDatabase, "dataSource");
+      return this;
+    }
+
+    /**
+     * Names the schema in which the inbox migrations ran, as {@link
+     * org.outboxconnect.client.Inbox#inSchema} does. By default the connection's search path
+     * decides.
+     */
+    public Builder schema(String name) {
+      this.schema = InboxSchema.named(name);
       return this;
     }
 

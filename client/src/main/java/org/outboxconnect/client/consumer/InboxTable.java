@@ -4,12 +4,12 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.time.OffsetDateTime;
 import java.util.Set;
 import java.util.TreeSet;
 import javax.sql.DataSource;
+import org.outboxconnect.client.internal.InboxSchema;
 
 /** The inbox as somebody sees it who prunes: each call is a transaction of its own. */
 final class InboxTable {
@@ -32,8 +32,10 @@ final class InboxTable {
   private static final String PRUNE = "SELECT deleted, reached FROM inbox_prune_until(?, ?, ?)";
 
   private final DataSource dataSource;
+  private final InboxSchema schema;
 
-  InboxTable(DataSource dataSource) {
+  InboxTable(DataSource dataSource, InboxSchema schema) {
+    this.schema = schema;
     this.dataSource = dataSource;
   }
 
@@ -61,8 +63,8 @@ final class InboxTable {
   Set<String> consumers() throws SQLException {
     Set<String> consumers = new TreeSet<>();
     try (Connection connection = connect();
-        Statement statement = connection.createStatement();
-        ResultSet rows = statement.executeQuery(CONSUMERS)) {
+        PreparedStatement statement = schema.prepare(connection, CONSUMERS);
+        ResultSet rows = statement.executeQuery()) {
       while (rows.next()) {
         consumers.add(rows.getString(1));
       }
@@ -72,7 +74,7 @@ final class InboxTable {
 
   Batch prune(OffsetDateTime until, OffsetDateTime after, int batch) throws SQLException {
     try (Connection connection = connect();
-        PreparedStatement statement = connection.prepareStatement(PRUNE)) {
+        PreparedStatement statement = schema.prepare(connection, PRUNE)) {
       statement.setObject(1, until);
       statement.setObject(2, after);
       statement.setInt(3, batch);

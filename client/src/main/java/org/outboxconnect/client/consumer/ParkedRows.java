@@ -7,6 +7,7 @@ import java.sql.SQLException;
 import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.internal.InboxSchema;
 
 /** Table {@code inbox_parked}, as the way back uses it: what is still set aside. */
 final class ParkedRows {
@@ -52,15 +53,17 @@ final class ParkedRows {
   private static final String COUNT = "SELECT count(*) FROM inbox_parked WHERE consumer = ?";
 
   private final String consumer;
+  private final InboxSchema schema;
 
-  ParkedRows(String consumer) {
+  ParkedRows(String consumer, InboxSchema schema) {
     this.consumer = consumer;
+    this.schema = schema;
   }
 
   /** Locks the record's row until the transaction ends, and returns the row's position. */
   Optional<RecordPosition> lock(
       Connection connection, RecordPosition position, @Nullable UUID message) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(LOCK)) {
+    try (PreparedStatement statement = schema.prepare(connection, LOCK)) {
       bind(statement, 1, position);
       statement.setObject(5, message);
       try (ResultSet row = statement.executeQuery()) {
@@ -75,7 +78,7 @@ final class ParkedRows {
   /** Whether an earlier record of the same key is set aside. */
   boolean hasEarlier(Connection connection, Received record, RecordPosition row)
       throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(EARLIER)) {
+    try (PreparedStatement statement = schema.prepare(connection, EARLIER)) {
       ParkedTable.bindKeys(statement, consumer, Aside.Key.of(record).stream().toList());
       statement.setInt(4, row.partition());
       statement.setLong(5, row.offset());
@@ -84,7 +87,7 @@ final class ParkedRows {
   }
 
   void delete(Connection connection, RecordPosition position) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(DELETE)) {
+    try (PreparedStatement statement = schema.prepare(connection, DELETE)) {
       bind(statement, 1, position);
       statement.executeUpdate();
     }
@@ -92,7 +95,7 @@ final class ParkedRows {
 
   /** Notes that it failed once more. */
   void fail(Connection connection, RecordPosition position, String error) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(FAIL)) {
+    try (PreparedStatement statement = schema.prepare(connection, FAIL)) {
       statement.setString(1, error);
       bind(statement, 2, position);
       statement.executeUpdate();
@@ -100,7 +103,7 @@ final class ParkedRows {
   }
 
   long count(Connection connection) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(COUNT)) {
+    try (PreparedStatement statement = schema.prepare(connection, COUNT)) {
       statement.setString(1, consumer);
       try (ResultSet row = statement.executeQuery()) {
         row.next();

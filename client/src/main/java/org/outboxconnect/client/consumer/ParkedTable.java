@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import org.apache.kafka.common.TopicPartition;
+import org.outboxconnect.client.internal.InboxSchema;
 
 /** Table {@code inbox_parked}, as the consumer uses it: which records are set aside. */
 final class ParkedTable {
@@ -90,10 +91,12 @@ final class ParkedTable {
       VALUES (?, ?, ?, ?, ?, ?::uuid, ?, ?, ?) ON CONFLICT DO NOTHING""";
 
   private final String consumer;
+  private final InboxSchema schema;
   private final KeyPolicy policy;
 
-  ParkedTable(String consumer, KeyPolicy policy) {
+  ParkedTable(String consumer, InboxSchema schema, KeyPolicy policy) {
     this.consumer = consumer;
+    this.schema = schema;
     this.policy = policy;
   }
 
@@ -112,7 +115,7 @@ final class ParkedTable {
             : records.stream().map(Aside.Key::of).flatMap(Optional::stream).distinct().toList();
     Aside aside = new Aside(policy);
     List<RecordPosition> stale = new ArrayList<>();
-    try (PreparedStatement statement = connection.prepareStatement(LOOK)) {
+    try (PreparedStatement statement = schema.prepare(connection, LOOK)) {
       bindKeys(statement, consumer, keys);
       statement.setArray(4, Positions.topics(connection, ranges.keySet()));
       statement.setArray(5, Positions.partitions(connection, ranges.keySet()));
@@ -131,7 +134,7 @@ final class ParkedTable {
   }
 
   private void move(Connection connection, RecordPosition stale) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(MOVE)) {
+    try (PreparedStatement statement = schema.prepare(connection, MOVE)) {
       statement.setString(1, consumer);
       statement.setString(2, stale.topic());
       statement.setInt(3, stale.partition());
@@ -141,8 +144,8 @@ final class ParkedTable {
   }
 
   /** Mostly it is, and asking that costs less than sending the keys of a batch. */
-  private static boolean isEmpty(Connection connection) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(ANY);
+  private boolean isEmpty(Connection connection) throws SQLException {
+    try (PreparedStatement statement = schema.prepare(connection, ANY);
         ResultSet row = statement.executeQuery()) {
       return !row.next();
     }
@@ -196,7 +199,7 @@ final class ParkedTable {
 
   /** Notes that these are set aside; those that are already stay as they are. */
   void insert(Connection connection, List<DeadLetter> letters) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(INSERT)) {
+    try (PreparedStatement statement = schema.prepare(connection, INSERT)) {
       for (DeadLetter letter : letters) {
         bind(statement, letter);
         statement.addBatch();

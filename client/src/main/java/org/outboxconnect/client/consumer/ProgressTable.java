@@ -12,6 +12,7 @@ import java.util.UUID;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.outboxconnect.client.internal.Durability;
+import org.outboxconnect.client.internal.InboxSchema;
 
 /** Table {@code inbox_progress}: which batch was begun, and whether it was finished. */
 final class ProgressTable {
@@ -58,12 +59,14 @@ final class ProgressTable {
         AND known.topic = begun.topic AND known.partition = begun.partition""";
 
   private final String consumer;
+  private final InboxSchema schema;
 
   /** The first half of column {@code run}; the second is the first message's fingerprint. */
   private final long run = UUID.randomUUID().getMostSignificantBits();
 
-  ProgressTable(String consumer) {
+  ProgressTable(String consumer, InboxSchema schema) {
     this.consumer = consumer;
+    this.schema = schema;
   }
 
   /**
@@ -93,7 +96,7 @@ final class ProgressTable {
   /** The rows of those partitions that have one. */
   Map<TopicPartition, Progress> read(Connection connection, Set<TopicPartition> partitions)
       throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(READ)) {
+    try (PreparedStatement statement = schema.prepare(connection, READ)) {
       statement.setArray(1, Positions.topics(connection, partitions));
       statement.setArray(2, Positions.partitions(connection, partitions));
       statement.setString(3, consumer);
@@ -118,7 +121,7 @@ final class ProgressTable {
     for (Received record : records) {
       runs.computeIfAbsent(record.partition(), first -> new UUID(run, fingerprintOf(record)));
     }
-    try (PreparedStatement statement = connection.prepareStatement(START)) {
+    try (PreparedStatement statement = schema.prepare(connection, START)) {
       statement.setString(1, consumer);
       statement.setArray(2, Positions.topics(connection, ranges.keySet()));
       statement.setArray(3, Positions.partitions(connection, ranges.keySet()));
@@ -144,7 +147,7 @@ final class ProgressTable {
       ToLongFunction<TopicPartition> checkpoint)
       throws SQLException {
     Set<TopicPartition> partitions = finishedTo.keySet();
-    try (PreparedStatement statement = connection.prepareStatement(FINISH)) {
+    try (PreparedStatement statement = schema.prepare(connection, FINISH)) {
       statement.setArray(1, Positions.topics(connection, partitions));
       statement.setArray(2, Positions.partitions(connection, partitions));
       statement.setArray(3, Positions.longs(connection, finishedTo.values()));
@@ -164,7 +167,7 @@ final class ProgressTable {
 
   /** Notes that what this run has begun there was broken off on request, and by no crash. */
   int takeBack(Connection connection, Set<TopicPartition> partitions) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(TAKE_BACK)) {
+    try (PreparedStatement statement = schema.prepare(connection, TAKE_BACK)) {
       statement.setArray(1, Positions.topics(connection, partitions));
       statement.setArray(2, Positions.partitions(connection, partitions));
       statement.setString(3, consumer);

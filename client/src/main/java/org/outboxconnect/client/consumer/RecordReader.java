@@ -11,6 +11,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.MessageIds;
 
 /** Finds the message in the bytes of a record. */
 final class RecordReader {
@@ -18,37 +19,59 @@ final class RecordReader {
   private static final int UUID_LENGTH = 36;
   private static final char REPLACEMENT = '\uFFFD';
 
-  private RecordReader() {}
+  private final Map<String, String> idSources;
 
-  static Received read(ConsumerRecord<byte[], byte[]> raw) {
+  /** Takes the source of IDs that are not UUIDs, by topic. */
+  RecordReader(Map<String, String> idSources) {
+    this.idSources = Map.copyOf(idSources);
+  }
+
+  Received read(ConsumerRecord<byte[], byte[]> raw) {
     RecordPosition position = new RecordPosition(raw.topic(), raw.partition(), raw.offset());
     String key = null;
     try {
       key = storable(text(raw.key(), "the key is no UTF-8"));
       String value = text(raw.value(), "the value is no UTF-8");
       return new Received.WithMessage(
-          raw, new InboxMessage(id(raw.headers()), position, key, value, texts(raw.headers())));
+          raw, new InboxMessage(id(raw), position, key, value, texts(raw.headers())));
     } catch (Fault fault) {
       return new Received.Unreadable(raw, position, key, fault.problem);
     }
   }
 
-  private static UUID id(Headers headers) throws Fault {
-    Header header = headers.lastHeader("id");
+  private UUID id(ConsumerRecord<byte[], byte[]> record) throws Fault {
+    Header eventId = record.headers().lastHeader("eventId");
+    Header header = record.headers().lastHeader("id");
     if (header == null) {
-      header = headers.lastHeader("eventId"); // the same, for frameworks that have their own "id"
+      header = eventId; // the same, for frameworks that have their own "id"
     }
     if (header == null || header.value() == null) {
       throw new Fault("there is no header id");
     }
-    String text = new String(header.value(), UTF_8);
-    if (text.length() != UUID_LENGTH) { // shorter ones would be taken as well
+    UUID id = uuid(header);
+    String source = idSources.get(record.topic());
+    // Before eventId, so that an event has one UUID whichever relay sent it.
+    if (id == null && source != null && header.value().length > 0) {
+      id = MessageIds.of(source, new String(header.value(), UTF_8));
+    }
+    if (id == null) {
+      id = uuid(eventId);
+    }
+    if (id == null) {
       throw new Fault("header id is no UUID");
     }
+    return id;
+  }
+
+  private static @Nullable UUID uuid(@Nullable Header header) {
+    // UUID.fromString also accepts shorter texts.
+    if (header == null || header.value() == null || header.value().length != UUID_LENGTH) {
+      return null;
+    }
     try {
-      return UUID.fromString(text);
+      return UUID.fromString(new String(header.value(), UTF_8));
     } catch (IllegalArgumentException e) {
-      throw new Fault("header id is no UUID");
+      return null;
     }
   }
 

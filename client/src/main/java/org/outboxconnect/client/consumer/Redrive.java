@@ -31,7 +31,7 @@ final class Redrive {
     this.settings = settings;
     database = new Database(settings, stop);
     effects = new Effects(settings, settings.handler(), database);
-    rows = new ParkedRows(settings.name());
+    rows = new ParkedRows(settings.name(), settings.schema());
   }
 
   RedriveResult run() {

@@ -19,8 +19,8 @@ final class SettingAside {
   SettingAside(Settings settings, Database database, DeadLetterTopic topic) {
     this.topic = topic;
     this.database = database;
-    this.parked = new ParkedTable(settings.name(), settings.keyPolicy());
-    this.attempts = new AttemptTable(settings.name());
+    this.parked = new ParkedTable(settings.name(), settings.schema(), settings.keyPolicy());
+    this.attempts = new AttemptTable(settings.name(), settings.schema());
     this.listener = settings.listener();
   }
 

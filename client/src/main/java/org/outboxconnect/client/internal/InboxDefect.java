@@ -8,6 +8,12 @@ import java.util.Optional;
 
 /** A definition of table {@code inbox} under which it cannot detect duplicates correctly. */
 public enum InboxDefect {
+  /** The name belongs to a table of the application. */
+  OTHER_TABLE(
+      "lacks the column consumer or message_id, so it is not the one that the migrations create",
+      "run the inbox migrations in a separate schema, and name it with Inbox.inSchema or the"
+          + " builder's schema method"),
+
   /** The key is missing, on other columns, partial, invalid or deferrable. */
   NO_KEY(
       "has no valid, non-deferrable primary key on exactly (consumer, message_id), so duplicates"
@@ -34,6 +40,8 @@ public enum InboxDefect {
   private static final String QUERY =
       """
       SELECT CASE
+          WHEN (SELECT count(*) FROM pg_catalog.pg_attribute
+            WHERE attrelid = 'inbox'::regclass AND attname IN ('consumer', 'message_id')) < 2 THEN 'OTHER_TABLE'
           WHEN bool_or(relation = 'inbox'::regclass AND is_key) IS NOT TRUE THEN 'NO_KEY'
           WHEN bool_or(conflicts) THEN 'CONFLICTING_INDEX'
           WHEN bool_or(persistence <> 'p') THEN 'NOT_LOGGED' END AS defect
@@ -66,8 +74,9 @@ public enum InboxDefect {
   }
 
   /** Examines the table that an INSERT on this connection would find. */
-  public static Optional<InboxDefect> find(Connection connection) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(QUERY);
+  public static Optional<InboxDefect> find(Connection connection, InboxSchema schema)
+      throws SQLException {
+    try (PreparedStatement statement = schema.prepare(connection, QUERY);
         ResultSet row = statement.executeQuery()) {
       row.next();
       return Optional.ofNullable(row.getString(1)).map(InboxDefect::valueOf);

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.schema.SchemaScripts;
 
 /** A busy key has waited for a weekend: each batch and each step of a redrive stays as cheap. */
@@ -66,12 +67,12 @@ class ManyParkedIT {
     Received busy = record("busy", ROWS + 1);
     Received other = record("other", ROWS + 2);
     Aside aside =
-        new ParkedTable("c", KeyPolicy.WAIT)
+        new ParkedTable("c", InboxSchema.SEARCH_PATH, KeyPolicy.WAIT)
             .look(
                 connection,
                 List.of(busy, other),
                 Map.of(busy.partition(), new Range(ROWS + 1, ROWS + 3)));
-    ParkedRows rows = new ParkedRows("c");
+    ParkedRows rows = new ParkedRows("c", InboxSchema.SEARCH_PATH);
 
     assertThat(aside.blocks(busy)).isTrue();
     assertThat(aside.blocks(other)).isFalse();
@@ -81,7 +82,8 @@ class ManyParkedIT {
   }
 
   private static Received record(String key, long offset) {
-    return RecordReader.read(new ConsumerRecord<>("t", 0, offset, key.getBytes(UTF_8), null));
+    return new RecordReader(Map.of())
+        .read(new ConsumerRecord<>("t", 0, offset, key.getBytes(UTF_8), null));
   }
 
   private static long pagesRead(Statement statement) throws SQLException {

@@ -3,6 +3,7 @@ package org.outboxconnect.client.consumer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Map;
 import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.DisplayNameGeneration;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Test;
 class RecordReaderTest {
 
   private static final String ID = "0198f1c7-9a3e-7b60-8a52-3f0d2c4b5a69";
+  private static final RecordReader READER = new RecordReader(Map.of());
   private static final byte[] NO_UTF_8 = {'a', (byte) 0xC3, '('};
 
   @Test
@@ -22,7 +24,7 @@ class RecordReaderTest {
     record.headers().add("id", "overwritten".getBytes(UTF_8)).add("id", ID.getBytes(UTF_8));
     record.headers().add("empty", null).add("binary", NO_UTF_8);
 
-    InboxMessage message = ((Received.WithMessage) RecordReader.read(record)).message();
+    InboxMessage message = ((Received.WithMessage) READER.read(record)).message();
 
     assertThat(message.id()).isEqualTo(UUID.fromString(ID));
     assertThat(message.key()).isEqualTo("a");
@@ -40,11 +42,29 @@ class RecordReaderTest {
     ConsumerRecord<byte[], byte[]> record = record(null, null);
     record.headers().add("eventId", ID.getBytes(UTF_8));
 
-    InboxMessage message = ((Received.WithMessage) RecordReader.read(record)).message();
+    InboxMessage message = ((Received.WithMessage) READER.read(record)).message();
 
     assertThat(message.id()).hasToString(ID);
     assertThat(message.key()).isNull();
     assertThat(message.value()).isNull();
+  }
+
+  @Test
+  void should_map_a_numeric_id_by_the_source_of_its_topic_or_else_by_event_id() {
+    ConsumerRecord<byte[], byte[]> record = record(null, null);
+    record.headers().add("id", "42".getBytes(UTF_8));
+    UUID fromPreviousRelay = id(Map.of("order.events", "orders"), record);
+    record.headers().add("eventId", ID.getBytes(UTF_8));
+
+    // Stored in inboxes, so it must never change.
+    assertThat(fromPreviousRelay).hasToString("dae65d1d-d109-3ce3-bd39-d54ee8701703");
+    assertThat(id(Map.of("order.events", "orders"), record)).isEqualTo(fromPreviousRelay);
+    assertThat(id(Map.of("order.events", "billing"), record)).isNotEqualTo(fromPreviousRelay);
+    assertThat(id(Map.of("other.events", "orders"), record)).hasToString(ID);
+  }
+
+  private static UUID id(Map<String, String> sources, ConsumerRecord<byte[], byte[]> record) {
+    return ((Received.WithMessage) new RecordReader(sources).read(record)).message().id();
   }
 
   @Test
@@ -65,7 +85,7 @@ class RecordReaderTest {
 
   @Test
   void should_know_the_key_of_a_record_without_an_id_so_that_later_ones_can_wait() {
-    assertThat(RecordReader.read(record("a".getBytes(UTF_8), null)).key()).isEqualTo("a");
+    assertThat(READER.read(record("a".getBytes(UTF_8), null)).key()).isEqualTo("a");
   }
 
   private static String problem(ConsumerRecord<byte[], byte[]> record, String id) {
@@ -74,7 +94,7 @@ class RecordReaderTest {
   }
 
   private static String problem(ConsumerRecord<byte[], byte[]> record) {
-    return RecordReader.read(record) instanceof Received.Unreadable unreadable
+    return READER.read(record) instanceof Received.Unreadable unreadable
         ? unreadable.problem()
         : null;
   }

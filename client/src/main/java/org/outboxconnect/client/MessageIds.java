@@ -1,0 +1,29 @@
+package org.outboxconnect.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import java.util.UUID;
+
+/** Maps the IDs of other outboxes, such as the values of a {@code bigserial}, to inbox UUIDs. */
+public final class MessageIds {
+
+  private MessageIds() {}
+
+  /**
+   * Returns a name-based UUID, which is always the same for the same arguments.
+   *
+   * @param source a fixed name for the table that issues the IDs, such as {@code orders}. Tables
+   *     that share a name would make the inbox skip events
+   * @param id the record's header {@code id}
+   * @throws IllegalArgumentException if the source is blank
+   */
+  public static UUID of(String source, String id) {
+    requireNonNull(id, "id");
+    if (requireNonNull(source, "source").isBlank()) {
+      throw new IllegalArgumentException(
+          "The source of message IDs is blank. [Hint: use a short fixed name, for example orders]");
+    }
+    return UUID.nameUUIDFromBytes((source + '\0' + id).getBytes(UTF_8));
+  }
+}

@@ -1,0 +1,52 @@
+package org.outboxconnect.client.internal;
+
+import static java.util.Objects.requireNonNull;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+
+/** The schema of the inbox's tables and functions. Thread-safe. */
+public final class InboxSchema {
+
+  /** Leaves the names to the connection's search path. */
+  public static final InboxSchema SEARCH_PATH = new InboxSchema("");
+
+  /** Such a name is safe both as a quoted identifier and inside a string literal. */
+  private static final Pattern NAME = Pattern.compile("[\\w-]{1,63}");
+
+  private static final Pattern OBJECT = Pattern.compile("(?<=FROM |INTO |UPDATE |')(?=inbox)");
+
+  private final String prefix;
+  private final Map<String, String> qualified = new ConcurrentHashMap<>();
+
+  private InboxSchema(String prefix) {
+    this.prefix = prefix;
+  }
+
+  /**
+   * Takes the name as it appears in the catalog.
+   *
+   * @throws IllegalArgumentException unless it has 1 to 63 ASCII letters, digits, _ or -
+   */
+  public static InboxSchema named(String name) {
+    if (!NAME.matcher(requireNonNull(name, "schema")).matches()) {
+      throw new IllegalArgumentException(
+          "The inbox schema must have 1 to 63 ASCII letters, digits, _ or -. [Hint: give its name without quotes, for example outbox_connect]");
+    }
+    return new InboxSchema('"' + name + "\".");
+  }
+
+  /** Prepares one of the client's constant statements, with the inbox's objects qualified. */
+  public PreparedStatement prepare(Connection connection, String sql) throws SQLException {
+    return connection.prepareStatement(
+        prefix.isEmpty() ? sql : qualified.computeIfAbsent(sql, this::qualify));
+  }
+
+  private String qualify(String sql) {
+    return OBJECT.matcher(sql).replaceAll(prefix).replace("inbox_record(", "inbox_record_local(");
+  }
+}
