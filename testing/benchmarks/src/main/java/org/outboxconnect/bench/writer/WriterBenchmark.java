@@ -63,6 +63,7 @@ public final class WriterBenchmark implements Benchmark {
             series("wal_message_10", 10, false, messages),
             series("retained_1", 1, false, retained),
             series("retained_10", 10, false, retained),
+            series("adopted_1", 1, false, new PlainInsert(WriterDatabase.ADOPTED)),
             series("transient_durable_1", 1, true, transientRows),
             series("transient_durable_10", 10, true, transientRows));
     stock =
@@ -100,6 +101,7 @@ public final class WriterBenchmark implements Benchmark {
                     .withBar(3),
                 cost("retained", "insert", "_1"),
                 cost("retained", "insert", "_10"),
+                cost("adopted", "insert", "_1"),
                 cost("transient_durable", "insert_durable", "_1"),
                 cost("transient_durable", "insert_durable", "_10")));
     lines.addAll(figures(Side.OURS));

@@ -15,6 +15,7 @@ final class WriterDatabase implements AutoCloseable {
   static final String RETAINED = "retained";
   static final String PLAIN = "plain";
   static final String NAIVE = "naive";
+  static final String ADOPTED = "adopted";
 
   private static final List<String> OTHER_OUTBOXES = List.of(RETAINED, PLAIN, NAIVE);
   private static final String SERVICE = "service";
@@ -44,6 +45,13 @@ final class WriterDatabase implements AutoCloseable {
         "CREATE ROLE %s LOGIN PASSWORD '%s' IN ROLE outbox_writer, outbox_inserter"
             .formatted(SERVICE, SERVICE));
     execute("GRANT SELECT, DELETE ON %s TO %s".formatted(NAIVE, SERVICE));
+    execute(
+        """
+        CREATE TABLE %1$s (LIKE %2$s INCLUDING ALL);
+        ALTER TABLE %1$s DROP COLUMN position;
+        GRANT INSERT ON %1$s TO %3$s"""
+            .formatted(ADOPTED, PLAIN, SERVICE));
+    execute("CALL outbox_adopt('%s', send_unpublished => true)".formatted(ADOPTED));
   }
 
   /**
@@ -57,7 +65,7 @@ final class WriterDatabase implements AutoCloseable {
   /** Makes the state of a start: tables empty, no WAL held back, a slot that has been read. */
   void reset() throws SQLException {
     makeSlot();
-    execute("TRUNCATE outbox, " + String.join(", ", OTHER_OUTBOXES));
+    execute("TRUNCATE outbox, " + ADOPTED + ", " + String.join(", ", OTHER_OUTBOXES));
     execute("CHECKPOINT");
     // As a connector does all the time. The writer remembers its look at a slot only if it is read.
     execute("SELECT outbox_write('Order', '1', 'OrderPlaced', '{}')");
