@@ -24,7 +24,7 @@ final class ServerKeys {
   static final Scalar<String> USER =
       Scalar.required(
           "user",
-          Shapes.TEXT,
+          Shapes.SECRET,
           "Role to log in as. Without any right it sees slots and positions; `pg_monitor` shows the"
               + " rest.");
 

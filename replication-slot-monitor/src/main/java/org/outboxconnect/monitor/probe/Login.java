@@ -20,9 +20,23 @@ final class Login {
 
   private Login() {}
 
+  /** Retries a rejected role without surrounding whitespace, which is usually unintended. */
   static Session to(ServerAccess server) throws SQLException {
+    try {
+      return to(server, server.user());
+    } catch (SQLException failure) {
+      String stripped = server.user().strip();
+      if (stripped.equals(server.user())
+          || !String.valueOf(failure.getSQLState()).startsWith("28")) {
+        throw failure;
+      }
+      return to(server, stripped);
+    }
+  }
+
+  private static Session to(ServerAccess server, String user) throws SQLException {
     Properties properties = new Properties();
-    properties.setProperty("user", server.user());
+    properties.setProperty("user", user);
     properties.setProperty("password", server.password().get());
     properties.setProperty("ApplicationName", APPLICATION);
     properties.setProperty("connectTimeout", "5"); // seconds, as the next two

@@ -21,6 +21,9 @@ final class Session implements AutoCloseable {
   private final int version;
   private final LostBackends.Backend backend;
 
+  /** Cleared by {@link SlotsProbe}, so that the server logs one error and not one per poll. */
+  boolean hasCurrentLsn = true;
+
   private Session(Connection connection, int version, LostBackends.Backend backend) {
     this.connection = connection;
     this.version = version;

@@ -14,6 +14,8 @@ import org.outboxconnect.monitor.sample.ServerPosition;
  *
  * <p>The head of a standby is what it has received or replayed, whichever is more: received WAL is
  * unknown without streaming and can be behind just after a start.
+ *
+ * <p>Without logical replication, Aurora has no current LSN. Its head is then the last checkpoint.
  */
 final class SlotsProbe implements Probe<PositionedSlots> {
 
@@ -58,14 +60,33 @@ final class SlotsProbe implements Probe<PositionedSlots> {
       ORDER BY sl.slot_name
       """;
 
+  private static final String CURRENT_LSN = "pg_catalog.pg_current_wal_lsn()";
+  private static final String CHECKPOINT_LSN =
+      "(pg_catalog.pg_control_checkpoint()).checkpoint_lsn";
+
   private record Found(ServerPosition position, SlotRow slot) {}
 
   @Override
   public PositionedSlots read(Session session) throws SQLException {
-    List<Found> rows = session.list(query(session.version()), SlotsProbe::found);
+    List<Found> rows = rows(session);
     return new PositionedSlots(
         rows.get(0).position(), // without any slot there is one row with the position alone
         rows.stream().map(row -> row.slot().sample()).filter(Objects::nonNull).toList());
+  }
+
+  private static List<Found> rows(Session session) throws SQLException {
+    String query = query(session.version());
+    if (session.hasCurrentLsn) {
+      try {
+        return session.list(query, SlotsProbe::found);
+      } catch (SQLException failure) {
+        if (!SqlState.NOT_IN_PREREQUISITE_STATE.equals(failure.getSQLState())) {
+          throw failure;
+        }
+        session.hasCurrentLsn = false;
+      }
+    }
+    return session.list(query.replace(CURRENT_LSN, CHECKPOINT_LSN), SlotsProbe::found);
   }
 
   static String query(int version) {

@@ -9,6 +9,7 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
 final class SqlState {
 
   static final String INSUFFICIENT_PRIVILEGE = "42501";
+  static final String NOT_IN_PREREQUISITE_STATE = "55000";
   static final String UNDEFINED_TABLE = "42P01";
   private static final String UNDEFINED_FUNCTION = "42883";
 
