@@ -42,7 +42,9 @@ public final class OutboxCdcSource extends SourceConnector {
       **Checks.** Validation, every connection and every heartbeat check the server, role, slot and \
       publication. The connector never creates a slot. If a check keeps failing for two heartbeat \
       intervals, the task fails with the cause and the remedy. Once the checks pass again, the \
-      connector restarts the task. A lost connection is retried indefinitely.
+      connector restarts the task. A lost connection is retried indefinitely. While the \
+      connector's own password is outdated, it restarts a task whose offset has not changed for 30 \
+      heartbeat intervals. The restarted task reads the password from its config provider again.
 
       **Resume position.** Streaming always starts at the slot. The stored offset only suppresses \
       duplicates, and only if the slot contains its transaction (same ID and commit time). \
@@ -74,7 +76,9 @@ public final class OutboxCdcSource extends SourceConnector {
   @Override
   public void start(Map<String, String> settings) {
     taskSettings = new HashMap<>(settings);
-    watch = RecoveryWatch.start(new CdcConfig(settings), this::restartTask);
+    watch =
+        RecoveryWatch.start(
+            new CdcConfig(settings), context().offsetStorageReader(), this::restartTask);
     restarts = new RestartChannel(settings, () -> CdcTask.connect(new CdcConfig(settings)));
     restarts.listen(this::restartTask);
   }

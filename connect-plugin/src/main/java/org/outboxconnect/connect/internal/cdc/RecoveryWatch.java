@@ -1,9 +1,12 @@
 package org.outboxconnect.connect.internal.cdc;
 
 import java.sql.SQLException;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.connect.storage.OffsetStorageReader;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -12,18 +15,28 @@ import org.slf4j.LoggerFactory;
  * Restarts the task when failed checks pass again or fail for another reason, because Connect never
  * restarts a failed task or updates its trace. A task fails only after its checks have failed for
  * two intervals, so this class has seen them fail.
+ *
+ * <p>A restarted task gets the current password from its config provider, but a running connector
+ * does not. While its login is rejected, this class therefore watches the task's offset instead.
  */
 public final class RecoveryWatch implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(RecoveryWatch.class);
 
+  /** At the default intervals, Connect commits the offset of a running task twice in that time. */
+  private static final int CHECKS_PER_OFFSET = 30;
+
   private final CdcConfig config;
+  private final OffsetStorageReader offsets;
   private final Runnable restartTask;
   private final ScheduledExecutorService thread;
   private @Nullable Database database;
   private @Nullable Problem blockedBy;
+  private int rejectedLogins;
+  private @Nullable Map<String, Object> lastOffset;
 
-  private RecoveryWatch(CdcConfig config, Runnable restartTask) {
+  private RecoveryWatch(CdcConfig config, OffsetStorageReader offsets, Runnable restartTask) {
+    this.offsets = offsets;
     this.config = config;
     this.restartTask = restartTask;
     this.thread =
@@ -36,8 +49,9 @@ public final class RecoveryWatch implements AutoCloseable {
   }
 
   /** Checks once per heartbeat interval until it is closed. */
-  public static RecoveryWatch start(CdcConfig config, Runnable restartTask) {
-    RecoveryWatch watch = new RecoveryWatch(config, restartTask);
+  public static RecoveryWatch start(
+      CdcConfig config, OffsetStorageReader offsets, Runnable restartTask) {
+    RecoveryWatch watch = new RecoveryWatch(config, offsets, restartTask);
     long interval = config.heartbeatInterval().toMillis();
     var unused =
         watch.thread.scheduleWithFixedDelay(watch::check, 0, interval, TimeUnit.MILLISECONDS);
@@ -56,6 +70,29 @@ public final class RecoveryWatch implements AutoCloseable {
         Failures.sqlCause(e).map(Problem::of).ifPresent(this::update);
       }
       disconnect();
+    }
+    if (blockedBy != null && blockedBy.key().equals(CdcConfig.PASSWORD)) {
+      restartIfStalled();
+    } else {
+      rejectedLogins = 0;
+    }
+  }
+
+  private void restartIfStalled() {
+    if (rejectedLogins++ % CHECKS_PER_OFFSET != 0) {
+      return;
+    }
+    try {
+      Map<String, Object> offset = offsets.offset(config.sourcePartition());
+      if (rejectedLogins > 1 && Objects.equals(offset, lastOffset)) {
+        LOG.warn(
+            "The connector cannot log in, and the task of slot [{}] makes no progress. Restarting the task. [Hint: after changing the credentials, restart the connector too]",
+            config.slot());
+        restartTask.run();
+      }
+      lastOffset = offset;
+    } catch (RuntimeException e) {
+      LOG.debug("Cannot check the progress of slot [{}]", config.slot(), e);
     }
   }
 

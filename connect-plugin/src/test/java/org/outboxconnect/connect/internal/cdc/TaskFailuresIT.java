@@ -3,9 +3,13 @@ package org.outboxconnect.connect.internal.cdc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.Collection;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.connect.storage.OffsetStorageReader;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.stack.process.Wait;
 
@@ -19,9 +23,10 @@ class TaskFailuresIT {
       throws Exception {
     AtomicInteger restarts = new AtomicInteger();
     try (CdcDatabase database = new CdcDatabase();
+        DrivenCdcTask task = new DrivenCdcTask(database.settings());
         RecoveryWatch watch =
-            RecoveryWatch.start(new CdcConfig(database.settings()), restarts::incrementAndGet);
-        DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+            RecoveryWatch.start(
+                new CdcConfig(database.settings()), task, restarts::incrementAndGet)) {
       task.await(0);
       database.dropSlots();
 
@@ -36,6 +41,64 @@ class TaskFailuresIT {
       assertThat(database.status("problem")).contains("lacks outbox_heartbeat");
       database.install();
       Wait.require("the restart", DrivenCdcTask.TIMEOUT, () -> restarts.get() == 2);
+    }
+  }
+
+  @Test
+  @Tag("ci")
+  @SuppressWarnings("try") // the watch works in the background
+  void should_restart_only_a_stalled_task_when_the_watch_has_an_outdated_password()
+      throws Exception {
+    AtomicInteger restarts = new AtomicInteger();
+    try (CdcDatabase database = new CdcDatabase();
+        DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      CdcConfig outdated =
+          new CdcConfig(
+              database.settings("database.password", "old", "heartbeat.interval.ms", "100"));
+      CountingOffsets offsets = new CountingOffsets(task, new AtomicInteger());
+      task.await(0);
+      try (RecoveryWatch watch =
+          RecoveryWatch.start(outdated, offsets, restarts::incrementAndGet)) {
+        task.pollUntil(() -> offsets.reads.get() >= 2);
+        database.dropSlots();
+        assertThat(restarts).hasValue(0);
+        assertFails(task, "slot \"outbox\" does not exist");
+
+        Wait.require("the restart", DrivenCdcTask.TIMEOUT, () -> restarts.get() > 0);
+      }
+    }
+  }
+
+  private record CountingOffsets(DrivenCdcTask task, AtomicInteger reads)
+      implements OffsetStorageReader {
+    @Override
+    public <T> Map<String, Object> offset(Map<String, T> partition) {
+      reads.incrementAndGet();
+      return task.offset(partition);
+    }
+
+    @Override
+    public <T> Map<Map<String, T>, Map<String, Object>> offsets(
+        Collection<Map<String, T>> partitions) {
+      return task.offsets(partitions);
+    }
+  }
+
+  @Test
+  void should_stream_with_the_credentials_as_given() throws Exception {
+    String user = "odd & rélay";
+    String password = " a'b\"c&d=%20+\\n $1 ä€ ";
+    try (CdcDatabase database = new CdcDatabase()) {
+      database.run(
+          "CREATE ROLE \"%s\" LOGIN REPLICATION PASSWORD $p$%s$p$ IN ROLE outbox_relay"
+              .formatted(user, password));
+      database.write("outbox_write", 1, 1);
+
+      try (DrivenCdcTask task =
+          new DrivenCdcTask(
+              database.settings("database.user", user, "database.password", password))) {
+        assertThat(task.await(1)).containsExactly(1);
+      }
     }
   }
 
