@@ -7,8 +7,8 @@ import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.Importance;
 import org.apache.kafka.common.config.ConfigDef.Width;
-import org.apache.kafka.common.config.types.Password;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.JdbcDriver;
 import org.outboxconnect.connect.internal.PeekingSocketFactory;
 import org.postgresql.ds.PGSimpleDataSource;
 
@@ -26,7 +26,7 @@ final class DatabaseSettings {
   private static final String SSL_ROOT_CERT_CONFIG = "database.sslrootcert";
   private static final String SSL_CERT_CONFIG = "database.sslcert";
   private static final String SSL_KEY_CONFIG = "database.sslkey";
-  private static final String SSL_PASSWORD_CONFIG = "database.sslpassword";
+  static final String SSL_PASSWORD_CONFIG = "database.sslpassword";
 
   private static final String GROUP = "Database";
 
@@ -42,7 +42,6 @@ final class DatabaseSettings {
           "-c tcp_keepalives_idle=10",
           "-c tcp_keepalives_interval=5",
           "-c tcp_keepalives_count=3",
-          "-c tcp_user_timeout=25000", // while the server waits for an acknowledgement
           "-c synchronous_commit=on",
           "-c plan_cache_mode=force_generic_plan",
           "-c max_parallel_workers_per_gather=0",
@@ -54,8 +53,14 @@ final class DatabaseSettings {
           "-c enable_mergejoin=off",
           "-c default_transaction_isolation=read\\ committed",
           "-c statement_timeout=0",
-          "-c lock_timeout=0",
-          "-c idle_session_timeout=0");
+          "-c lock_timeout=0");
+
+  /**
+   * The kernel of a frozen worker still answers TCP keepalives. These end its session, whether the
+   * server is waiting for a statement or for the worker to read a result.
+   */
+  private static final String TIMEOUTS =
+      " -c idle_session_timeout=%1$s -c idle_in_transaction_session_timeout=%1$s -c tcp_user_timeout=%1$s";
 
   private static final int CONNECT_SECONDS = 10;
   private static final int SOCKET_SECONDS = 30; // of silence: then the way is taken for broken
@@ -114,7 +119,7 @@ final class DatabaseSettings {
             ConfigDef.Type.PASSWORD,
             "",
             Importance.HIGH,
-            "Password of the login.",
+            "Password of the login, exactly as given. If the server rejects it, the relay retries without surrounding whitespace.",
             GROUP,
             5,
             Width.MEDIUM,
@@ -174,13 +179,19 @@ final class DatabaseSettings {
   }
 
   /** Opens a session in autocommit, whatever this machine's settings are. */
-  static Connection connect(AbstractConfig settings, boolean listens) throws SQLException {
+  static Connection connect(PollingConfig settings, boolean listens) throws SQLException {
+    JdbcDriver.require();
+    return Credentials.of(settings).connect(credentials -> connect(settings, credentials, listens));
+  }
+
+  private static Connection connect(
+      PollingConfig settings, Credentials credentials, boolean listens) throws SQLException {
     PGSimpleDataSource source = new PGSimpleDataSource();
     source.setServerNames(new String[] {settings.getString(HOST_CONFIG)});
     source.setPortNumbers(new int[] {settings.getInt(PORT_CONFIG)});
     source.setDatabaseName(settings.getString(NAME_CONFIG));
-    source.setUser(settings.getString(USER_CONFIG));
-    source.setPassword(settings.getPassword(PASSWORD_CONFIG).value());
+    source.setUser(credentials.user);
+    source.setPassword(credentials.password);
     source.setTargetServerType("primary"); // after a failover the name may lead to a standby
     source.setApplicationName("outbox-polling");
     source.setConnectTimeout(CONNECT_SECONDS);
@@ -188,11 +199,12 @@ final class DatabaseSettings {
     source.setSocketTimeout(SOCKET_SECONDS);
     source.setTcpKeepAlive(true);
     source.setLogServerErrorDetail(false); // it may hold a row
-    source.setOptions(SERVER_OPTIONS);
+    source.setOptions(SERVER_OPTIONS + TIMEOUTS.formatted(settings.sessionTimeoutMillis()));
     if (listens) {
       source.setSocketFactory(PeekingSocketFactory.class.getName());
     }
     encrypt(source, settings);
+    setIfAny(source::setSslPassword, credentials.keyPassword);
     return source.getConnection();
   }
 
@@ -201,8 +213,6 @@ final class DatabaseSettings {
     setIfAny(source::setSslRootCert, settings.getString(SSL_ROOT_CERT_CONFIG));
     setIfAny(source::setSslCert, settings.getString(SSL_CERT_CONFIG));
     setIfAny(source::setSslKey, settings.getString(SSL_KEY_CONFIG));
-    Password password = settings.getPassword(SSL_PASSWORD_CONFIG);
-    setIfAny(source::setSslPassword, password == null ? null : password.value());
   }
 
   private static void setIfAny(Consumer<String> setter, @Nullable String value) {

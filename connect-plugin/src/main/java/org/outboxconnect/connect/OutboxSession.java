@@ -46,11 +46,15 @@ final class OutboxSession implements AutoCloseable {
   private final OutboxTable table;
   private final PreparedStatement mark;
   private final RelayRegistration registration = new RelayRegistration();
+  private final Keepalive keepalive;
 
-  private OutboxSession(Connection connection, OutboxTable table) throws SQLException {
+  private OutboxSession(Connection connection, OutboxTable table, PollingConfig config)
+      throws SQLException {
     this.connection = connection;
     this.table = table;
     this.mark = connection.prepareStatement(MARK.formatted(table.name()));
+    registration.renew(connection, table);
+    this.keepalive = new Keepalive(connection, config);
   }
 
   /**
@@ -62,6 +66,9 @@ final class OutboxSession implements AutoCloseable {
   static OutboxSession open(PollingConfig config) throws SQLException {
     Connection connection = DatabaseSettings.connect(config, config.notifyEnabled());
     try {
+      if (PoolerCheck.isPooled(connection, config)) {
+        throw new UnusableTableException(PoolerCheck.POOLED);
+      }
       List<Problem> problems = problems(connection, config);
       if (!problems.isEmpty()) {
         throw new UnusableTableException(problems.get(0));
@@ -74,9 +81,7 @@ final class OutboxSession implements AutoCloseable {
           statement.execute("LISTEN \"%s\"".formatted(table.channel()));
         }
       }
-      OutboxSession session = new OutboxSession(connection, table);
-      session.registration.renew(connection, table);
-      return session;
+      return new OutboxSession(connection, table, config);
     } catch (SQLException | RuntimeException e) {
       closeQuietly(connection);
       throw e;
@@ -96,7 +101,8 @@ final class OutboxSession implements AutoCloseable {
   }
 
   /**
-   * Repeats the checks of {@link #open}. A missing trigger only delays events, so it is logged.
+   * Repeats the table checks of {@link #open}. A missing trigger only delays events, so it is
+   * logged.
    *
    * @throws UnusableTableException if a check fails, or the table was replaced
    */
@@ -158,7 +164,8 @@ final class OutboxSession implements AutoCloseable {
   boolean awaitNotification(long mostMillis) throws SQLException {
     // 0 would wait for ever, and a peek not at all.
     int millis = (int) Math.max(PeekingSocketFactory.PEEK_MILLIS + 1, mostMillis);
-    return connection.unwrap(PGConnection.class).getNotifications(millis).length > 0;
+    return keepalive.takeNotification()
+        || connection.unwrap(PGConnection.class).getNotifications(millis).length > 0;
   }
 
   /** Drops those that have come: the driver keeps them all, also for a relay that never rests. */
@@ -169,6 +176,7 @@ final class OutboxSession implements AutoCloseable {
   /** Never fails: a session that is gone has no locks. */
   @Override
   public void close() {
+    keepalive.close();
     closeQuietly(connection);
   }
 

@@ -46,6 +46,11 @@ final class PollingConfig extends AbstractConfig {
           + " database, which costs all writers: PostgreSQL lets transactions that notify commit one"
           + " after the other.";
 
+  private static final String SESSION_TIMEOUT_CONFIG = "session.timeout.ms";
+  private static final String SESSION_TIMEOUT_DOC =
+      "How long the database waits for a frozen worker before it closes the task's session, which"
+          + " releases its locks. A worker that runs keeps the session alive.";
+
   private static final String POLICY_CONFIG = "park.policy";
   private static final String POLICY_DOC =
       "What later events of an aggregate do when one can't be published: wait keeps their order, pass"
@@ -133,7 +138,18 @@ final class PollingConfig extends AbstractConfig {
             READING,
             6,
             Width.SHORT,
-            "Wake-up");
+            "Wake-up")
+        .define(
+            SESSION_TIMEOUT_CONFIG,
+            ConfigDef.Type.INT,
+            25_000,
+            Range.atLeast(1_000),
+            Importance.LOW,
+            SESSION_TIMEOUT_DOC,
+            READING,
+            7,
+            Width.SHORT,
+            "Session timeout");
   }
 
   private static ConfigDef parkingIn(ConfigDef settings) {
@@ -197,6 +213,10 @@ final class PollingConfig extends AbstractConfig {
   Pace pace() {
     long shortest = getLong(INTERVAL_CONFIG);
     return new Pace(shortest, Math.max(shortest, getLong(LONGEST_INTERVAL_CONFIG)));
+  }
+
+  int sessionTimeoutMillis() {
+    return getInt(SESSION_TIMEOUT_CONFIG);
   }
 
   boolean notifyEnabled() {

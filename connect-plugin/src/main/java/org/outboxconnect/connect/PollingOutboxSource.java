@@ -15,6 +15,7 @@ import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.ExactlyOnceSupport;
 import org.apache.kafka.connect.source.SourceConnector;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.JdbcDriver;
 import org.outboxconnect.connect.internal.MaskedErrors;
 import org.outboxconnect.connect.internal.delivery.RestartChannel;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
@@ -79,7 +80,12 @@ public final class PollingOutboxSource extends SourceConnector {
       `query-time-us-total` shows that early, and alert `OutboxOldestUnpublishedTooOld` when \
       events are late.
 
-      The login needs a session of its own with the primary server: no pooler may stand between.
+      A task needs its own session with the primary server. A proxy works if it passes the startup \
+      options and keeps one server session per connection; a transaction pooler does not.
+
+      If a worker freezes, the database closes its sessions after `session.timeout.ms`, and the tasks \
+      that Connect starts on another worker take over. When the frozen worker resumes, it can still \
+      send the events that it had already read. These are duplicates and can follow later events.
 
       Metrics, in the group `plugins` of the worker, with the tags connector and task: \
       `events-sent-total`, `events-published-total`, `events-refused-total`, `events-parked-total`, \
@@ -133,6 +139,13 @@ public final class PollingOutboxSource extends SourceConnector {
   @Override
   public Config validate(Map<String, String> given) {
     Config result = super.validate(given);
+    try {
+      JdbcDriver.require();
+    } catch (ConnectException e) {
+      ConfigValue connectorClass = new ConfigValue("connector.class");
+      connectorClass.addErrorMessage(e.getMessage());
+      result.configValues().add(connectorClass);
+    }
     PollingConfig.unknownKeys(given)
         .forEach(
             (key, hint) ->
@@ -153,7 +166,9 @@ public final class PollingOutboxSource extends SourceConnector {
       return List.of(new Problem("aggregate.types", String.valueOf(e.getMessage())));
     }
     try (Connection connection = DatabaseSettings.connect(config, config.notifyEnabled())) {
-      return TableCheck.problems(connection, config);
+      return PoolerCheck.isPooled(connection, config)
+          ? List.of(PoolerCheck.POOLED)
+          : TableCheck.problems(connection, config);
     } catch (SQLException e) {
       return List.of(Problem.of(e));
     }

@@ -7,7 +7,6 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.postgresql.PGConnection;
 
 /**
  * Whether the database has all that the relay needs, checked at validation, at each start and
@@ -80,12 +79,6 @@ final class TableCheck {
 
   /** Everything that has to be mended; empty if nothing. */
   static List<Problem> problems(Connection connection, PollingConfig config) throws SQLException {
-    if (isPooled(connection)) {
-      return List.of(
-          new Problem(
-              DatabaseSettings.HOST_CONFIG,
-              "Found a pooler, expected the server itself: the relay needs a session of its own, which holds its locks. [Hint: give the server's host and port; services may go on using the pooler]"));
-    }
     Optional<OutboxTable> table = OutboxTable.find(connection, config.table());
     if (table.isEmpty()) {
       return List.of(NO_TABLE);
@@ -94,15 +87,6 @@ final class TableCheck {
     return Stream.of(check.ofTable(), check.ofSequence(), check.ofParked(), check.ofTrigger(config))
         .flatMap(List::stream)
         .toList();
-  }
-
-  /** A pooler tells each client a number of its own for the server's process. */
-  private static boolean isPooled(Connection connection) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement("SELECT pg_backend_pid()");
-        ResultSet row = statement.executeQuery()) {
-      row.next();
-      return row.getInt(1) != connection.unwrap(PGConnection.class).getBackendPID();
-    }
   }
 
   private List<Problem> ofTable() throws SQLException {

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PgBouncer;
 import org.outboxconnect.testing.RequiredTool;
@@ -154,6 +155,79 @@ class PollingOutboxSourceIT {
               fault -> assertThat(fault).startsWith("database.hostname: ").contains("pooler"),
               fault -> assertThat(fault).startsWith("connector.class: ").contains("[Hint: "));
     }
+  }
+
+  @Test
+  @RequiredTool("pgbouncer")
+  void should_refuse_a_pooler_whose_sessions_have_the_requested_options() throws Exception {
+    try (PollingDatabase pooled = new PollingDatabase()) {
+      Map<String, String> settings = pooled.settings();
+      String name = settings.get("database.dbname");
+      pooled.run("ALTER DATABASE %s SET idle_session_timeout = '1min'".formatted(name));
+      settings.put("session.timeout.ms", "60000");
+      try (PgBouncer bouncer =
+          PgBouncer.before(pooled.server(), name, "extra_float_digits, options")) {
+        settings.put("database.port", Integer.toString(bouncer.port()));
+
+        try (DrivenTask task = new DrivenTask(settings)) {
+          assertThatThrownBy(task::poll).hasMessageContaining("Found a pooler");
+        }
+      }
+    }
+  }
+
+  @Test
+  void should_relay_through_a_proxy_that_announces_other_process_ids() throws Exception {
+    try (ProcessIdProxy proxy = new ProcessIdProxy(database.server().port())) {
+      Map<String, String> settings = settings();
+      settings.put("database.port", Integer.toString(proxy.port()));
+      settings.put("database.sslmode", "disable");
+
+      assertRelays(settings);
+      assertThat(proxy.rewritten()).isPositive();
+    }
+  }
+
+  @Test
+  void should_relay_without_the_privilege_to_emit_messages() throws Exception {
+    String overloads =
+        database
+            .texts(
+                "SELECT string_agg(oid::regprocedure::text, ', ') FROM pg_proc WHERE proname = 'pg_logical_emit_message'")
+            .get(0);
+    database.run("REVOKE EXECUTE ON FUNCTION %s FROM PUBLIC".formatted(overloads));
+
+    assertRelays(settings());
+  }
+
+  @Test
+  void should_log_in_with_the_credentials_as_given() throws Exception {
+    String password = " a'b\"c&d=%20+\\n ä€ ";
+    database.run(
+        "CREATE ROLE \" odd & poller \" LOGIN PASSWORD $p$%s$p$ IN ROLE outbox_poller"
+            .formatted(password));
+    Map<String, String> settings = settings();
+    settings.putAll(Map.of("database.user", " odd & poller ", "database.password", password));
+
+    assertRelays(settings);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"database.user", "database.password"})
+  void should_log_in_when_a_secret_file_ends_in_a_newline(String key) throws Exception {
+    Map<String, String> settings = settings();
+    settings.put(key, settings.get(key) + "\n");
+
+    assertRelays(settings);
+  }
+
+  private static void assertRelays(Map<String, String> settings) throws Exception {
+    assertThat(faults(settings)).isEmpty();
+    database.write("relayed", "1");
+    try (DrivenTask task = new DrivenTask(settings)) {
+      task.acknowledge(task.await(1));
+    }
+    assertThat(database.unpublished()).isEmpty();
   }
 
   /** A worker whose host has vanished holds its locks until the server misses it. */

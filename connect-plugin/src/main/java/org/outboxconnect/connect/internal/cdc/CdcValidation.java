@@ -9,6 +9,7 @@ import java.util.Set;
 import org.apache.kafka.common.config.Config;
 import org.apache.kafka.common.config.ConfigValue;
 import org.apache.kafka.connect.errors.ConnectException;
+import org.outboxconnect.connect.internal.JdbcDriver;
 import org.outboxconnect.smt.internal.plugin.UnknownKeys;
 
 /** Answers Connect's {@code config/validate}: the values first, then the database. */
@@ -19,6 +20,12 @@ public final class CdcValidation {
   /** Reports each problem on the key that it concerns. */
   public static Config validate(Map<String, String> settings) {
     Map<String, ConfigValue> values = CdcConfig.definition().validateAll(settings);
+    try {
+      JdbcDriver.require();
+      DebeziumStream.connector();
+    } catch (ConnectException e) {
+      report(values, "connector.class", String.valueOf(e.getMessage()));
+    }
     if (isValid(values)) {
       CdcConfig config = new CdcConfig(settings);
       settingProblems(config).forEach(problem -> report(values, problem.key(), problem.text()));
@@ -55,11 +62,7 @@ public final class CdcValidation {
    */
   private static void reportMisspeltKeys(CdcConfig config, Map<String, ConfigValue> values) {
     Set<String> known = new HashSet<>(CdcConfig.definition().names());
-    try {
-      known.addAll(DebeziumStream.connector().config().names());
-    } catch (ConnectException e) {
-      report(values, "connector.class", String.valueOf(e.getMessage()));
-    }
+    known.addAll(DebeziumStream.connector().config().names());
     UnknownKeys.misspelt(known, config.given().keySet())
         .forEach((key, hint) -> report(values, key, "Unknown: " + hint));
   }

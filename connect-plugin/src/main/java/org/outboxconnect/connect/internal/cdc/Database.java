@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
+import org.outboxconnect.connect.internal.JdbcDriver;
 import org.postgresql.Driver;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -77,6 +78,7 @@ final class Database implements AutoCloseable {
   }
 
   static Connection connect(CdcConfig config, Properties properties) throws SQLException {
+    JdbcDriver.require();
     Connection connection = new Driver().connect(config.jdbcUrl(), properties);
     if (connection == null) {
       throw new SQLException("Invalid address " + config.address(), "08001");

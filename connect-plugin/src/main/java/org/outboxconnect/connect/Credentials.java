@@ -1,0 +1,62 @@
+package org.outboxconnect.connect;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Objects;
+import org.apache.kafka.common.config.AbstractConfig;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The role and its secrets exactly as configured. ConfigDef would trim them. */
+final class Credentials {
+
+  /** Opens a connection. */
+  interface Login {
+    Connection with(Credentials credentials) throws SQLException;
+  }
+
+  private static final Logger LOG = LoggerFactory.getLogger(Credentials.class);
+
+  final @Nullable String user;
+  final @Nullable String password;
+  final @Nullable String keyPassword;
+
+  private Credentials(
+      @Nullable String user, @Nullable String password, @Nullable String keyPassword) {
+    this.user = user;
+    this.password = password;
+    this.keyPassword = keyPassword;
+  }
+
+  static Credentials of(AbstractConfig settings) {
+    return new Credentials(
+        Objects.toString(settings.originals().get(DatabaseSettings.USER_CONFIG), null),
+        Objects.toString(settings.originals().get(DatabaseSettings.PASSWORD_CONFIG), ""),
+        Objects.toString(settings.originals().get(DatabaseSettings.SSL_PASSWORD_CONFIG), null));
+  }
+
+  /** Retries a rejected login with trimmed values, because a file often ends in a newline. */
+  Connection connect(Login login) throws SQLException {
+    try {
+      return login.with(this);
+    } catch (SQLException e) {
+      Credentials trimmed = new Credentials(trim(user), trim(password), trim(keyPassword));
+      boolean loginDiffers =
+          !Objects.equals(user, trimmed.user) || !Objects.equals(password, trimmed.password);
+      // A key that cannot be decrypted has no SQLSTATE of its own.
+      if (!(loginDiffers && String.valueOf(e.getSQLState()).startsWith("28"))
+          && Objects.equals(keyPassword, trimmed.keyPassword)) {
+        throw e;
+      }
+      Connection connection = login.with(trimmed);
+      LOG.warn(
+          "The login succeeded only after trimming the credentials. [Hint: remove the whitespace around database.user, database.password and database.sslpassword]");
+      return connection;
+    }
+  }
+
+  private static @Nullable String trim(@Nullable String value) {
+    return value == null ? null : value.trim();
+  }
+}
