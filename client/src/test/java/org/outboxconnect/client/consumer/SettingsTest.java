@@ -34,6 +34,7 @@ class SettingsTest {
         .containsEntry("auto.offset.reset", "earliest")
         .containsEntry("isolation.level", "read_committed")
         .containsEntry("enable.auto.commit", false);
+    assertThat(settings.kafka().reader()).containsEntry("allow.auto.create.topics", false);
     assertThat(complete().name("other").settings().deadLetterTopic())
         .isEqualTo("other.dead-letters");
   }
