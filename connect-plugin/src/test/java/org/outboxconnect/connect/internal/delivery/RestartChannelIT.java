@@ -1,0 +1,62 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Test;
+import org.outboxconnect.connect.internal.delivery.RestartRequest.Reason;
+import org.outboxconnect.stack.postgres.PostgresServer;
+import org.outboxconnect.stack.process.Wait;
+import org.outboxconnect.stack.process.WorkFolder;
+
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class RestartChannelIT {
+
+  private static final Map<String, String> SETTINGS = Map.of("name", "any \"name\"");
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  @Test
+  void should_pass_on_only_the_requests_of_its_own_role() throws Exception {
+    List<String> restarts = new CopyOnWriteArrayList<>();
+    RestartRequest own = new RestartRequest(Reason.STALLED, 2, "t", Map.of("t", 4_096L));
+    try (WorkFolder folder = WorkFolder.create();
+        PostgresServer postgres = PostgresServer.builder().start(folder);
+        Connection admin = postgres.connect();
+        Statement statement = admin.createStatement();
+        RestartChannel channel = new RestartChannel(SETTINGS, postgres::connect);
+        RestartChannel ofOtherRole =
+            new RestartChannel(
+                SETTINGS,
+                () -> DriverManager.getConnection(postgres.jdbcUrl(), "other", "secret"))) {
+      statement.execute("CREATE ROLE other LOGIN PASSWORD 'secret'");
+      channel.listen((key, value) -> restarts.add(value));
+      Wait.require("the listener", TIMEOUT, () -> hasRun(statement, "LISTEN%"));
+
+      ofOtherRole.send(new RestartRequest(Reason.MISSING_TOPIC, 1, "t", Map.of()));
+      Wait.require("the other request", TIMEOUT, () -> hasRun(statement, "%pg_notify%"));
+      channel.send(own);
+
+      Wait.require("a restart", TIMEOUT, () -> !restarts.isEmpty());
+      assertThat(restarts).map(RestartRequest::parse).containsExactly(own);
+    }
+  }
+
+  private static boolean hasRun(Statement statement, String pattern) throws SQLException {
+    try (ResultSet rows =
+        statement.executeQuery(
+            "SELECT FROM pg_stat_activity WHERE state = 'idle' AND ltrim(query) LIKE '%s'"
+                .formatted(pattern))) {
+      return rows.next();
+    }
+  }
+}
