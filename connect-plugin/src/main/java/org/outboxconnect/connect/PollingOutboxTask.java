@@ -171,7 +171,7 @@ public final class PollingOutboxTask extends SourceTask {
 
   private static boolean isPassing(SQLException e) {
     String state = e.getSQLState();
-    return state == null || state.equals("25006") || PASSING.contains(state.substring(0, 2));
+    return state == null || state.matches("25006|25P03") || PASSING.contains(state.substring(0, 2));
   }
 
   /**

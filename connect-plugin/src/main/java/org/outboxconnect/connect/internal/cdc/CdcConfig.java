@@ -154,7 +154,7 @@ public final class CdcConfig {
         .values()
         .forEach(
             (key, value) -> {
-              if (value != null && !key.equals(PASSWORD)) {
+              if (value != null && !key.equals(PASSWORD) && !key.equals(USER)) {
                 settings.put(key, value.toString());
               }
             });
