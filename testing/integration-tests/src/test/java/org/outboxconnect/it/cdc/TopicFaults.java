@@ -86,8 +86,9 @@ public final class TopicFaults {
   void requireDeliveryOfOversizedBatches(ConnectorFile cdc) throws Exception {
     createLimitedTopics("Batch");
     append("Batch", "a", 1, 200, 1_000);
-    road.rest().create(cdc);
-    road.rest().create(polling());
+    // Otherwise the producer may send the records as fast as a busy worker hands them over.
+    road.rest().create(cdc.with("producer.override.linger.ms", "400"));
+    road.rest().create(polling().with("producer.override.linger.ms", "400"));
 
     for (String suffix : SUFFIXES) {
       try (TopicReader reader = road.reader("Batch" + suffix)) {
