@@ -4,7 +4,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Reads and writes an offset. It has Debezium's format with two more keys, so either connector
+ * Reads and writes an offset. It has Debezium's format with a few more keys, so either connector
  * class can continue from the other's offset. A missing number reads as 0.
  */
 record Position(Map<String, ?> offset) {
@@ -14,6 +14,8 @@ record Position(Map<String, ?> offset) {
   private static final String COMMIT_LSN = "lsn_commit";
   private static final String SOURCE = "outbox_source";
   private static final String SESSION = "outbox_session";
+  private static final String DEBEZIUM_ROW = "lsn_events_processed";
+  private static final String OWN_ROW = "outbox_row";
 
   /** Where the change is in the WAL. Changes arrive in commit order, so this can decrease. */
   long lsn() {
@@ -45,12 +47,29 @@ record Position(Map<String, ?> offset) {
       return lsn() < later.lsn();
     }
     // A message has the LSN of its end, where the next row can start. The rows of a COPY share one
-    // LSN, and only newer versions of Debezium number them.
-    return isType("MESSAGE") || (rowNumber() > 0 && rowNumber() <= later.rowNumber());
+    // LSN. Two numberings may differ, so only numbers from the same one are compared.
+    return isType("MESSAGE") || isRowUpTo(later, DEBEZIUM_ROW) || isRowUpTo(later, OWN_ROW);
   }
 
-  private long rowNumber() {
-    return isType("MESSAGE") ? 0 : number("lsn_events_processed");
+  private boolean isRowUpTo(Position later, String numbering) {
+    return number(numbering) > 0
+        && !later.isType("MESSAGE")
+        && number(numbering) <= later.number(numbering);
+  }
+
+  /**
+   * Numbers the rows of one LSN if Debezium is too old to do so. Streaming always starts at the
+   * beginning of a transaction, so a row gets the same number in every session.
+   *
+   * @param previous the result for the preceding change of the stream
+   */
+  Position numberedAfter(Position previous) {
+    if (offset.containsKey(DEBEZIUM_ROW) || !isType("INSERT")) {
+      return this;
+    }
+    Map<String, Object> numbered = new HashMap<>(offset);
+    numbered.put(OWN_ROW, lsn() == previous.lsn() ? previous.number(OWN_ROW) + 1 : 1);
+    return new Position(numbered);
   }
 
   private boolean isType(String type) {

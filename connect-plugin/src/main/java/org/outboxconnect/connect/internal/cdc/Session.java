@@ -38,6 +38,7 @@ final class Session implements AutoCloseable {
   private volatile @Nullable DebeziumStream debezium;
   private List<String> outboxes = List.of();
   private Position resumedAfter = Position.NONE;
+  private Position previous = Position.NONE; // of Debezium's previous change
   private Position last = Position.NONE;
   private long startLsn;
   private long nextHeartbeat;
@@ -115,7 +116,7 @@ final class Session implements AutoCloseable {
     }
     List<SourceRecord> records = new ArrayList<>(changes.size());
     while (!changes.isEmpty()) {
-      Position position = new Position(changes.getFirst().sourceOffset());
+      Position position = new Position(changes.getFirst().sourceOffset()).numberedAfter(previous);
       if (filter.isNew(changes.getFirst()) && database.findHomes()) {
         fallback.invalidate();
       }
@@ -123,6 +124,7 @@ final class Session implements AutoCloseable {
         return records.isEmpty() ? fallback.take(position.lsn(), last) : records;
       }
       unrelated.verify(fallback.queriedAt());
+      previous = position;
       SourceRecord record = convert(changes.removeFirst(), position);
       if (record != null) {
         records.add(record);
