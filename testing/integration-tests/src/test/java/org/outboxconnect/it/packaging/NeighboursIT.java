@@ -1,6 +1,7 @@
 package org.outboxconnect.it.packaging;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.outboxconnect.it.packaging.SharedWorker.TIMEOUT;
 
 import java.nio.file.Files;
@@ -64,6 +65,19 @@ class NeighboursIT {
     worker = new SharedWorker(connect, debezium, 500);
     installBesideNeighbours(debezium);
     killWithUnacknowledgedEvents();
+  }
+
+  @Test
+  @Tag("soak")
+  void should_explain_the_missing_driver_when_the_archive_is_outside_debeziums_folder()
+      throws Exception {
+    worker = new SharedWorker("3.7", "3.0.8.Final", 60_000);
+    worker.installSlimArchiveBesideDebezium();
+
+    for (ConnectorFile relay : List.of(cdc(), polling())) {
+      assertThatThrownBy(() -> worker.rest().create(relay))
+          .hasMessageContainingAll("HTTP 400", "JDBC driver", "Hint");
+    }
   }
 
   private void installBesideNeighbours(String debezium) throws Exception {

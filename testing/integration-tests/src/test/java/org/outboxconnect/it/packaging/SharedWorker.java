@@ -38,6 +38,7 @@ final class SharedWorker implements AutoCloseable {
   private final WorkFolder work = WorkFolder.create();
   private final Path debeziumFolder = work.folder("plugins").resolve("debezium-connector-postgres");
   private final EmbeddedStack stack;
+  private Path installed;
 
   SharedWorker(String connect, String debezium, int offsetFlushMillis) throws Exception {
     untar(
@@ -71,16 +72,26 @@ final class SharedWorker implements AutoCloseable {
 
   /** Follows docs/guides/install.md for a worker that has Debezium. */
   void installSlimArchive() throws Exception {
+    installSlimArchive(debeziumFolder);
+  }
+
+  /** The mistake of treating it like the full archive: it then sees no Debezium and no driver. */
+  void installSlimArchiveBesideDebezium() throws Exception {
+    installSlimArchive(work.folder("plugins"));
+  }
+
+  private void installSlimArchive(Path folder) throws Exception {
     untar(
         Path.of(System.getProperty("outbox.root"), "connect-plugin", "target", SLIM + ".tar.gz"),
-        debeziumFolder);
+        folder);
+    installed = folder.resolve(SLIM);
     stack.connect().worker(0).stop();
     stack.connect().worker(0).start();
   }
 
   /** A connector file from the unpacked archive. */
   ConnectorFile preset(String file) {
-    return ConnectorFile.read(debeziumFolder.resolve(SLIM).resolve("connector-configs/" + file));
+    return ConnectorFile.read(installed.resolve("connector-configs/" + file));
   }
 
   ConnectorFile withLiteralLogin(
