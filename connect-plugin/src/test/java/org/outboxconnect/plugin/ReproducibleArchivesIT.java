@@ -56,6 +56,8 @@ class ReproducibleArchivesIT {
                 "--offline",
                 "-Dmaven.repo.local=" + System.getProperty("outbox.maven.repository"),
                 "-Dmaven.test.skip=true",
+                "-Denforcer.skip",
+                "-Dmdep.skip", // only fetches the servers for the tests
                 "--projects",
                 "connect-plugin",
                 "--also-make",
