@@ -51,7 +51,7 @@ BEGIN
     RAISE EXCEPTION USING
       ERRCODE = 'undefined_table',
       MESSAGE = format('No table "%s" in database %I along search_path %s.', setting, current_database(), callers_path),
-      HINT = 'Run migrations/outbox first, or set search_path or outbox.table_name to the schema that holds it.';
+      HINT = 'Run migrations/outbox first, or set search_path or outbox.table_name to the schema that holds it. If the table exists, become a member of the role that ran the migrations.';
   END IF;
   IF NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = outbox AND attname = 'position' AND attidentity <> '') THEN
     RAISE EXCEPTION USING

@@ -114,8 +114,8 @@ BEGIN
     source := (SELECT * FROM outbox_home.outbox_unadopted_tables(publication) LIMIT 1);
   END IF;
   RETURN CASE WHEN source IS NOT NULL THEN format(
-    'slot "%s" may hold undelivered events of %s, which would be skipped. First run CALL outbox_adopt(%L, slot_name => %1$L) (docs/guides/migrating-from-debezium.md)',
-    slot, source, source) END;
+    'slot "%s" may hold undelivered events of %s, which would be skipped. First run CALL %s(%2$L, slot_name => %1$L) (docs/guides/migrating-from-debezium.md)',
+    slot, source, $name$outbox_home.outbox_adopt$name$) END;
 END
 $function$;
 
@@ -435,8 +435,9 @@ BEGIN
   SELECT adopted.* INTO adoption FROM outbox_home.outbox_adoptions AS adopted JOIN pg_class ON pg_class.oid = source_table
   WHERE outbox_table = outbox AND (state <> 'done' OR NOT outbox_home.outbox_is_forwarded(source_table));
   IF FOUND THEN
-    RETURN format('Events of %1$s are not being published, because %2$s. Run CALL outbox_adopt(%1$L) (docs/guides/existing-tables.md).',
-      adoption.source_table, CASE adoption.state WHEN 'done' THEN 'its trigger is missing or disabled' ELSE 'its adoption has not finished' END);
+    RETURN format('Events of %1$s are not being published, because %2$s. Run CALL %3$s(%1$L) (docs/guides/existing-tables.md).',
+      adoption.source_table, CASE adoption.state WHEN 'done' THEN 'its trigger is missing or disabled' ELSE 'its adoption has not finished' END,
+      $name$outbox_home.outbox_adopt$name$);
   ELSIF relay = 'switching' THEN
     RETURN format('%s is switching between relays, so writers keep every row. End the switch with outbox_set_relay (docs/operations/switching-relays.md).', outbox);
   ELSIF relay = 'polling' THEN

@@ -332,6 +332,10 @@ BEGIN
   ELSIF adoption.id IS NULL AND EXISTS (SELECT FROM pg_trigger WHERE tgrelid = source AND tgname IN ('outbox_forward', 'outbox_forward_mark')) THEN
     PERFORM outbox_home.outbox_refuse_adoption(
       source, 'it has a trigger named outbox_forward or outbox_forward_mark', 'If another installation has adopted it, call outbox_end_adoption there. Otherwise rename the trigger.');
+  ELSIF (constants ->> 'aggregate_type') COLLATE "C" !~ '^(?!\.\.?$)[a-zA-Z0-9._-]{1,242}$' OR constants ->> 'event_type' !~ '\S' THEN
+    PERFORM outbox_home.outbox_refuse_adoption(
+      source, format('one of the constants %s is invalid', constants),
+      'aggregate_type becomes part of a topic name, so it has 1 to 242 characters from a-z A-Z 0-9 . _ -. event_type must not be blank.');
   ELSIF jsonb_typeof(columns) <> 'object' THEN
     PERFORM outbox_home.outbox_refuse_adoption(source, 'columns must be a JSON object', 'For example: columns => ''{"aggregate_id": "order_id"}''.');
   END IF;
@@ -707,6 +711,15 @@ BEGIN
 END
 $function$;
 
+-- PL/pgSQL cannot catch the error of a COMMIT in a transaction block, but that error shows this name.
+CREATE PROCEDURE outbox_adopt_must_be_called_outside_a_transaction_block()
+LANGUAGE plpgsql
+AS $procedure$
+BEGIN
+  COMMIT;
+END
+$procedure$;
+
 -- A procedure that commits can have no SET clause, so the work is in functions.
 CREATE PROCEDURE outbox_adopt(
   source_table regclass, aggregate_type text DEFAULT NULL, event_type text DEFAULT NULL, columns jsonb DEFAULT NULL,
@@ -730,8 +743,11 @@ BEGIN
     GET STACKED DIAGNOSTICS hint = PG_EXCEPTION_HINT;
     RAISE EXCEPTION USING ERRCODE = SQLSTATE, MESSAGE = SQLERRM, HINT = hint;
   END;
+  -- Changing the mapping of an adopted table takes one step, which can be part of a migration's transaction.
+  IF adoption.state IS DISTINCT FROM 'done' THEN
+    CALL outbox_home.outbox_adopt_must_be_called_outside_a_transaction_block();
+  END IF;
   WHILE step <> 'done' LOOP
-    -- Changing the mapping of an adopted table takes one step, which can be part of a migration's transaction.
     IF adoption.state IS DISTINCT FROM 'done' THEN
       COMMIT;
       SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
@@ -750,6 +766,7 @@ CREATE FUNCTION outbox_end_adoption(source_table regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
 SET lock_timeout = '2s'
+SET client_min_messages = warning
 AS $function$
 DECLARE
   adoption outbox_home.outbox_adoptions;
@@ -860,7 +877,7 @@ DECLARE
     outbox_merge_headers, outbox_template_mapping, outbox_template_marker, outbox_template_backlog, outbox_function_name,
     outbox_plan_backlog, outbox_plan_adoption, outbox_queue_rows, outbox_take_slot, outbox_queue_backlog, outbox_try_adoption,
     outbox_save_adoption, outbox_drain_queue, outbox_pause_writers, outbox_create_aliases, outbox_report_adoption,
-    outbox_adoption_step, outbox_cleanup_adopted}';
+    outbox_adoption_step, outbox_adopt_must_be_called_outside_a_transaction_block, outbox_cleanup_adopted}';
   name text;
 BEGIN
   FOR name IN
@@ -868,7 +885,7 @@ BEGIN
     WHERE proname::text = ANY (private) AND pg_catalog.pg_get_userbyid(proowner) = current_user
       AND pronamespace = (SELECT oid FROM pg_catalog.pg_namespace WHERE nspname = current_schema())
   LOOP
-    EXECUTE pg_catalog.concat('COMMENT ON FUNCTION ', name, ' IS ''Private: part of outbox_adopt.''');
+    EXECUTE pg_catalog.concat('COMMENT ON ROUTINE ', name, ' IS ''Private: part of outbox_adopt.''');
   END LOOP;
   COMMENT ON PROCEDURE outbox_adopt(regclass, text, text, jsonb, text[], text, text, boolean, regclass, integer, interval, interval) IS
     'Forwards the inserts of an existing table to an outbox, starting with its unpublished events. It commits, so CALL it outside a transaction block. Call it again to resume, or to change the mapping; omitted arguments keep their values.';

@@ -135,6 +135,7 @@ class AdoptionIT {
     assertRefused("CALL outbox_adopt('app.a_view')", "not a plain or partitioned table");
     assertRefused("CALL outbox_adopt('public.outbox')", "a standard outbox already");
     assertRefused("CALL outbox_adopt('app.outbox')", "no column for aggregate_type");
+    assertRefused("CALL outbox_adopt('app.outbox', 'my order')", "one of the constants");
     assertRefused("CALL outbox_adopt('app.binary_payload')", "has type bytea");
     assertRefused(
         ADOPT.formatted(", columns => '{\"key\": \"id\"}'"), "keys of columns must be among");
@@ -146,7 +147,10 @@ class AdoptionIT {
     assertRefused(
         "CALL outbox_adopt('app.outboxevent', send_unpublished => false)",
         "violates the rule outbox_aggregate_type_topic_characters");
-    database.run("INSERT INTO app.outbox (payload) VALUES (NULL)");
+    database.run("BEGIN");
+    assertThatThrownBy(() -> database.run(ADOPT.formatted(", send_unpublished => true")))
+        .hasMessageContaining("outside_a_transaction_block");
+    database.run("ROLLBACK", "INSERT INTO app.outbox (payload) VALUES (NULL)");
     assertRefused(
         ADOPT.formatted(", send_unpublished => true, sample_rows => 0"), "ID '2' has no payload");
     database.run(
