@@ -63,6 +63,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
                           "org.apache.kafka.clients.producer..",
                           "org.postgresql..",
                           "javax.net", // of java.base: the driver takes a socket factory
+                          "javax.management", // a task reads its producer's metrics
                           "org.outboxconnect.smt.."))
                   .toList()),
           // Reads connector files; the tools that talk to servers come later and add their clients.
