@@ -25,6 +25,7 @@ public final class Alerts implements AutoCloseable {
 
   private final AlertMetrics metrics = new AlertMetrics();
   private final Sightings sightings = new Sightings();
+  private final AlertLog log = new AlertLog();
   private final List<Webhook> webhooks;
 
   /** Starts nothing before there is something to tell. */
@@ -45,6 +46,7 @@ public final class Alerts implements AutoCloseable {
   /** Takes note of a status after a poll; never waits for a webhook. */
   public synchronized void accept(MonitorStatus status) {
     for (Sighting sighting : sightings.of(status)) {
+      log.see(sighting);
       webhooks.forEach(webhook -> webhook.see(sighting));
     }
   }

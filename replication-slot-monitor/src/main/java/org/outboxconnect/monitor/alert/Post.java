@@ -23,7 +23,13 @@ final class Post {
   private static final Set<Integer> REFUSED = Set.of(400, 413, 415, 422);
 
   private final Duration timeout;
-  private final HttpClient client = HttpClient.newBuilder().connectTimeout(CONNECT_TIMEOUT).build();
+
+  /** By default, an http:// request asks for an upgrade to HTTP/2, which some servers reject. */
+  private final HttpClient client =
+      HttpClient.newBuilder()
+          .version(HttpClient.Version.HTTP_1_1)
+          .connectTimeout(CONNECT_TIMEOUT)
+          .build();
 
   /** A whole exchange may take {@code timeout}, the body of the answer included. */
   Post(Duration timeout) {

@@ -11,6 +11,9 @@ final class ExitCode {
   /** Nobody takes what was to be printed: the disk is full, or the reader is gone. */
   static final int NOT_PRINTED = 1;
 
+  /** {@code watch --once} could not read a server. */
+  static final int NOT_READ = 1;
+
   /** The command line or the configuration is wrong. */
   static final int USAGE = 2;
 

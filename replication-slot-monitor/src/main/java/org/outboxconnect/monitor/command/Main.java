@@ -6,8 +6,10 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.config.ConfigException;
 import org.outboxconnect.monitor.config.ConfigLoader;
@@ -46,9 +48,12 @@ import picocli.CommandLine.Spec;
 public final class Main implements Callable<Integer> {
 
   private static final String CHECK = "check";
+  private static final Pattern MAY_HOLD_PASSWORD =
+      Pattern.compile("://.*@|password=.", Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
 
   private final Console console;
   private final Programs programs;
+  private List<String> secrets = List.of();
 
   @Spec private @Nullable CommandSpec spec;
 
@@ -104,6 +109,7 @@ public final class Main implements Callable<Integer> {
     boolean check = Arrays.asList(arguments).contains(CHECK);
     line.setParameterExceptionHandler((fault, all) -> usage(fault, check));
     line.setExecutionExceptionHandler((fault, command, result) -> failed(fault, check));
+    secrets = Arrays.stream(arguments).filter(MAY_HOLD_PASSWORD.asPredicate()).toList();
     int code = line.execute(arguments);
     return console.out().checkError() ? notPrinted(code, check) : code;
   }
@@ -147,7 +153,8 @@ public final class Main implements Callable<Integer> {
   }
 
   /** Nagios reads one line from stdout. */
-  private int refuse(String why, boolean check) {
+  private int refuse(String message, boolean check) {
+    String why = masked(message);
     if (!check) {
       console.err().println(why);
       return ExitCode.USAGE;
@@ -155,6 +162,17 @@ public final class Main implements Callable<Integer> {
     CheckReport report = CheckReport.unknown(why);
     console.out().println(report.line());
     return report.state().exitCode();
+  }
+
+  /** Errors quote arguments, or the value of an argument such as {@code --config=…}. */
+  private String masked(String message) {
+    String masked = message;
+    for (String argument : secrets) {
+      String value = argument.replaceFirst("^--?[\\w-]+=", "");
+      // A path has no doubled slashes.
+      masked = masked.replace(value, "…").replace(value.replaceAll("/+", "/"), "…");
+    }
+    return masked;
   }
 
   /** Runs without a command: as {@code run} does. */

@@ -88,7 +88,7 @@ final class Perfdata {
       figures.add(
           "'%s %s'=%s%s;%s;%s;%s;"
               .formatted(
-                  name.replace("'", "''").replace('=', '_'),
+                  name.replace("'", "''").replaceAll("[=|\\p{Cntrl}]", "_"),
                   figure,
                   decimal(value),
                   unit,

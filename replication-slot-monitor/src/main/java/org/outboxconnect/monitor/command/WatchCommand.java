@@ -4,6 +4,8 @@ import java.io.PrintStream;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.outboxconnect.monitor.config.MonitorConfig;
+import org.outboxconnect.monitor.status.MonitorStatus;
+import org.outboxconnect.monitor.status.ServerStatus;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -32,7 +34,7 @@ final class WatchCommand extends LookingCommand {
       description = "Time between two looks; default ${DEFAULT-VALUE}.")
   private Duration interval = Duration.ofSeconds(5);
 
-  @Option(names = "--once", description = "Show one table and end.")
+  @Option(names = "--once", description = "Show one table and exit, with 1 if a server failed.")
   private boolean once;
 
   @Override
@@ -41,14 +43,17 @@ final class WatchCommand extends LookingCommand {
     MonitorConfig looking =
         OnlyLooking.of(config, interval, config.servers(), config.connectClusters());
     try (Polling polling = parent.programs().poll(looking)) {
-      show(polling, parent.console());
+      MonitorStatus first = await(polling, once ? 2 : 1, interval);
+      show(first, polling, parent.console());
+      boolean allRead = first.servers().stream().allMatch(ServerStatus::isUp);
+      return once && !allRead ? ExitCode.NOT_READ : ExitCode.GOOD;
     }
-    return ExitCode.GOOD;
   }
 
-  private void show(Polling polling, Console console) throws InterruptedException {
+  private void show(MonitorStatus first, Polling polling, Console console)
+      throws InterruptedException {
     WatchTable table = new WatchTable(console.coloured());
-    boolean taken = print(table.render(await(polling, once ? 2 : 1, interval)), console);
+    boolean taken = print(table.render(first), console);
     while (!once && taken) {
       TimeUnit.NANOSECONDS.sleep(interval.toNanos());
       taken = print(table.render(polling.status()), console);

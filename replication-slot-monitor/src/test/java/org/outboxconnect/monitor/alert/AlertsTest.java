@@ -84,6 +84,24 @@ class AlertsTest {
   }
 
   @Test
+  void should_log_an_alert_once_and_its_resolution_without_a_webhook() {
+    Logger logger = Logger.getLogger(AlertLog.class.getName());
+    logger.addHandler(log);
+    try (Alerts alerts = alerts()) {
+      for (int poll = 0; poll < 6; poll++) {
+        alerts.accept(poll < 3 ? lost() : healthy());
+      }
+    } finally {
+      logger.removeHandler(log);
+    }
+
+    assertThat(log.messages)
+        .satisfiesExactly(
+            firing -> assertThat(firing).contains("slot_lost", "server main", "(new)"),
+            resolved -> assertThat(resolved).contains("slot_lost", "is resolved"));
+  }
+
+  @Test
   void should_post_that_a_polled_outbox_is_late_and_when_it_is_not_any_more() {
     try (Alerts alerts =
         alerts(webhook("a", receiver, Format.JSON), webhook("b", other, Format.SLACK))) {

@@ -51,7 +51,8 @@ final class Receiver implements AutoCloseable {
 
   private void handle(HttpExchange exchange) throws IOException {
     bodies.add(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
-    int answer = status;
+    // Like servers that take any upgrade for a WebSocket handshake.
+    int answer = exchange.getRequestHeaders().containsKey("Upgrade") ? 400 : status;
     if (hangs) {
       exchange.sendResponseHeaders(answer, 10); // and the body never comes
       answers.add(answer);

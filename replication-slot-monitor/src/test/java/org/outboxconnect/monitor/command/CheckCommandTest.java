@@ -38,6 +38,14 @@ class CheckCommandTest {
   }
 
   @Test
+  void should_print_one_line_with_one_separator_whatever_the_names_contain() {
+    FakePrograms programs = new FakePrograms(Statuses.of(Statuses.healthy("eu|west\n=1")));
+
+    assertThat(programs.run("check")).isZero();
+    assertThat(programs.out()).hasLineCount(1).containsOnlyOnce("|").contains("'eu_west__1/outbox");
+  }
+
+  @Test
   void should_end_with_2_and_say_why_when_a_slot_is_lost() {
     FakePrograms programs =
         new FakePrograms(Statuses.of(Statuses.healthy("good"), Statuses.lost("bad")));

@@ -66,6 +66,20 @@ class MainTest {
   }
 
   @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "postgres://me:s3cret@db/shop",
+        "check --url postgres://me:s3cret@db/shop",
+        "watch --url=jdbc:postgresql://db/shop?user=me&password=s3cret",
+        "--config=postgres://me:s3cret@db/shop",
+        "check --password=s3cret"
+      })
+  void should_not_echo_a_password_from_the_command_line(String arguments) {
+    assertThat(programs.run(arguments.split(" ", -1))).isNotZero();
+    assertThat(programs.out() + programs.err()).contains("…").doesNotContain("s3cret");
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"--bogus", "walk", "--config"})
   void should_end_with_2_when_the_command_line_is_wrong(String argument) {
     assertThat(programs.run(argument)).isEqualTo(2);

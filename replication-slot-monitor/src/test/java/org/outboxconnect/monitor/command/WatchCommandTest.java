@@ -26,7 +26,7 @@ class WatchCommandTest {
   void should_show_a_table_cause_and_first_action_when_it_is_told_to_look_once() {
     FakePrograms programs = new FakePrograms(STATUS);
 
-    assertThat(programs.run("watch", "--once")).isZero();
+    assertThat(programs.run("watch", "--once")).as("one server is down").isOne();
     assertThat(programs.out())
         .contains("2026-11-30T00:20:15Z  2 slots")
         .containsPattern("SERVER +SLOT +VERDICT +RETAINED +BEHIND +LAG +TIME LEFT")
@@ -65,7 +65,7 @@ class WatchCommandTest {
     FakePrograms programs = new FakePrograms(STATUS);
     programs.terminal = true;
 
-    assertThat(programs.run("watch", "--once")).isZero();
+    assertThat(programs.run("watch", "--once")).as("one server is down").isOne();
     assertThat(programs.out())
         .startsWith(ESCAPE + "H" + ESCAPE + "2J")
         .contains(ESCAPE + "1;31mslot_lost" + ESCAPE + "0m")
@@ -78,7 +78,7 @@ class WatchCommandTest {
     programs.terminal = true;
     programs.environment.put("NO_COLOR", "1");
 
-    assertThat(programs.run("watch", "--once")).isZero();
+    assertThat(programs.run("watch", "--once")).as("one server is down").isOne();
     assertThat(programs.out()).startsWith(ESCAPE + "H").doesNotContain("31m", "32m");
   }
 

@@ -1,0 +1,33 @@
+package org.outboxconnect.monitor.alert;
+
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import org.outboxconnect.monitor.verdict.Severity;
+
+/** Logs each alert and its resolution, whether or not a webhook gets it. Not thread-safe. */
+final class AlertLog {
+
+  private static final Logger LOG = System.getLogger(AlertLog.class.getName());
+
+  private final AlertBook book = new AlertBook(Severity.WARNING, Duration.ofHours(4));
+
+  void see(Sighting sighting) {
+    book.see(sighting).forEach(AlertLog::log);
+  }
+
+  private static void log(AlertMessage message) {
+    Finding finding = message.finding();
+    if (message.isFiring()) {
+      LOG.log(
+          finding.severity() == Severity.CRITICAL ? Level.ERROR : Level.WARNING,
+          "Alert {0} for {1} ({2}): {3}",
+          finding.kind(),
+          finding.subject(),
+          message.reason().label(),
+          finding.cause());
+    } else {
+      LOG.log(Level.INFO, "Alert {0} for {1} is resolved", finding.kind(), finding.subject());
+    }
+  }
+}
