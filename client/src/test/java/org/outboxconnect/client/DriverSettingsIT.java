@@ -14,6 +14,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.Parameter;
@@ -27,6 +28,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 /** What the driver sends in each mode, and that it works with every setting that teams are told. */
 @ParameterizedClass(name = "{0}")
 @EnumSource(OutboxMode.class)
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class DriverSettingsIT {
 

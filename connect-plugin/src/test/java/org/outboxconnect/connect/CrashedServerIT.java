@@ -8,6 +8,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.WorkFolder;
@@ -16,6 +17,7 @@ import org.outboxconnect.stack.process.WorkFolder;
  * With {@code synchronous_commit=off} others see a transaction before it is on disk, and a crash of
  * the server undoes it. Its events must not have been sent by then.
  */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class CrashedServerIT {
 

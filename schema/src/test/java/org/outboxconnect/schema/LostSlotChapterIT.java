@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -27,6 +28,7 @@ import org.postgresql.PGConnection;
 
 /** Runs the psql commands of docs/operations/slot-recovery.md in every state of the slot. */
 @RequiredTool("psql")
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class LostSlotChapterIT {
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxDatabase;
@@ -28,6 +29,7 @@ import org.outboxconnect.stack.process.WorkFolder;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Pruning against a real broker, and what happens without asking it. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class InboxPrunerIT {
 

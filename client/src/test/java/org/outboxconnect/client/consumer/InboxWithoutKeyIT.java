@@ -8,12 +8,14 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.internal.InboxDefect;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** A consumer whose inbox table has lost its primary key. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class InboxWithoutKeyIT {
 

@@ -12,6 +12,7 @@ import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -19,6 +20,7 @@ import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.schema.SchemaScripts;
 
 /** A busy key has waited for a weekend: each batch and each step of a redrive stays as cheap. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ManyParkedIT {
 

@@ -12,6 +12,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.Inbox;
@@ -20,6 +21,7 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** An application that has its own table named inbox, and numeric event IDs. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class SeparateSchemaIT {
 

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.outboxconnect.stack.process.Wait;
 
 /** A task fails where retrying cannot help, and only there. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class TaskFailuresIT {
 
@@ -45,7 +46,6 @@ class TaskFailuresIT {
   }
 
   @Test
-  @Tag("ci")
   @SuppressWarnings("try") // the watch works in the background
   void should_restart_only_a_stalled_task_when_the_watch_has_an_outdated_password()
       throws Exception {

@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxEvent;
@@ -22,6 +23,7 @@ import org.outboxconnect.testing.RequiredTool;
  * docs/operations/slot-recovery.md, with the ids that the writer was told.
  */
 @RequiredTool("psql")
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class RecoveryIT {
 
