@@ -23,8 +23,11 @@
     <module>testing/embedded-stack</module>
     <module>event-contract</module>
     <module>event-records</module>
+    <module>stores/admin</module>
+    <module>sql</module>
     <module>relay</module>
     <module>stores/postgresql</module>
+    <module>stores/sql</module>
     <module>stores/contract</module>
     <module>schema</module>
     <module>client</module>
@@ -113,6 +116,11 @@
     <strimzi.version>0.51.0</strimzi.version>
     <!-- Only to read our records in tests. -->
     <cloudevents.version>4.0.1</cloudevents.version>
+    <!-- Drivers for tests, the demo and the benchmarks. No published artifact contains MySQL's (GPL) or MariaDB's (LGPL). -->
+    <mysql.version>26.10.0</mysql.version>
+    <mariadb.version>3.5.11</mariadb.version>
+    <h2.version>2.5.252</h2.version>
+    <sqlite.version>3.54.1.0</sqlite.version>
     <jspecify.version>1.0.1</jspecify.version>
 
     <!-- 5.14 is the line that jqwik supports. -->
@@ -198,6 +206,21 @@
       <dependency>
         <groupId>org.outboxconnect</groupId>
         <artifactId>outbox-relay-postgresql</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.outboxconnect</groupId>
+        <artifactId>outbox-store-admin</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.outboxconnect</groupId>
+        <artifactId>outbox-sql</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.outboxconnect</groupId>
+        <artifactId>outbox-relay-sql</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -300,6 +323,38 @@
         <groupId>org.postgresql</groupId>
         <artifactId>postgresql</artifactId>
         <version>${pgjdbc.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.mysql</groupId>
+        <artifactId>mysql-connector-j</artifactId>
+        <version>${mysql.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.mariadb.jdbc</groupId>
+        <artifactId>mariadb-java-client</artifactId>
+        <version>${mariadb.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.h2database</groupId>
+        <artifactId>h2</artifactId>
+        <version>${h2.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.xerial</groupId>
+        <artifactId>sqlite-jdbc</artifactId>
+        <version>${sqlite.version}</version>
       </dependency>
       <dependency>
         <groupId>org.slf4j</groupId>

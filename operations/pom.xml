@@ -42,6 +42,10 @@
     </dependency>
     <dependency>
       <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-relay-sql</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-connect-plugin</artifactId>
     </dependency>
     <dependency>

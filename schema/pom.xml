@@ -25,6 +25,10 @@
 
     <dependency>
       <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-sql</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-test-support</artifactId>
       <scope>test</scope>
     </dependency>

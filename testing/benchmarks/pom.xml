@@ -31,6 +31,15 @@
       <artifactId>outbox-relay-postgresql</artifactId>
     </dependency>
     <dependency>
+      <groupId>com.mysql</groupId>
+      <artifactId>mysql-connector-j</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-relay-sql</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-client</artifactId>
     </dependency>

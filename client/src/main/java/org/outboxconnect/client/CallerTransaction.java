@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.sql.internal.Sql;
 
 /** What a call needs of the caller's connection and of its transaction. */
 final class CallerTransaction {
@@ -23,6 +24,9 @@ final class CallerTransaction {
    */
   static void require(Connection connection, String what) throws SQLException {
     requireTransaction(connection, what);
+    if (Sql.of(connection).isPresent()) {
+      return; // MySQL's driver would ask the server, which refuses the insert anyway
+    }
     if (connection.isReadOnly()) {
       throw refused(what, "is read-only", READ_ONLY_HINT);
     }
@@ -36,6 +40,9 @@ final class CallerTransaction {
    */
   static void requireCommittable(Connection connection) throws SQLException {
     requireTransaction(connection, COMMIT.what());
+    if (Sql.of(connection).isPresent()) {
+      return; // only PostgreSQL has aborted transactions
+    }
     switch (Pgjdbc.statusOf(connection)) {
       case USABLE -> {}
       case ABORTED -> throw aborted(COMMIT.what(), null);

@@ -37,6 +37,14 @@ final class HandlerConnection implements InvocationHandler {
             new HandlerConnection(connection, what));
   }
 
+  /** The connection without this guard. */
+  static Connection unguarded(Connection connection) {
+    return Proxy.isProxyClass(connection.getClass())
+            && Proxy.getInvocationHandler(connection) instanceof HandlerConnection guard
+        ? unguarded(guard.connection)
+        : connection;
+  }
+
   @Override
   public @Nullable Object invoke(
       Object proxy, Method method, @Nullable Object @Nullable [] arguments) throws Throwable {

@@ -3,7 +3,10 @@ package org.outboxconnect.client;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.sql.SqlDialect.TransactionMark;
+import org.outboxconnect.sql.internal.Sql;
 
 /**
  * A savepoint around what is remembered and what is applied: of a failure nothing is left, whatever
@@ -37,6 +40,32 @@ final class HandlerScope {
       scope.undo(savepoint, failure);
       throw failure;
     }
+  }
+
+  /**
+   * Calls the handler with a guarded connection. Outside PostgreSQL, a deadlock or a failed append
+   * that it has caught ends the transaction, and whatever it writes afterwards must not commit.
+   */
+  static <X extends Exception> void handle(Connection connection, String what, Handler<X> handler)
+      throws SQLException, X {
+    Optional<Sql> other = Sql.of(connection);
+    TransactionMark mark =
+        other.isPresent() ? other.get().dialect().markTransaction(connection) : () -> true;
+    handler.handle(HandlerConnection.of(connection, what));
+    if (!mark.isIntact()) {
+      EndedTransactionException ended =
+          new EndedTransactionException(
+              "Cannot %s: the transaction ended inside the handler, after a deadlock, a failed append or a DDL statement. %s [Hint: do not catch SQL errors in a handler, and do not commit there]"
+                  .formatted(what, SqlRefusal.ROLLED_BACK),
+              null);
+      SqlRefusal.rollBack(connection, ended);
+      throw ended;
+    }
+  }
+
+  @FunctionalInterface
+  interface Handler<X extends Exception> {
+    void handle(Connection guarded) throws SQLException, X;
   }
 
   private void end(Savepoint savepoint) throws SQLException {
@@ -73,6 +102,18 @@ final class HandlerScope {
       connection.releaseSavepoint(savepoint);
     } catch (SQLException e) {
       failure.addSuppressed(e); // the connection broke, or the handler has ended the transaction
+      rollBackUnlessPostgres(failure);
+    }
+  }
+
+  /** What the handler wrote after the end of the transaction could otherwise be committed. */
+  private void rollBackUnlessPostgres(Throwable failure) {
+    try {
+      if (Sql.of(connection).isPresent()) {
+        SqlRefusal.rollBack(connection, failure);
+      }
+    } catch (SQLException closed) {
+      failure.addSuppressed(closed);
     }
   }
 

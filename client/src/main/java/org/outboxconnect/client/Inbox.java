@@ -18,7 +18,8 @@ import org.outboxconnect.client.internal.Transactions;
  * message that is delivered twice has its effect once.
  *
  * <p>Safe for use by many threads. A {@link Connection} is not: it is used on the calling thread
- * only, and never kept, committed, rolled back or closed here.
+ * only, and never kept, committed or closed here. Outside PostgreSQL, a failure to record a message
+ * rolls the whole transaction back, as does a deadlock or a failed append that a handler catches.
  *
  * <p>{@link #apply(DataSource, UUID, InboxHandler)} does everything. {@link #apply(Connection,
  * UUID, InboxHandler)} and {@link #applyAll} are for a transaction of the caller, and {@link
@@ -184,7 +185,7 @@ public final class Inbox {
         () -> {
           InboxOutcome outcome = recorder.insert(connection, messageId, what);
           if (outcome == InboxOutcome.FIRST_TIME) {
-            handler.handle(HandlerConnection.of(connection, what), messageId);
+            HandlerScope.<X>handle(connection, what, guarded -> handler.handle(guarded, messageId));
           }
           return outcome;
         });
@@ -216,7 +217,7 @@ public final class Inbox {
           List<InboxOutcome> outcomes = recorder.insertAll(connection, ids, what);
           List<UUID> fresh = firstTimes(ids, outcomes);
           if (!fresh.isEmpty()) {
-            handler.handle(HandlerConnection.of(connection, what), fresh);
+            HandlerScope.<X>handle(connection, what, guarded -> handler.handle(guarded, fresh));
           }
           return outcomes;
         });

@@ -7,11 +7,13 @@ import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import org.outboxconnect.client.internal.Durability;
 import org.outboxconnect.client.internal.InboxSchema;
+import org.outboxconnect.sql.internal.Sql;
 
 /** The statements with which {@link Inbox} records messages. Thread-safe. */
 final class InboxRecorder {
@@ -37,14 +39,20 @@ final class InboxRecorder {
   private final String consumer;
   private final InboxSchema schema;
   private final InboxChecks checks;
+  private final SqlInboxRecorder elsewhere;
 
   InboxRecorder(String consumer, InboxSchema schema) {
     this.consumer = consumer;
     this.schema = schema;
     this.checks = new InboxChecks(schema);
+    this.elsewhere = new SqlInboxRecorder(consumer, schema);
   }
 
   InboxOutcome insert(Connection connection, UUID messageId, String what) throws SQLException {
+    Optional<Sql> other = Sql.of(connection);
+    if (other.isPresent()) {
+      return elsewhere.insertAll(other.get(), List.of(messageId), what).get(0);
+    }
     try (PreparedStatement statement = schema.prepare(connection, checks.choose(SQL))) {
       statement.setString(1, consumer);
       statement.setObject(2, messageId);
@@ -86,6 +94,10 @@ final class InboxRecorder {
       throws SQLException {
     if (ids.isEmpty()) {
       return List.of();
+    }
+    Optional<Sql> other = Sql.of(connection);
+    if (other.isPresent()) {
+      return elsewhere.insertAll(other.get(), ids, what);
     }
     Set<UUID> fresh = new LinkedHashSet<>(ids); // mostly sorted already, which the server likes
     try (PreparedStatement statement = schema.prepare(connection, checks.choose(LIST_SQL))) {

@@ -8,6 +8,10 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import javax.sql.DataSource;
+import org.outboxconnect.sql.internal.Expiry;
+import org.outboxconnect.sql.internal.Sql;
+import org.outboxconnect.sql.internal.SqlDatabase;
+import org.outboxconnect.sql.internal.Table;
 
 /**
  * Removes the published events of one outbox. It never removes an event that is not published.
@@ -34,6 +38,10 @@ public final class OutboxHousekeeping {
 
   private interface Job {
     long run(Connection connection, Layout layout) throws SQLException;
+  }
+
+  private interface OtherJob {
+    long run(SqlDatabase database) throws SQLException;
   }
 
   private OutboxHousekeeping(DataSource dataSource, TableName table, Duration retention) {
@@ -71,6 +79,7 @@ public final class OutboxHousekeeping {
    */
   public long markPublished() throws SQLException {
     return run(
+        database -> 0, // the polling relay marks them
         (connection, layout) ->
             repeat(
                 connection,
@@ -86,6 +95,7 @@ public final class OutboxHousekeeping {
    */
   public long cleanUp() throws SQLException {
     return run(
+        database -> Expiry.cleanUp(database, Table.outbox(table.unquoted()), retention),
         (connection, layout) -> {
           if (!layout.partitioned()) {
             return repeat(
@@ -116,16 +126,25 @@ public final class OutboxHousekeeping {
         });
   }
 
-  private long run(Job job) throws SQLException {
+  private long run(OtherJob elsewhere, Job onPostgres) throws SQLException {
     try (Connection connection = dataSource.getConnection()) {
-      boolean autoCommit = connection.getAutoCommit();
-      connection.setAutoCommit(true);
-      try {
-        return job.run(connection, describe(connection));
-      } finally {
-        if (!autoCommit && !connection.isClosed()) {
-          connection.setAutoCommit(false);
-        }
+      if (Sql.of(connection).isEmpty()) {
+        return run(connection, onPostgres);
+      }
+    }
+    try (SqlDatabase database = new SqlDatabase(dataSource, Duration.ZERO)) {
+      return elsewhere.run(database);
+    }
+  }
+
+  private long run(Connection connection, Job job) throws SQLException {
+    boolean autoCommit = connection.getAutoCommit();
+    connection.setAutoCommit(true);
+    try {
+      return job.run(connection, describe(connection));
+    } finally {
+      if (!autoCommit && !connection.isClosed()) {
+        connection.setAutoCommit(false);
       }
     }
   }

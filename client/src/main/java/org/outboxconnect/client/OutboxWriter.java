@@ -7,9 +7,11 @@ import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.internal.PayloadReference;
+import org.outboxconnect.sql.internal.Sql;
 
 /**
  * Appends events to the outbox inside the caller's transaction: they are published if, and only if,
@@ -17,7 +19,13 @@ import org.outboxconnect.client.internal.PayloadReference;
  * OutboxMode#TRANSIENT}.
  *
  * <p>Immutable and safe for use by many threads. A {@link Connection} is not: it is used on the
- * calling thread only, and never kept, committed, rolled back or closed here.
+ * calling thread only, and never kept, committed or closed here.
+ *
+ * <p>It recognizes MySQL, MariaDB and the other databases that have an {@link
+ * org.outboxconnect.sql.SqlDialect} from the connection. There, each event stays a row until it is
+ * cleaned up, and <b>a failed insert rolls the transaction back</b>, because the database would
+ * undo only the statement. Do not continue after that, or after a deadlock: the next statement
+ * begins a new transaction.
  *
  * <p>Delivery is at least once: consumers must expect repeats and recognise them by {@link
  * OutboxEvent#id()}, for example with {@link Inbox}.
@@ -40,15 +48,17 @@ public final class OutboxWriter {
   private final TraceSource traceSource;
   private final PayloadRules payloads;
   private final WriteStatements statements;
+  private final SqlWrites elsewhere;
 
   private OutboxWriter(Builder builder) {
     serializer = builder.serializer;
     rules = new EventRules(builder.topicPattern);
     traceSource = builder.traceSource == null ? TraceSource.openTelemetry() : builder.traceSource;
-    payloads = new PayloadRules(builder.maxPayloadBytes, builder.topicPattern, builder.large);
+    payloads = new PayloadRules(builder.maxPayloadBytes, builder.topicPattern, builder.large, true);
     statements =
         new WriteStatements(
             builder.table.function(builder.mode.functionSuffix()), builder.locksAggregates);
+    elsewhere = new SqlWrites(builder.table, builder.mode, builder.locksAggregates);
   }
 
   /** A builder for mode transient and the table {@code outbox} on the search path. */
@@ -103,8 +113,14 @@ public final class OutboxWriter {
         Arrays.asList(requireNonNull(events, "events").toArray(new OutboxEvent[0]));
     String what = batch.size() == 1 ? "append 1 event" : "append %d events".formatted(batch.size());
     CallerTransaction.require(connection, what);
-    if (!batch.isEmpty()) {
-      statements.execute(connection, columns(batch), what);
+    if (batch.isEmpty()) {
+      return;
+    }
+    Optional<Sql> other = Sql.of(connection);
+    if (other.isPresent()) {
+      elsewhere.execute(other.get(), columns(batch, payloads.forText()), what);
+    } else {
+      statements.execute(connection, columns(batch, payloads), what);
     }
   }
 
@@ -115,7 +131,7 @@ public final class OutboxWriter {
    * errors needs this check; the writer's calls do the same one.
    *
    * <p>With pgjdbc the driver knows the answer, also below the common pools; with another driver it
-   * takes one round trip.
+   * takes one round trip. On other databases it checks only the connection's mode.
    *
    * @param connection open connection with auto-commit off
    * @throws AbortedTransactionException if the transaction can only be rolled back
@@ -127,18 +143,20 @@ public final class OutboxWriter {
   }
 
   /**
-   * Validates events and returns the statements that append them, for a driver other than JDBC. The
-   * caller runs them in order, and must check that a transaction is open. This blocks while large
-   * payloads are uploaded.
+   * Validates events and returns the statements that append them, for a PostgreSQL driver other
+   * than JDBC. The caller runs them in order, and must check that a transaction is open. This
+   * blocks while large payloads are uploaded.
    *
    * @throws InvalidEventException if one of the events cannot be delivered
    */
   public List<Command> commands(List<OutboxEvent> events) {
-    return events.isEmpty() ? List.of() : statements.commands(columns(List.copyOf(events)));
+    return events.isEmpty()
+        ? List.of()
+        : statements.commands(columns(List.copyOf(events), payloads));
   }
 
-  private EventColumns columns(List<OutboxEvent> events) {
-    return EventColumns.of(events, rules, payloads, traceSource.current());
+  private EventColumns columns(List<OutboxEvent> events, PayloadRules limits) {
+    return EventColumns.of(events, rules, limits, traceSource.current());
   }
 
   /**

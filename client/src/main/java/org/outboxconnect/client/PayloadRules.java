@@ -7,14 +7,24 @@ import org.jspecify.annotations.Nullable;
  *
  * @param maxBytes the limit of a payload in the outbox
  * @param large null if there is no payload store
+ * @param isJsonb whether the database reformats JSON, as PostgreSQL does
  */
-record PayloadRules(int maxBytes, TopicPattern topics, @Nullable LargePayloads large) {
+record PayloadRules(
+    int maxBytes, TopicPattern topics, @Nullable LargePayloads large, boolean isJsonb) {
+
+  /** For a database that stores the text as it is. */
+  PayloadRules forText() {
+    return new PayloadRules(maxBytes, topics, large, false);
+  }
 
   /** Returns whether the payload must go to the store. */
   boolean check(OutboxEvent event) throws EventFault {
     if (event.payload() instanceof EventPayload.Json json) {
       try {
-        return check(event, JsonbText.renderedBytes(json.column()), " as jsonb text output");
+        long rendered = JsonbText.renderedBytes(json.column()); // also validates it
+        return isJsonb
+            ? check(event, rendered, " as jsonb text output")
+            : check(event, Text.utf8Length(json.column()), "");
       } catch (EventFault fault) {
         throw new EventFault(fault.problem() + json.origin(), fault.hint());
       }

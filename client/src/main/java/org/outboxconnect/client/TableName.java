@@ -74,6 +74,11 @@ record TableName(String schema, String table) {
     return schema.isEmpty() ? function : quote(schema) + "." + function;
   }
 
+  /** For a database other than PostgreSQL, whose names must need no quotes. */
+  String unquoted() {
+    return schema.isEmpty() ? table : schema + "." + table;
+  }
+
   /** The table's quoted name. */
   String quoted() {
     return function("");

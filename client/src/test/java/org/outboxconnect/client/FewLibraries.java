@@ -45,7 +45,9 @@ final class FewLibraries {
       boolean ours =
           path.endsWith("client/target/classes")
               || path.endsWith("event-contract/target/classes")
-              || name.startsWith("outbox-event-contract-")
+              || path.endsWith("sql/target/classes")
+              || path.endsWith("admin/target/classes")
+              || name.matches("outbox-(event-contract|sql|store-admin)-.*")
               || name.equals("test-classes");
       boolean jackson3 = path.toString().contains("/tools/jackson/");
       if (ours

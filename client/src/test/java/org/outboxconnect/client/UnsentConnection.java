@@ -36,6 +36,9 @@ final class UnsentConnection {
             UnsentConnection.class.getClassLoader(),
             new Class<?>[] {Connection.class},
             (proxy, method, arguments) -> {
+              if (method.getName().equals("getMetaData")) {
+                return null; // no dialect matches, as for PostgreSQL
+              }
               Object answer = answers.get(method.getName());
               if (answer == null) {
                 throw new AssertionError("Connection.%s was called".formatted(method.getName()));

@@ -21,6 +21,7 @@ import org.outboxconnect.postgresql.internal.SessionOptions;
  */
 final class DatabaseSettings implements Endpoint {
 
+  static final String URL_CONFIG = "database.url";
   static final String HOST_CONFIG = "database.hostname";
   static final String PORT_CONFIG = "database.port";
   static final String NAME_CONFIG = "database.dbname";
@@ -46,10 +47,10 @@ final class DatabaseSettings implements Endpoint {
         .define(
             HOST_CONFIG,
             ConfigDef.Type.STRING,
-            ConfigDef.NO_DEFAULT_VALUE,
+            null,
             new ConfigDef.NonEmptyString(),
             Importance.HIGH,
-            "Host of the primary server, not a transaction pooler.",
+            "Host of the primary PostgreSQL server, not a transaction pooler. Required, unless database.url is set.",
             GROUP,
             1,
             Width.MEDIUM,
@@ -68,10 +69,10 @@ final class DatabaseSettings implements Endpoint {
         .define(
             NAME_CONFIG,
             ConfigDef.Type.STRING,
-            ConfigDef.NO_DEFAULT_VALUE,
+            null,
             new ConfigDef.NonEmptyString(),
             Importance.HIGH,
-            "Database that contains the outbox table.",
+            "Database that contains the outbox table. Required, unless database.url is set.",
             GROUP,
             3,
             Width.MEDIUM,
@@ -79,10 +80,10 @@ final class DatabaseSettings implements Endpoint {
         .define(
             USER_CONFIG,
             ConfigDef.Type.STRING,
-            ConfigDef.NO_DEFAULT_VALUE,
+            null,
             new ConfigDef.NonEmptyString(),
             Importance.HIGH,
-            "Login role of the relay, a member of outbox_poller.",
+            "Login role of the relay. PostgreSQL requires one, a member of outbox_poller.",
             GROUP,
             4,
             Width.MEDIUM,
@@ -148,7 +149,17 @@ final class DatabaseSettings implements Endpoint {
             GROUP,
             10,
             Width.MEDIUM,
-            "Client key password");
+            "Client key password")
+        .define(
+            URL_CONFIG,
+            ConfigDef.Type.PASSWORD,
+            null,
+            Importance.MEDIUM,
+            "The JDBC URL of a database other than PostgreSQL, such as jdbc:mysql://host:3306/shop. It replaces all keys above except the user and the password. Put the driver into the plugin's folder.",
+            GROUP,
+            11,
+            Width.LONG,
+            "URL of another database");
   }
 
   @Override

@@ -3,13 +3,19 @@ package org.outboxconnect.connect;
 import java.time.Duration;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.connect.errors.ConnectException;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.postgresql.internal.PostgresStore;
 import org.outboxconnect.postgresql.internal.Reports;
 import org.outboxconnect.relay.internal.engine.RelaySettings;
+import org.outboxconnect.relay.internal.engine.Stores;
 import org.outboxconnect.relay.internal.guard.UnknownKeys;
+import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreSettings;
 
 /** Settings of {@link PollingOutboxSource}. */
@@ -30,6 +36,72 @@ final class PollingConfig extends RelaySettings {
 
   PollingConfig(Map<String, String> settings) {
     super(CONFIG_DEF, settings);
+    addressErrors(settings)
+        .forEach(
+            (key, error) -> {
+              throw new ConfigException(error);
+            });
+  }
+
+  /** PostgreSQL has its own keys, and any other database a URL. */
+  static SortedMap<String, String> addressErrors(Map<String, String> settings) {
+    SortedMap<String, String> errors = new TreeMap<>();
+    String url = settings.get(DatabaseSettings.URL_CONFIG);
+    if (url == null) {
+      Stream.of(
+              DatabaseSettings.HOST_CONFIG,
+              DatabaseSettings.NAME_CONFIG,
+              DatabaseSettings.USER_CONFIG)
+          .filter(key -> settings.get(key) == null)
+          .forEach(
+              key ->
+                  errors.put(
+                      key,
+                      "Missing required configuration \"%s\" which has no default value."
+                          .formatted(key)));
+    } else if (url.strip().matches("(?s)(jdbc:)?postgres.*")) {
+      errors.put(
+          DatabaseSettings.URL_CONFIG,
+          "database.url is not for PostgreSQL. [Hint: use database.hostname, database.port and database.dbname]");
+    } else {
+      settings.keySet().stream()
+          .filter(
+              key ->
+                  key.matches("database\\.(hostname|port|dbname|ssl.*)")
+                      && settings.get(key) != null)
+          .forEach(
+              key ->
+                  errors.put(
+                      key,
+                      "%s has no effect beside database.url. [Hint: remove it; the URL takes the address and the TLS settings]"
+                          .formatted(key)));
+    }
+    return errors;
+  }
+
+  /** Whether the database is not PostgreSQL. */
+  boolean hasUrl() {
+    return getPassword(DatabaseSettings.URL_CONFIG) != null;
+  }
+
+  /**
+   * The store of {@code database.url}. It does not connect yet.
+   *
+   * @throws ConnectException if the URL is invalid, or has no store or driver
+   */
+  OutboxStore urlStore() {
+    Map<String, String> given = originalsStrings();
+    String password = getPassword(DatabaseSettings.PASSWORD_CONFIG).value();
+    try {
+      return Stores.forUrl(
+          getPassword(DatabaseSettings.URL_CONFIG).value(),
+          getString(DatabaseSettings.USER_CONFIG),
+          password.isEmpty() ? null : password,
+          "%.250s task %s".formatted(given.get("name"), given.get(PollingOutboxTask.INDEX)),
+          forStore());
+    } catch (IllegalArgumentException e) {
+      throw new ConnectException(e.getMessage());
+    }
   }
 
   /** Keys that nothing reads, and what to do about each. */

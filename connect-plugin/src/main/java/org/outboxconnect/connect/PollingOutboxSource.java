@@ -16,10 +16,13 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.JdbcDriver;
 import org.outboxconnect.connect.internal.MaskedErrors;
 import org.outboxconnect.connect.internal.delivery.RestartChannel;
+import org.outboxconnect.connect.internal.delivery.StoreRestarts;
 import org.outboxconnect.postgresql.internal.PostgresStore;
 import org.outboxconnect.postgresql.internal.Problem;
 import org.outboxconnect.postgresql.internal.Reports;
 import org.outboxconnect.relay.internal.plugin.PluginVersion;
+import org.outboxconnect.relay.store.OutboxStore;
+import org.outboxconnect.relay.store.StoreException;
 import org.outboxconnect.relay.store.StoreSession;
 
 /**
@@ -33,7 +36,9 @@ public final class PollingOutboxSource extends SourceConnector {
       Polls an outbox table for unpublished rows, sends them, and sets `published_at` once the \
       broker has acknowledged them. Use it where logical replication is unavailable. The key, \
       value and headers of its records equal those of the CDC relay. \
-      [Polling](../guides/polling.md) describes the setup.
+      [Polling](../guides/polling.md) describes the setup. With `database.url` it relays from \
+      [MySQL and other SQL databases](../guides/other-sql-databases.md), where leases replace the \
+      locks and sessions that are described here.
 
       **Delivery.** Every committed event is delivered at least once, in whatever order \
       transactions commit. After a crash, each task can redeliver up to `batch.size` times \
@@ -104,7 +109,7 @@ public final class PollingOutboxSource extends SourceConnector {
       """;
 
   private volatile Map<String, String> settings = Map.of();
-  private @Nullable RestartChannel restarts;
+  private Runnable stopListening = () -> {};
 
   /** Called by Connect. */
   public PollingOutboxSource() {}
@@ -112,10 +117,18 @@ public final class PollingOutboxSource extends SourceConnector {
   @Override
   public void start(Map<String, String> given) {
     settings = Map.copyOf(given);
-    if (context != null) {
-      restarts =
+    if (context == null) {
+      return;
+    }
+    if (given.get(DatabaseSettings.URL_CONFIG) == null) {
+      RestartChannel channel =
           new RestartChannel(given, () -> new DatabaseSettings(new PollingConfig(given)).open());
-      restarts.listen(this::restartTasks);
+      channel.listen(this::restartTasks);
+      stopListening = channel::close;
+    } else {
+      StoreRestarts channel = new StoreRestarts(given, new PollingConfig(given).urlStore());
+      channel.listen(this::restartTasks);
+      stopListening = channel::close;
     }
   }
 
@@ -149,7 +162,9 @@ public final class PollingOutboxSource extends SourceConnector {
   public Config validate(Map<String, String> given) {
     Config result = validateOffline(given);
     try {
-      JdbcDriver.require();
+      if (given.get(DatabaseSettings.URL_CONFIG) == null) {
+        JdbcDriver.require();
+      }
     } catch (ConnectException e) {
       ConfigValue connectorClass = new ConfigValue("connector.class");
       connectorClass.addErrorMessage(e.getMessage());
@@ -169,6 +184,8 @@ public final class PollingOutboxSource extends SourceConnector {
    */
   public Config validateOffline(Map<String, String> given) {
     Config result = super.validate(given);
+    PollingConfig.addressErrors(given)
+        .forEach((key, error) -> report(new Problem(key, error), result.configValues()));
     PollingConfig.unknownKeys(given)
         .forEach(
             (key, hint) ->
@@ -192,6 +209,14 @@ public final class PollingOutboxSource extends SourceConnector {
 
   private static List<Problem> databaseProblems(Map<String, String> given) {
     PollingConfig config = new PollingConfig(given);
+    if (config.hasUrl()) {
+      try (OutboxStore store = config.urlStore()) {
+        store.open().close();
+        return List.of();
+      } catch (StoreException | ConnectException e) {
+        return List.of(new Problem(DatabaseSettings.URL_CONFIG, String.valueOf(e.getMessage())));
+      }
+    }
     return config
         .store(new Reports(new DatabaseSettings(config), null), PostgresStore.CHECK_INTERVAL)
         .problems();
@@ -227,9 +252,7 @@ public final class PollingOutboxSource extends SourceConnector {
 
   @Override
   public void stop() {
-    if (restarts != null) {
-      restarts.close();
-    }
+    stopListening.run();
   }
 
   @Override

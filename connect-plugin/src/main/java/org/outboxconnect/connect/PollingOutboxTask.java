@@ -13,13 +13,19 @@ import org.apache.kafka.connect.source.SourceTask;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.TaskMetrics;
 import org.outboxconnect.connect.internal.delivery.Delivery;
+import org.outboxconnect.connect.internal.delivery.Feedback;
+import org.outboxconnect.connect.internal.delivery.RestartChannel;
+import org.outboxconnect.connect.internal.delivery.StoreRestarts;
 import org.outboxconnect.postgresql.internal.PostgresSession;
 import org.outboxconnect.postgresql.internal.PostgresStore;
+import org.outboxconnect.postgresql.internal.Reports;
 import org.outboxconnect.relay.internal.engine.Buckets;
 import org.outboxconnect.relay.internal.engine.Engine;
 import org.outboxconnect.relay.internal.engine.Sender;
 import org.outboxconnect.relay.internal.plugin.PluginVersion;
+import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreException;
+import org.outboxconnect.relay.store.StoreSession;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,7 +51,7 @@ public final class PollingOutboxTask extends SourceTask {
   private int count;
   private boolean toleratesRefusals;
   private volatile @Nullable Delivery delivery;
-  private PostgresStore store;
+  private OutboxStore store;
   private @Nullable Engine engine;
   private boolean isDisconnected;
   private boolean hasRelayed;
@@ -75,11 +81,21 @@ public final class PollingOutboxTask extends SourceTask {
     TaskMetrics.register(counters.all, context);
     toleratesRefusals =
         settings.getOrDefault("errors.tolerance", "").strip().equalsIgnoreCase("all");
-    delivery =
-        new Delivery(
-            settings, index, context, EventRecord.INSPECTOR, new DatabaseSettings(config), null);
-    store = config.store(delivery.reports(), checkInterval);
-    store.tryToRegister();
+    if (config.hasUrl()) {
+      store = config.urlStore();
+      startDelivery(settings, Feedback.of(store, new StoreRestarts(settings, store)));
+    } else {
+      DatabaseSettings database = new DatabaseSettings(config);
+      Reports reports = new Reports(database, null);
+      PostgresStore postgres = config.store(reports, checkInterval);
+      store = postgres;
+      startDelivery(settings, Feedback.of(reports, new RestartChannel(settings, database)));
+      postgres.tryToRegister();
+    }
+  }
+
+  private void startDelivery(Map<String, String> settings, Feedback feedback) {
+    delivery = new Delivery(settings, index, context, EventRecord.INSPECTOR, feedback);
   }
 
   /**
@@ -111,12 +127,14 @@ public final class PollingOutboxTask extends SourceTask {
   }
 
   private Engine open(Delivery started) throws StoreException {
-    PostgresSession session = store.open();
+    StoreSession session = store.open();
     LOG.info("Relaying {} as task {} of {}", store, index, count);
     isDisconnected = false;
     hasRelayed = true;
     unusableSinceNanos = null;
-    Sender sender = new GateSender(started, session.tableName(), config.carriesBytes());
+    String table =
+        session instanceof PostgresSession postgres ? postgres.tableName() : config.table();
+    Sender sender = new GateSender(started, table, config.carriesBytes());
     return new Engine(config, session, Buckets.ofTask(index, count), sender, counters);
   }
 
@@ -217,6 +235,7 @@ public final class PollingOutboxTask extends SourceTask {
         closeEngine();
       }
     }
+    store.close();
   }
 
   private void closeEngine() {

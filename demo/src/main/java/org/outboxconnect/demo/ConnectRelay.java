@@ -22,7 +22,9 @@ final class ConnectRelay implements Relay {
     this.database = database;
     this.rest = stack.connect().rest();
     this.connector =
-        ConnectorFile.read(DemoStack.connector(kind, mode)).secretsFolder(stack.secretsFolder());
+        database.configure(
+            ConnectorFile.read(DemoStack.connector(kind, mode))
+                .secretsFolder(stack.secretsFolder()));
   }
 
   @Override

@@ -1,10 +1,13 @@
 package org.outboxconnect.demo;
 
+import static java.util.Objects.requireNonNullElse;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.OutboxMode;
+import org.outboxconnect.stack.sql.SqlProduct;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -42,6 +45,9 @@ final class DemoOptions {
   static final int FEWEST_EVENTS_WITH_KILL = 2 * EARLY_EVENTS;
 
   private static final List<String> MODES = List.of("transient", "retained", "wal-message");
+  private static final String POSTGRESQL = "postgresql";
+  private static final List<String> STORES =
+      List.of(POSTGRESQL, "mysql", "mariadb", "h2", "sqlite");
   private static final List<String> RELAYS = List.of("cdc", "polling", "embedded");
 
   @Option(
@@ -71,10 +77,16 @@ final class DemoOptions {
   @Option(
       names = "--relay",
       paramLabel = "RELAY",
-      defaultValue = "cdc",
       description =
-          "The relay to use: cdc, polling, or embedded, which polls without Kafka Connect; default ${DEFAULT-VALUE}.")
-  private String relay = "cdc";
+          "The relay to use: cdc, polling, or embedded, which polls without Kafka Connect; default cdc, or embedded with another --store.")
+  private @Nullable String relayOption;
+
+  @Option(
+      names = "--store",
+      paramLabel = "STORE",
+      description =
+          "The database: postgresql (the default), mysql, mariadb, h2 or sqlite. mysql needs mysqld on the PATH, and mariadb needs mariadbd.")
+  private String store = POSTGRESQL;
 
   @Option(names = "--no-kill", description = "Do not kill the worker.")
   private boolean noKill;
@@ -127,12 +139,21 @@ final class DemoOptions {
     if (modeOption != null) {
       return modeOption;
     }
-    return relay.equals("cdc") ? "transient" : "retained";
+    return relayName().equals("cdc") ? "transient" : "retained";
   }
 
   /** What carries events to Kafka; after {@link #check} only. */
   RelayKind relay() {
-    return RelayKind.valueOf(relay.toUpperCase(Locale.ROOT));
+    return RelayKind.valueOf(relayName().toUpperCase(Locale.ROOT));
+  }
+
+  private String relayName() {
+    return requireNonNullElse(relayOption, store.equals(POSTGRESQL) ? "cdc" : "embedded");
+  }
+
+  /** Null for PostgreSQL; after {@link #check} only. */
+  @Nullable SqlProduct store() {
+    return store.equals(POSTGRESQL) ? null : SqlProduct.valueOf(store.toUpperCase(Locale.ROOT));
   }
 
   boolean kill() {
@@ -160,13 +181,18 @@ final class DemoOptions {
   void check(CommandSpec spec) {
     requirePositive(spec, "--events", events);
     requirePositive(spec, "--rate", rate);
-    requireOneOf(spec, "--relay", relay, RELAYS);
+    requireOneOf(spec, "--store", store, STORES);
+    requireOneOf(spec, "--relay", relayName(), RELAYS);
+    if (store() != null && (relay() == RelayKind.CDC || keepRunning)) {
+      throw usage(
+          spec, "--relay cdc and --keep-running need PostgreSQL. [Hint: omit them or --store]");
+    }
     requireOneOf(spec, "--mode", modeName(), MODES);
     if (relay() != RelayKind.CDC && mode() != OutboxMode.RETAINED) {
       throw usage(
           spec,
           "--relay %s reads rows, and --mode %s does not keep them. [Hint: --mode retained]"
-              .formatted(relay, modeName()));
+              .formatted(relayName(), modeName()));
     }
     if (kill() && events < FEWEST_EVENTS_WITH_KILL) {
       throw usage(

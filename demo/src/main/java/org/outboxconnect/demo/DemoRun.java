@@ -8,6 +8,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.stack.EmbeddedStack;
+import org.outboxconnect.stack.sql.SqlDatabaseServer;
 
 /** One run of the demo, from an empty folder to the result. Used once, on one thread. */
 final class DemoRun {
@@ -41,15 +42,19 @@ final class DemoRun {
    */
   ExitCode run() throws Exception {
     progress.phase(
-        options.relay() == RelayKind.EMBEDDED
-            ? "starting PostgreSQL and Kafka"
-            : "starting PostgreSQL, Kafka and Connect");
+        "starting "
+            + (options.store() == null ? "PostgreSQL" : "the database")
+            + (options.relay() == RelayKind.EMBEDDED ? " and Kafka" : ", Kafka and Connect"));
     try (ProgressLine line = ProgressLine.start(progress, err);
-        EmbeddedStack stack = DemoStack.start(options.relay(), options.connectVersion())) {
+        SqlDatabaseServer store = DemoStack.start(options.store());
+        EmbeddedStack stack =
+            DemoStack.start(options.relay(), options.store(), options.connectVersion())) {
       progress.phase("applying the schema");
       DemoDatabase database =
-          DemoDatabase.create(
-              stack.postgres(), DemoStack.PASSWORD, options.relay(), options.mode());
+          store == null
+              ? PostgresDemoDatabase.create(
+                  stack.postgres(), DemoStack.PASSWORD, options.relay(), options.mode())
+              : new StoreDemoDatabase(store);
       Result result = runKeepingLogsOnFailure(stack, database);
       line.stop();
       ExitCode exitCode = report(result, database);

@@ -8,10 +8,13 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Properties;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.stack.EmbeddedStack;
 import org.outboxconnect.stack.EmbeddedStackBuilder;
 import org.outboxconnect.stack.process.StackException;
+import org.outboxconnect.stack.sql.SqlDatabaseServer;
+import org.outboxconnect.stack.sql.SqlProduct;
 
 /** Where the demo finds what it shows, and the stack that it shows it on. */
 final class DemoStack {
@@ -25,10 +28,11 @@ final class DemoStack {
    * Starts PostgreSQL, a broker and a worker that has the assembled archive on its plugin path and
    * the packaged worker lines. The embedded relay needs no worker.
    *
+   * @param store another database, whose driver the worker gets in place of PostgreSQL
    * @param connectVersion of the worker, for example {@code 4.4}
    * @throws DemoException if the archive is not built
    */
-  static EmbeddedStack start(RelayKind relay, String connectVersion) {
+  static EmbeddedStack start(RelayKind relay, @Nullable SqlProduct store, String connectVersion) {
     EmbeddedStackBuilder builder =
         EmbeddedStack.builder()
             .pluginArchive(archive())
@@ -38,10 +42,22 @@ final class DemoStack {
             .environment("OUTBOX_DB_USER", DemoDatabase.CONNECTOR)
             .secret("db-password", PASSWORD)
             .keepLogsOfFailedStart(failureLogs());
+    if (store != null) {
+      builder.withoutPostgres().pluginJar(store.driverJar());
+    }
     try {
       return (relay == RelayKind.EMBEDDED ? builder.withoutConnect() : builder).start();
     } catch (StackException failure) {
       throw new DemoException(failure.getMessage() + placeOfLogs(), failure);
+    }
+  }
+
+  /** Null for PostgreSQL, which is part of the stack. */
+  static @Nullable SqlDatabaseServer start(@Nullable SqlProduct store) {
+    try {
+      return store == null ? null : SqlDatabaseServer.start(store);
+    } catch (StackException failure) {
+      throw new DemoException(String.valueOf(failure.getMessage()), failure);
     }
   }
 

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -27,13 +28,19 @@ final class EmbeddedRelay implements Relay {
     this.database = database;
   }
 
-  /** The child's program. It takes the JDBC URL and the brokers. */
+  /**
+   * The child's program. It takes the JDBC URL, user and password, the brokers, and keys with their
+   * values.
+   */
   public static void main(String[] arguments) throws InterruptedException {
-    OutboxRelay relay =
+    OutboxRelay.Builder builder =
         OutboxRelay.builder()
-            .url(arguments[0], DemoDatabase.CONNECTOR, DemoStack.PASSWORD)
-            .kafka(Map.of("bootstrap.servers", arguments[1]))
-            .start();
+            .url(arguments[0], arguments[1], arguments[2])
+            .kafka(Map.of("bootstrap.servers", arguments[3]));
+    for (int key = 4; key < arguments.length; key += 2) {
+      builder.setting(arguments[key], arguments[key + 1]);
+    }
+    OutboxRelay relay = builder.start();
     Runtime.getRuntime().addShutdownHook(new Thread(relay::close));
     new CountDownLatch(1).await();
   }
@@ -51,11 +58,19 @@ final class EmbeddedRelay implements Relay {
 
   @Override
   public void restart() {
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
+                database.jdbcUrl(),
+                database.relayUser(),
+                database.relayPassword(),
+                stack.broker().bootstrapServers()));
+    database.relaySettings().forEach((key, value) -> arguments.addAll(List.of(key, value)));
     List<String> command =
         JavaCommand.of(System.getProperty("java.class.path"), EmbeddedRelay.class.getName())
             .heapMegabytes(128)
             .option("-Dorg.slf4j.simpleLogger.log.org.outboxconnect=info")
-            .arguments(database.jdbcUrl(), stack.broker().bootstrapServers());
+            .arguments(arguments.toArray(String[]::new));
     process =
         ChildProcess.start(
             "relay",

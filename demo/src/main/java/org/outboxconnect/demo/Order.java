@@ -1,5 +1,9 @@
 package org.outboxconnect.demo;
 
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
 /**
  * One change of one order: the aggregate of the demo.
  *
@@ -15,6 +19,8 @@ record Order(String id, int version) {
   /** Orders that change in turn. A multiple of the number of writer threads, see OrderWriter. */
   static final int ORDERS = 64;
 
+  private static final Pattern VERSION = Pattern.compile("\"version\": (\\d{1,9})");
+
   /** The change that the event with this number (from 0) is about. */
   static Order ofEvent(int number) {
     return new Order("order-" + number % ORDERS, number / ORDERS + 1);
@@ -27,5 +33,11 @@ record Order(String id, int version) {
   String payload() {
     // Not formatted: in some locales %d writes digits that JSON doesn't know.
     return "{\"orderId\": \"" + id + "\", \"version\": " + version + "}";
+  }
+
+  /** The version in a payload; 0 for an event that someone wrote by hand. */
+  static int versionIn(@Nullable String payload) {
+    Matcher version = VERSION.matcher(String.valueOf(payload));
+    return version.find() ? Integer.parseInt(version.group(1)) : 0;
   }
 }

@@ -18,6 +18,7 @@ final class Shipments {
 
   private final Connection connection;
   private final Deduplication deduplication;
+  private long position;
 
   /**
    * @param connection used by this object alone; auto-commit is switched off
@@ -37,14 +38,14 @@ final class Shipments {
   void apply(ConsumerRecords<String, String> records) throws SQLException {
     try (PreparedStatement effect =
         connection.prepareStatement(
-            "INSERT INTO shipments (event_id, order_id, version)"
-                + " VALUES (?, ?, (?::jsonb ->> 'version')::bigint)")) {
+            "INSERT INTO shipments (event_id, order_id, version, position) VALUES (?, ?, ?, ?)")) {
       for (ConsumerRecord<String, String> record : records) {
         UUID event = eventId(record);
         if (deduplication.record(connection, event) == InboxOutcome.FIRST_TIME) {
-          effect.setObject(1, event);
+          effect.setString(1, event.toString());
           effect.setString(2, record.key());
-          effect.setString(3, record.value());
+          effect.setInt(3, Order.versionIn(record.value()));
+          effect.setLong(4, ++position);
           effect.addBatch();
         }
       }

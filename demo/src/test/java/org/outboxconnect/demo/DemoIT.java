@@ -63,6 +63,37 @@ class DemoIT {
     assertThat(run.count("outage_ms")).isGreaterThan(1000);
   }
 
+  @Test
+  @Tag("ci")
+  @RequiredTool("mysqld")
+  void should_deliver_from_mysql_when_the_worker_is_killed() throws Exception {
+    assertDeliveredFrom("mysql", "polling");
+  }
+
+  @ParameterizedTest
+  @Tag("soak")
+  @RequiredTool({"mysqld", "mariadbd"})
+  @CsvSource({
+    "mysql, embedded",
+    "mariadb, embedded",
+    "h2, embedded",
+    "sqlite, embedded",
+    "h2, polling",
+    "sqlite, polling"
+  })
+  void should_deliver_from_every_store(String store, String relay) throws Exception {
+    assertDeliveredFrom(store, relay);
+  }
+
+  private static void assertDeliveredFrom(String store, String relay) throws Exception {
+    RunDemo run =
+        RunDemo.with(DemoParts.sound(), "--events", "1000", "--store", store, "--relay", relay);
+
+    assertThat(run.exitCode()).as(run.err()).isEqualTo(ExitCode.GOOD);
+    assertThat(run.count("applied")).isEqualTo(1000);
+    assertThat(run.count("outage_ms")).as("a JVM has restarted").isGreaterThan(200);
+  }
+
   /** Runs the demo, then executes the commands that --keep-running prints. */
   private RunDemo assertGoodRun(int outboxRows, String... options) throws Exception {
     RunningDemo demo = new RunningDemo("--events 1000 --rate 1000 " + String.join(" ", options));

@@ -6,14 +6,12 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
-import java.util.ServiceLoader;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.internal.embedded.EmbeddedSettings;
 import org.outboxconnect.relay.internal.embedded.RelayLoop;
+import org.outboxconnect.relay.internal.engine.Stores;
 import org.outboxconnect.relay.store.OutboxStore;
-import org.outboxconnect.relay.store.StoreProvider;
 import org.outboxconnect.relay.store.StoreSettings;
 
 /**
@@ -69,8 +67,9 @@ public final class OutboxRelay implements AutoCloseable {
     private Builder() {}
 
     /**
-     * The application's data source. With HikariCP, the relay connects as the pool does but outside
-     * it. From any other it borrows one connection, which it never returns.
+     * The application's data source. On PostgreSQL with HikariCP, the relay connects as the pool
+     * does but outside it, and from any other pool it borrows one connection, which it never
+     * returns. On other databases it borrows connections only briefly.
      */
     public Builder dataSource(DataSource dataSource) {
       this.dataSource = requireNonNull(dataSource, "dataSource");
@@ -142,18 +141,9 @@ public final class OutboxRelay implements AutoCloseable {
         throw new IllegalArgumentException(
             "The relay has no database. [Hint: call dataSource or url]");
       }
-      for (StoreProvider provider :
-          ServiceLoader.load(StoreProvider.class, OutboxRelay.class.getClassLoader())) {
-        Optional<OutboxStore> store =
-            url == null
-                ? provider.forDataSource(requireNonNull(dataSource), name, storeSettings)
-                : provider.forUrl(url, user, password, name, storeSettings);
-        if (store.isPresent()) {
-          return store.get();
-        }
-      }
-      throw new IllegalArgumentException(
-          "No store on the class path supports the relay's database. [Hint: for PostgreSQL, depend on outbox-relay-postgresql, and use a URL that starts with jdbc:postgresql:]");
+      return url == null
+          ? Stores.forDataSource(requireNonNull(dataSource), name, storeSettings)
+          : Stores.forUrl(url, user, password, name, storeSettings);
     }
 
     private static String defaultInstanceName() {

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.function.IntFunction;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.sql.SqlMigrator;
 
 /**
  * Applies the migrations that a database lacks, without Flyway or Liquibase and beside either.
@@ -77,6 +78,8 @@ public final class SchemaMigrator {
    * a migration needs, the migration is retried for a minute. Each attempt waits 200 ms for a lock
    * that blocks writers.
    *
+   * <p>On a database other than PostgreSQL, it calls {@link SqlMigrator} instead.
+   *
    * @param scripts {@link SchemaScripts#OUTBOX} or {@link SchemaScripts#INBOX}
    * @param schema the schema, which is created if necessary; null for the one on the search path
    *     that has an earlier version, or else the first
@@ -86,7 +89,17 @@ public final class SchemaMigrator {
    */
   public static Result migrate(
       DataSource dataSource, SchemaScripts scripts, @Nullable String schema) throws SQLException {
-    return migrate(dataSource, scripts, schema, version -> "");
+    markers(scripts);
+    try (Connection connection = dataSource.getConnection()) {
+      if (!SqlMigrator.supports(connection)) {
+        return migrate(connection, scripts, schema, version -> "");
+      }
+    }
+    int from =
+        scripts == SchemaScripts.INBOX
+            ? SqlMigrator.migrateInbox(dataSource, schema)
+            : SqlMigrator.migrateOutbox(dataSource, schema == null ? "outbox" : schema + ".outbox");
+    return new Result(from, SqlMigrator.VERSION);
   }
 
   /**
@@ -104,15 +117,24 @@ public final class SchemaMigrator {
       throws SQLException {
     markers(scripts);
     try (Connection connection = dataSource.getConnection()) {
-      boolean autoCommit = connection.getAutoCommit();
-      connection.setAutoCommit(false);
-      try {
-        return new MigrationRun(connection, scripts, schema, followUp).run();
-      } finally {
-        if (!connection.isClosed()) {
-          connection.rollback();
-          connection.setAutoCommit(autoCommit);
-        }
+      return migrate(connection, scripts, schema, followUp);
+    }
+  }
+
+  private static Result migrate(
+      Connection connection,
+      SchemaScripts scripts,
+      @Nullable String schema,
+      IntFunction<String> followUp)
+      throws SQLException {
+    boolean autoCommit = connection.getAutoCommit();
+    connection.setAutoCommit(false);
+    try {
+      return new MigrationRun(connection, scripts, schema, followUp).run();
+    } finally {
+      if (!connection.isClosed()) {
+        connection.rollback();
+        connection.setAutoCommit(autoCommit);
       }
     }
   }

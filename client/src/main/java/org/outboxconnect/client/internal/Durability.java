@@ -3,6 +3,7 @@ package org.outboxconnect.client.internal;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import org.outboxconnect.sql.internal.Sql;
 
 /** Makes a commit wait for the WAL flush, because a Kafka offset is committed after it. */
 public final class Durability {
@@ -20,6 +21,9 @@ public final class Durability {
 
   /** Evaluates {@link #EXPRESSION} in the open transaction. */
   public static void require(Connection connection) throws SQLException {
+    if (Sql.of(connection).isPresent()) {
+      return; // other databases have no such setting for one transaction
+    }
     try (PreparedStatement statement = connection.prepareStatement("SELECT " + EXPRESSION)) {
       statement.execute();
     }

@@ -5,6 +5,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Optional;
+import org.outboxconnect.sql.internal.Sql;
 
 /** A definition of table {@code inbox} under which it cannot detect duplicates correctly. */
 public enum InboxDefect {
@@ -76,6 +77,9 @@ public enum InboxDefect {
   /** Examines the table that an INSERT on this connection would find. */
   public static Optional<InboxDefect> find(Connection connection, InboxSchema schema)
       throws SQLException {
+    if (Sql.of(connection).isPresent()) {
+      return Optional.empty(); // elsewhere, the inserts check the table
+    }
     try (PreparedStatement statement = schema.prepare(connection, QUERY);
         ResultSet row = statement.executeQuery()) {
       row.next();

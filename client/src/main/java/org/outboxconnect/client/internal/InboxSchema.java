@@ -8,6 +8,7 @@ import java.sql.SQLException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
+import org.outboxconnect.sql.internal.Table;
 
 /** The schema of the inbox's tables and functions. Thread-safe. */
 public final class InboxSchema {
@@ -48,5 +49,10 @@ public final class InboxSchema {
 
   private String qualify(String sql) {
     return OBJECT.matcher(sql).replaceAll(prefix).replace("inbox_record(", "inbox_record_local(");
+  }
+
+  /** Table {@code inbox} on a database other than PostgreSQL. */
+  public Table table() {
+    return Table.inbox(prefix.isEmpty() ? null : prefix.substring(1, prefix.length() - 2));
   }
 }

@@ -74,7 +74,8 @@ class ManyParkedIT {
   private static void askAsConsumerAndRedriveDo(Connection connection) throws SQLException {
     Received busy = record("busy", ROWS + 1);
     Received other = record("other", ROWS + 2);
-    ParkedTable rows = ConsumerTables.of("c", InboxSchema.SEARCH_PATH, KeyPolicy.WAIT).parked();
+    ParkedTable rows =
+        new ConsumerTables("c", InboxSchema.SEARCH_PATH, KeyPolicy.WAIT).on(connection).parked();
     ParkedRecords parked =
         rows.find(
             connection,

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.RecordPosition;
+import org.outboxconnect.sql.internal.Sql;
 
 /**
  * An event whose transaction has committed.
@@ -70,6 +71,9 @@ public record CommittedEvent(
 
   private static byte[] normalised(OutboxEvent event, DataSource dataSource) {
     try (Connection connection = dataSource.getConnection()) {
+      if (Sql.of(connection).isPresent()) {
+        return event.payloadJson().getBytes(UTF_8);
+      }
       return new Session(connection)
           .query("SELECT ?::jsonb", row -> row.getString(1).getBytes(UTF_8), event.payloadJson())
           .get(0);

@@ -8,8 +8,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import javax.sql.DataSource;
+import org.outboxconnect.sql.internal.Sql;
+import org.outboxconnect.sql.internal.Table;
 
 /**
  * Records the events that are committed to an outbox, in commit order and in every write mode. It
@@ -20,6 +25,9 @@ import javax.sql.DataSource;
  * reads a temporary replication slot instead, which also needs {@code REPLICATION}, and {@code
  * CREATE} on the database for a publication. Both are dropped on close. It also makes the outbox
  * accept binary payloads and tombstones without a connector. Use it on test databases only.
+ *
+ * <p>On other databases than PostgreSQL it only reads the table, and concurrent transactions appear
+ * in the order of their inserts.
  */
 public final class OutboxRecorder implements AutoCloseable {
 
@@ -28,22 +36,30 @@ public final class OutboxRecorder implements AutoCloseable {
       "[Hint: only committed events are published. Commit first; a test method with"
           + " @Transactional never commits]";
 
-  private final Session session;
+  private final Connection connection;
   private final EventFeed feed;
   private final String table;
   private final Duration timeout;
   private final List<CommittedEvent> recorded = new ArrayList<>();
   private boolean closed;
 
-  private OutboxRecorder(Session session, OutboxTable table, Duration timeout) throws SQLException {
-    this.session = session;
-    this.table = table.name();
+  private OutboxRecorder(Connection connection, String name, Duration timeout) throws SQLException {
+    this.connection = connection;
     this.timeout = timeout;
-    table.allowBinary(session, timeout);
+    Optional<Sql> other = Sql.of(connection);
+    if (other.isPresent()) {
+      this.table = name;
+      this.feed = new TableFeed(other.get(), Table.outbox(name));
+      return;
+    }
+    Session session = new Session(connection);
+    OutboxTable found = OutboxTable.find(session, name);
+    this.table = found.name();
+    found.allowBinary(session, timeout);
     this.feed =
-        table.emitsMessages()
-            ? new SlotFeed(session, table, timeout)
-            : new TriggerFeed(session, table, timeout);
+        found.emitsMessages()
+            ? new SlotFeed(session, found, timeout)
+            : new TriggerFeed(session, found, timeout);
   }
 
   /** Starts to record table {@code outbox}. Holds one connection until {@link #close()}. */
@@ -74,8 +90,7 @@ public final class OutboxRecorder implements AutoCloseable {
       Connection connection = dataSource.getConnection();
       try {
         connection.setAutoCommit(true);
-        Session session = new Session(connection);
-        return new OutboxRecorder(session, OutboxTable.find(session, table), timeout);
+        return new OutboxRecorder(connection, table, timeout);
       } catch (SQLException | RuntimeException e) {
         connection.close();
         throw e;
@@ -150,7 +165,7 @@ public final class OutboxRecorder implements AutoCloseable {
       return;
     }
     closed = true;
-    try (Connection connection = session.connection()) {
+    try (connection) {
       if (!connection.isClosed()) {
         feed.close();
       }
@@ -168,7 +183,7 @@ public final class OutboxRecorder implements AutoCloseable {
             "A transaction that may have written to [%s] is still open after %d ms. %s"
                 .formatted(table, timeout.toMillis(), UNCOMMITTED_HINT));
       }
-      session.execute("SELECT pg_sleep(0.01)");
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
       open.retainAll(feed.openTransactions());
     }
   }

@@ -29,6 +29,11 @@ final class KeyRules {
           "schema.blacklist", "schema.exclude.list",
           "column.whitelist", "column.include.list",
           "column.blacklist", "column.exclude.list");
+
+  /** The polling connector requires either the first three or the last. */
+  private static final Set<String> ADDRESS_KEYS =
+      Set.of("database.hostname", "database.dbname", "database.user", "database.url");
+
   private static final Set<String> CONNECT_KEYS =
       Set.of(
           "errors.tolerance",
@@ -113,7 +118,8 @@ final class KeyRules {
         .configKeys()
         .forEach(
             (key, declared) -> {
-              if (setup.isReference(key) && !declared.hasDefault()) {
+              if (setup.isReference(key)
+                  && (!declared.hasDefault() || ADDRESS_KEYS.contains(key))) {
                 settings.put(key, "provided");
               }
             });

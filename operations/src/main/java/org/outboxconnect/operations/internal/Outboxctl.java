@@ -2,6 +2,7 @@ package org.outboxconnect.operations.internal;
 
 import java.util.Locale;
 import java.util.logging.LogManager;
+import org.outboxconnect.internal.lib.LibFolder;
 import org.outboxconnect.operations.internal.audit.AuditCommand;
 import org.outboxconnect.operations.internal.check.CheckCommand;
 import org.outboxconnect.operations.internal.cleanup.CleanupCommand;
@@ -66,6 +67,9 @@ public final class Outboxctl extends RootCommand {
 
   /** Runs a command and exits. */
   public static void main(String[] arguments) {
+    if (LibFolder.runsAgain(Outboxctl.class, arguments)) {
+      return;
+    }
     Locale.setDefault(Locale.ROOT);
     // Commands report failures themselves. -D options can turn the libraries' logs back on.
     System.getProperties().putIfAbsent("org.slf4j.simpleLogger.defaultLogLevel", "off");

@@ -1,7 +1,9 @@
 package org.outboxconnect.relay.store;
 
+import java.util.Optional;
+
 /** One outbox. Thread-safe, and its {@code toString} names it without secrets. */
-public interface OutboxStore {
+public interface OutboxStore extends AutoCloseable {
 
   /** Checks the outbox, registers the relay, and opens a session that owns no bucket yet. */
   StoreSession open() throws StoreException;
@@ -11,4 +13,19 @@ public interface OutboxStore {
 
   /** Stores the errors that were counted, or keeps them for the next call. It may block. */
   void writeErrors();
+
+  /**
+   * Leaves a message for the other processes of a host, in place of the last one. A Connect task
+   * asks its connector for a restart in this way. By default, the message is dropped.
+   */
+  default void post(String message) throws StoreException {}
+
+  /** The last message that any process has posted. */
+  default Optional<String> lastPost() throws StoreException {
+    return Optional.empty();
+  }
+
+  /** Closes the connections that belong to no session. The store stays usable. */
+  @Override
+  default void close() {}
 }

@@ -4,14 +4,12 @@ import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Creates the store of an embedded relay. {@link java.util.ServiceLoader} finds the providers.
- * Neither method connects, because a relay may start while its database is down.
- */
+/** Creates a store. {@link java.util.ServiceLoader} finds the providers. */
 public interface StoreProvider {
 
   /**
-   * The store at a URL; empty if the scheme belongs to another store.
+   * The store at a URL; empty if the scheme belongs to another store. It does not connect, because
+   * a relay may start while its database is down.
    *
    * @param user null if the URL or the driver supplies it, as for the password
    * @param instance the name that operators see for this relay
@@ -23,9 +21,12 @@ public interface StoreProvider {
       String instance,
       StoreSettings settings);
 
-  /** The store behind an application's data source; empty if this store does not use JDBC. */
+  /**
+   * The store behind an application's data source; empty if its database is not this store's. It
+   * may connect to find out.
+   */
   default Optional<OutboxStore> forDataSource(
-      DataSource dataSource, String instance, StoreSettings settings) {
+      DataSource dataSource, String instance, StoreSettings settings) throws StoreException {
     return Optional.empty();
   }
 }

@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.internal.lib.LibFolder;
 import org.outboxconnect.monitor.config.Arguments;
 import org.outboxconnect.monitor.config.ConfigException;
 import org.outboxconnect.monitor.config.ConfigLoader;
@@ -118,7 +119,7 @@ public final class Main implements Callable<Integer> {
    */
   public static void main(String[] arguments) {
     Locale.setDefault(Locale.ROOT); // of a machine's own language are neither words nor digits
-    if (!LibFolder.runsAgain(arguments)) {
+    if (!LibFolder.runsAgain(Main.class, arguments)) {
       System.exit(new Main(Console.system(), new Program()).execute(arguments));
     }
   }

@@ -1,18 +1,25 @@
 package org.outboxconnect.monitor.config;
 
+import static java.util.Objects.requireNonNullElse;
+
 import java.sql.Driver;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.internal.url.InvalidUrlException;
 import org.outboxconnect.monitor.watch.DriverLog;
 import org.outboxconnect.monitor.watch.ServerAccess;
+import org.outboxconnect.storeadmin.StoreAdmin;
+import org.outboxconnect.storeadmin.StoreAdminException;
+import org.outboxconnect.storeadmin.StoreUrl;
 
 /** Declares and reads a server's URL, user and password. No problem quotes a value. */
 final class AccessReader {
@@ -31,7 +38,7 @@ final class AccessReader {
         section.required(
             "url",
             Shape.DATABASE_URL,
-            "The database. It may contain the user, the password and parameters such as `sslmode`.");
+            "The database: PostgreSQL, or [another one](../guides/other-sql-databases.md#monitor). It may contain the user, the password and parameters such as `sslmode`.");
     String user =
         section.optional(
             "user",
@@ -43,6 +50,9 @@ final class AccessReader {
             "password", Shape.SECRET, "Default: from `url`, `PGPASSWORD` or `.pgpass`, else none.");
     if (text.isEmpty()) {
       return INVALID;
+    }
+    if (StoreUrl.isStoreUrl(text)) {
+      return readStore(section, text, user, password);
     }
     // A fully specified JDBC login means the same whatever the environment contains.
     boolean complete = text.startsWith(ANY_URL) && user != null && password != null;
@@ -56,6 +66,25 @@ final class AccessReader {
       return new Result(new ServerAccess(url.jdbcUrl(), url.user(), effective), url.toString());
     } catch (InvalidUrlException invalid) {
       section.problem("url", "a PostgreSQL URL", invalid.found(), invalid.hint());
+      return INVALID;
+    }
+  }
+
+  private static Result readStore(
+      Section section, String text, @Nullable String user, @Nullable Supplier<String> password) {
+    try {
+      StoreUrl url = StoreUrl.parse(text, user, null).completedFrom(section.environment());
+      StoreAdmin.of(url, Duration.ZERO).close(); // finds the store and its driver
+      return new Result(
+          new ServerAccess(
+              url.url(),
+              requireNonNullElse(url.user(), ""),
+              password == null ? () -> requireNonNullElse(url.password(), "") : password),
+          url.toString().replaceFirst("^.*//", ""));
+    } catch (IllegalArgumentException | StoreAdminException invalid) {
+      String[] parts = String.valueOf(invalid.getMessage()).split("\\. \\[Hint: |]$", -1);
+      section.problem(
+          "url", "a database URL", "one that cannot be used (" + parts[0] + ")", parts[1]);
       return INVALID;
     }
   }

@@ -54,6 +54,14 @@ final class ServerReader {
                 + " default. It relies on the connector's heartbeat, and writes nothing unless"
                 + " `prefix` or `kafka` is set.",
             group -> canary(group, slots));
+    if (login.access().isStore()
+        && (canary != null || !outboxes.isEmpty() || !slots.expected().isEmpty())) {
+      section.problem(
+          "url",
+          "PostgreSQL, for canary, outboxes and slots.expected",
+          "another database",
+          "remove those keys; its outboxes are discovered");
+    }
     return new ServerConfig(
         requireNonNullElse(name, login.defaultName()),
         login.access(),

@@ -46,6 +46,9 @@ record Discovery(List<Connector> connectors, Reading.@Nullable Unknown<ConnectSa
     Set<String> undecidable = new TreeSet<>();
     Set<String> otherAddress = new TreeSet<>();
     for (ServerConfig server : cluster.discoverFor()) {
+      if (server.access().isStore()) {
+        continue; // its connectors hide their URL, so they have to be configured
+      }
       DatabaseUrl url = new DatabaseUrl(server.access().url(), server.access().user(), Map.of());
       for (String name : listing.fields().keySet()) {
         ConnectorModel settings = ConnectorProbe.settingsIn(listing, name).model();

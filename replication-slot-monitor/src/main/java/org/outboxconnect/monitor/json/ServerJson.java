@@ -37,14 +37,15 @@ record ServerJson(Fields fields, ServerStatus server) {
 
   private void look(Look look) throws IOException {
     ServerSample sample = look.sample();
-    fields
-        .time("at", look.at())
-        .seconds("poll_duration_seconds", look.took())
-        .count("server_version_num", (long) sample.version())
-        .flag("standby", sample.position().standby())
-        .lsn("head_lsn", sample.position().head())
-        .lsn("decodable_lsn", sample.position().decodable())
-        .count("wal_written_bytes", look.writtenBytes());
+    fields.time("at", look.at()).seconds("poll_duration_seconds", look.took());
+    if (sample.isPostgres()) {
+      fields
+          .count("server_version_num", (long) sample.version())
+          .flag("standby", sample.position().standby())
+          .lsn("head_lsn", sample.position().head())
+          .lsn("decodable_lsn", sample.position().decodable())
+          .count("wal_written_bytes", look.writtenBytes());
+    }
     surroundings(sample.around());
     fields.objects("outboxes", look.outboxes(), new OutboxJson(fields)::write);
     fields.objects(

@@ -30,7 +30,12 @@ final class ServerMetrics {
               "outbox_server_wal_written_bytes_total",
               BYTES,
               "WAL written since the monitor started",
-              watched -> watched.look().map(Look::writtenBytes).orElse(null))
+              watched ->
+                  watched
+                      .look()
+                      .filter(look -> look.sample().isPostgres())
+                      .map(Look::writtenBytes)
+                      .orElse(null))
           .gauge(
               "outbox_server_wal_directory_bytes",
               BYTES,

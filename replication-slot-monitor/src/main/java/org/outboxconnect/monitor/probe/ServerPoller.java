@@ -42,6 +42,7 @@ public final class ServerPoller implements AutoCloseable {
   private final WalDirectoryLook walDirectory;
   private final RegistryProbe registry = new RegistryProbe();
   private final LostBackends lost = new LostBackends();
+  private final StoreProbe store;
   private @Nullable Session session;
 
   /**
@@ -79,6 +80,7 @@ public final class ServerPoller implements AutoCloseable {
       Duration walDirectoryInterval,
       Duration deadline) {
     this.server = server;
+    this.store = new StoreProbe(server);
     this.outboxes = List.copyOf(outboxes);
     this.clock = clock;
     this.walDirectory = new WalDirectoryLook(walDirectoryInterval);
@@ -91,6 +93,9 @@ public final class ServerPoller implements AutoCloseable {
    * @param lags tells the lag of a slot, for the age of rows that wait
    */
   public Reading<ServerSample> poll(LagSource lags) {
+    if (server.isStore()) {
+      return store.poll(clock.instant());
+    }
     try {
       Session current = connected();
       try (Deadline limit = Deadline.start(timer, current.connection(), deadline)) {
@@ -215,6 +220,7 @@ public final class ServerPoller implements AutoCloseable {
     if (current != null) {
       close(current);
     }
+    store.close();
     timer.shutdownNow();
   }
 }

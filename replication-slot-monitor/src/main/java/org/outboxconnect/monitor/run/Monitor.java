@@ -6,13 +6,11 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.monitor.canary.SlotCanary;
 import org.outboxconnect.monitor.config.MonitorConfig;
 import org.outboxconnect.monitor.config.ServerConfig;
@@ -84,9 +82,7 @@ public final class Monitor implements AutoCloseable {
             new Expectations(server.slots().expected()),
             server.limits(),
             config.thresholds(),
-            new Commands(
-                new DatabaseUrl(server.access().url(), server.access().user(), Map.of()).location(),
-                null));
+            new Commands(server.access().location(), null));
     ServerWatch watch =
         new ServerWatch(
             server.name(),

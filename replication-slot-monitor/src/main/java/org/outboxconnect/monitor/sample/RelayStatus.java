@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One row of {@code outbox_status}; docs/reference/sql.md describes the columns.
  *
- * @param home the quoted schema of the outbox functions
+ * @param home the quoted schema of the outbox functions; empty outside PostgreSQL
  * @param table the table's quoted name, with its schema
  * @param relay {@code cdc}, {@code polling}, {@code switching} or {@code unknown}
  * @param slots the slot of each shard

@@ -29,6 +29,9 @@ public record ServerSample(
     Map<String, ConnectSample> connectors,
     Discovery discovery) {
 
+  /** The version of any other database. */
+  public static final int NOT_POSTGRESQL = 0;
+
   /** Copies. */
   public ServerSample {
     requireNonNull(takenAt, "takenAt");
@@ -49,6 +52,11 @@ public record ServerSample(
       List<OutboxSample> outboxes,
       Map<String, ConnectSample> connectors) {
     this(takenAt, version, position, slots, around, outboxes, connectors, Discovery.NONE);
+  }
+
+  /** Otherwise it has neither a version nor a WAL. */
+  public boolean isPostgres() {
+    return version != NOT_POSTGRESQL;
   }
 
   /** The slot of this name. */

@@ -55,7 +55,7 @@ public record Commands(String database, @Nullable ConnectSample connector) {
   }
 
   static String schema(@Nullable RelayStatus outbox) {
-    return outbox == null || outbox.home().equals("public")
+    return outbox == null || outbox.home().matches("|public")
         ? ""
         : " --schema "
             + shellWord(outbox.home().replaceAll("(?s)^\"(.*)\"$", "$1").replace("\"\"", "\""));

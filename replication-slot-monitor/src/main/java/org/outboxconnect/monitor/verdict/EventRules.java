@@ -1,5 +1,6 @@
 package org.outboxconnect.monitor.verdict;
 
+import static org.outboxconnect.contract.internal.TerminalText.shellWord;
 import static org.outboxconnect.monitor.verdict.FindingKind.EVENTS_PARKED;
 import static org.outboxconnect.monitor.verdict.FindingKind.EVENTS_QUARANTINED;
 import static org.outboxconnect.monitor.verdict.FindingKind.POSSIBLE_GAP;
@@ -34,10 +35,15 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
         new Delay(age, false).severity(limits).atLeast(Severity.WARNING),
         "Event %s is not being published, and later events of its aggregate may wait behind it: the polling relay parked it (%s; %s parked in all)"
             .formatted(parked.oldestId(), parked.reason(), events(parked.count())),
-        "Fix the cause, then retry it as a member of outbox_housekeeper: "
-            + call("outbox_release", "'{%s}', ".formatted(parked.oldestId())),
+        status.home().isEmpty()
+            ? "Fix the cause, then retry it: "
+                + commands.outboxctl("parked retry " + shellWord(parked.oldestId()), status)
+            : "Fix the cause, then retry it as a member of outbox_housekeeper: "
+                + call("outbox_release", "'{%s}', ".formatted(parked.oldestId())),
         "Or discard it, so that it is never published: "
-            + call("outbox_discard", "'{%s}', ".formatted(parked.oldestId())));
+            + (status.home().isEmpty()
+                ? commands.outboxctl("parked discard " + shellWord(parked.oldestId()), status)
+                : call("outbox_discard", "'{%s}', ".formatted(parked.oldestId()))));
   }
 
   private Optional<Diagnosis> errors() {

@@ -32,7 +32,7 @@ public final class ServerRules {
             .formatted(
                 since == null ? "yet" : "for " + since,
                 failure == null ? "no response" : failure.explanation()),
-        "Check that PostgreSQL is reachable from the monitor's host",
+        "Check that the database is reachable from the monitor's host",
         "Check the monitor's URL, password and CA certificate",
         "Until then, query the primary yourself: `SELECT * FROM outbox_status`");
   }

@@ -2,10 +2,13 @@ package org.outboxconnect.monitor.watch;
 
 import static java.util.Objects.requireNonNull;
 
+import java.util.Map;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.internal.url.InvalidUrlException;
+import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
  * How to reach one server.
@@ -24,26 +27,38 @@ public record ServerAccess(String url, String user, Supplier<String> password) {
           "[?&](user|password|options|ApplicationName|connectTimeout|loginTimeout|socketTimeout"
               + "|tcpKeepAlive|replication|service)(=|&|$)");
 
-  /** Refuses a URL that is not PostgreSQL's, or that sets what the monitor must set itself. */
+  /** Refuses text that is no database's URL, or that sets what the monitor must set itself. */
   public ServerAccess {
     requireNonNull(user, "user");
     requireNonNull(password, "password");
-    if (!url.startsWith("jdbc:postgresql:")) {
+    if (!url.startsWith("jdbc:postgresql:") && !StoreUrl.isStoreUrl(url)) {
       throw new IllegalArgumentException(
           "Expected a URL that begins with jdbc:postgresql:, found a different URL of %d characters"
               .formatted(url.length()));
     }
     Matcher reserved = RESERVED.matcher(url);
-    if (reserved.find()) {
+    if (!StoreUrl.isStoreUrl(url) && reserved.find()) {
       throw new InvalidUrlException(
           "the parameter [%s], which the monitor sets itself".formatted(reserved.group(1)),
           "remove it");
     }
   }
 
+  /** Whether it is another database than PostgreSQL. */
+  public boolean isStore() {
+    return StoreUrl.isStoreUrl(url);
+  }
+
+  /** The address for the {@code --url} of outboxctl, without a password. */
+  public String location() {
+    return isStore()
+        ? new StoreUrl(url, null, null).withoutPassword()
+        : new DatabaseUrl(url, user, Map.of()).location();
+  }
+
   /** The URL's host, port and database; never a secret. */
   @Override
   public String toString() {
-    return url.replaceFirst("\\?.*", "");
+    return url.replaceFirst("[?;].*", "");
   }
 }

@@ -20,6 +20,7 @@ import org.outboxconnect.bench.pairing.ResultsFile;
 import org.outboxconnect.bench.pipeline.Contender;
 import org.outboxconnect.bench.pipeline.DrainProfile;
 import org.outboxconnect.bench.pipeline.PipelineBenchmark;
+import org.outboxconnect.bench.polling.MySqlBenchmark;
 import org.outboxconnect.bench.polling.PollingBenchmark;
 import org.outboxconnect.bench.smt.SmtBenchmark;
 import org.outboxconnect.bench.writer.WriterBenchmark;
@@ -104,6 +105,13 @@ final class BenchCommand implements Callable<Integer> {
   private String name = "";
 
   @Option(
+      names = "--store",
+      paramLabel = "STORE",
+      description =
+          "polling: mysql measures the embedded relay against a batch loop and after a million published rows, and the writer against a plain INSERT. It needs mysqld on the PATH.")
+  private @Nullable String store;
+
+  @Option(
       names = "--quick",
       description = "Few events and one pair: a smoke test, not a measurement.")
   private boolean quick;
@@ -185,6 +193,7 @@ final class BenchCommand implements Callable<Integer> {
     requireValidOptions();
     requireValidCombination();
     events = eventsOption == null ? EVENTS.getOrDefault(name, BACKLOG) : eventsOption;
+    name = store == null ? name : name + "_" + store;
     CommittedFigures committed =
         new CommittedFigures(root.resolve("testing/benchmarks/figures"), name);
     if (check && !updateDocs) {
@@ -224,6 +233,10 @@ final class BenchCommand implements Callable<Integer> {
   }
 
   private void requireValidCombination() {
+    if (store != null && !(store.equals("mysql") && name.equals("polling"))) {
+      throw new ParameterException(
+          spec.commandLine(), "Expected polling --store mysql, or no --store");
+    }
     if (updateDocs && (quick || eventsOption != null)) {
       throw new ParameterException(
           spec.commandLine(), "--update-docs needs a complete run: leave out --quick and --events");
@@ -261,6 +274,7 @@ final class BenchCommand implements Callable<Integer> {
       case "writer" -> new WriterBenchmark(events);
       case "inbox" -> new InboxBenchmark(events, progress);
       case "polling" -> new PollingBenchmark(root, events, progress);
+      case "polling_mysql" -> new MySqlBenchmark(events);
       case "embedded" -> new EmbeddedBenchmark(root, events, progress);
       case "outboxctl" -> new OutboxctlBenchmark(root, events, progress);
       case "smt" -> new SmtBenchmark(root, events, quick ? 3 : ITERATIONS, progress);

@@ -35,7 +35,7 @@ final class CommittedFigures {
         "# %s, ./bench.sh %s --pairs %d, one complete run on %d cores, Java %d"
             .formatted(
                 LocalDate.now(ZoneOffset.UTC),
-                benchmark,
+                benchmark.replace("_", " --store "),
                 pairs,
                 Runtime.getRuntime().availableProcessors(),
                 Runtime.version().feature()));

@@ -80,6 +80,12 @@ public final class EmbeddedStackBuilder {
     return this;
   }
 
+  /** A jar, such as a JDBC driver, that is copied into the folder of each archive. */
+  public EmbeddedStackBuilder pluginJar(Path jar) {
+    connect.pluginJar(jar);
+    return this;
+  }
+
   /** A folder of plugin folders, added to plugin.path where it lies. */
   public EmbeddedStackBuilder pluginFolder(Path folder) {
     connect.pluginFolder(folder);

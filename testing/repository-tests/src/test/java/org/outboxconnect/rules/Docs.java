@@ -44,7 +44,7 @@ final class Docs {
 
   private static boolean isCompiled(String block) {
     Set<String> shown = strippedLines(block);
-    return Repository.testSources().stream()
+    return Stream.concat(Repository.testSources().stream(), Repository.mainSources())
         .anyMatch(source -> strippedLines(source.text()).containsAll(shown));
   }
 

@@ -20,6 +20,8 @@ record ModuleBoundary(String module, String own, List<String> known) {
       List.of(CONTRACT, "org.apache.kafka.connect..", "org.apache.kafka.common..", "org.slf4j..");
   private static final String SHARED_WITH_SMTS = "org.outboxconnect.relay..";
   private static final String POSTGRESQL_STORE = "org.outboxconnect.postgresql..";
+  private static final String SQL = "org.outboxconnect.sql..";
+  private static final String STORE_ADMIN = "org.outboxconnect.storeadmin..";
   private static final String JACKSON = "com.fasterxml.jackson..";
   private static final String EVERYTHING = "*..";
 
@@ -69,13 +71,24 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.junit.jupiter.api..",
               "org.assertj..",
               "org.awaitility.."),
-          of("schema", "org.outboxconnect.schema.."),
+          of("stores/admin", STORE_ADMIN),
+          of("sql", SQL, STORE_ADMIN),
+          of(
+              "stores/sql",
+              "org.outboxconnect.sqlstore..",
+              "org.outboxconnect.relay.store",
+              SQL,
+              STORE_ADMIN,
+              "org.slf4j.."),
+          of("schema", "org.outboxconnect.schema..", "org.outboxconnect.sql"),
           // All but jackson-core is optional: the classes that need it stand apart.
           of(
               "client",
               "org.outboxconnect.client..",
               CONTRACT,
               JACKSON,
+              SQL,
+              STORE_ADMIN,
               "tools.jackson..",
               "io.opentelemetry.api..",
               "io.opentelemetry.context..",
@@ -100,6 +113,8 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.outboxconnect.relay",
               "org.outboxconnect.schema..",
               "org.springframework..",
+              SQL,
+              STORE_ADMIN,
               "org.aopalliance..",
               "org.apache.commons.logging..",
               "org.apache.kafka.clients..",
@@ -121,6 +136,8 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.outboxconnect.schema..",
               "org.outboxconnect.spring..",
               "org.postgresql..",
+              SQL,
+              "com.fasterxml.jackson.core..",
               "org.opentest4j..",
               "org.testcontainers..",
               "com.github.dockerjava.api..",
@@ -143,14 +160,15 @@ record ModuleBoundary(String module, String own, List<String> known) {
                           POSTGRESQL_STORE,
                           SHARED_WITH_SMTS))
                   .toList()),
-          of("database-url", "org.outboxconnect.internal.url.."),
+          of("database-url", "org.outboxconnect.internal.."),
           of(
               "operations",
               "org.outboxconnect.operations..",
               CONTRACT,
               "org.outboxconnect.client..",
               "org.outboxconnect.connect..",
-              "org.outboxconnect.internal.url..",
+              "org.outboxconnect.internal..",
+              STORE_ADMIN,
               "org.outboxconnect.schema..",
               "org.outboxconnect.smt", // without its internal packages
               SHARED_WITH_SMTS,
@@ -174,7 +192,8 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.outboxconnect.monitor..",
               "org.outboxconnect.contract.internal..",
               "org.postgresql..",
-              "org.outboxconnect.internal.url..",
+              "org.outboxconnect.internal..",
+              STORE_ADMIN,
               "org.outboxconnect.schema.internal",
               "picocli..",
               "org.snakeyaml.engine..",

@@ -77,6 +77,10 @@ final class Repository {
     return TEST_SOURCES;
   }
 
+  static Stream<SourceFile> mainSources() {
+    return sources("src/main/java");
+  }
+
   /** All files with one of these extensions, except what builds make. */
   static List<Path> files(String... extensions) {
     Pattern wanted = Pattern.compile(".*\\.(" + String.join("|", extensions) + ")");

@@ -1,6 +1,8 @@
 package org.outboxconnect.testing;
 
 import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -36,7 +38,17 @@ final class RequiredToolCondition implements ExecutionCondition {
         .splitAsStream(path)
         .filter(folder -> !folder.isEmpty())
         .map(folder -> Path.of(folder, tool))
-        .anyMatch(file -> Files.isRegularFile(file) && Files.isExecutable(file));
+        .anyMatch(
+            file -> Files.isRegularFile(file) && Files.isExecutable(file) && !isMariaDbAlias(file));
+  }
+
+  /** MariaDB installs a link named mysqld, which does not count as MySQL. */
+  private static boolean isMariaDbAlias(Path file) {
+    try {
+      return file.endsWith("mysqld") && file.toRealPath().endsWith("mariadbd");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static ConditionEvaluationResult missing(String tool, ExtensionContext context) {

@@ -16,7 +16,11 @@ import org.apache.kafka.connect.source.SourceTask;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.TaskMetrics;
 import org.outboxconnect.connect.internal.delivery.Delivery;
+import org.outboxconnect.connect.internal.delivery.Feedback;
+import org.outboxconnect.connect.internal.delivery.RestartChannel;
 import org.outboxconnect.connect.internal.delivery.SendGate;
+import org.outboxconnect.postgresql.internal.Connections;
+import org.outboxconnect.postgresql.internal.Reports;
 import org.outboxconnect.relay.internal.header.CloudEvents;
 import org.outboxconnect.relay.internal.plugin.PluginVersion;
 import org.slf4j.Logger;
@@ -64,14 +68,16 @@ public final class CdcTask extends SourceTask {
     cloudEventsSource = new Chain(settings).cloudEventsSource();
     fast = FastPath.isUsable(config);
     TaskMetrics.register(progress.counters, context);
+    Connections connections = () -> connect(config);
     delivery =
         new Delivery(
             settings,
             0,
             context,
             new ChangeInspector(settings),
-            () -> connect(config),
-            config.slot());
+            Feedback.of(
+                new Reports(connections, config.slot()),
+                new RestartChannel(settings, connections)));
     connect();
   }
 

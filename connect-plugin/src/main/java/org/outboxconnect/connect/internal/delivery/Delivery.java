@@ -17,16 +17,14 @@ import org.apache.kafka.connect.source.SourceTaskContext;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.delivery.RestartRequest.Reason;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
-import org.outboxconnect.postgresql.internal.Connections;
-import org.outboxconnect.postgresql.internal.Reports;
 import org.outboxconnect.relay.internal.engine.Refusal;
 import org.outboxconnect.relay.internal.guard.ExistingTopics;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A task's {@link SendGate}, {@link StallWatch} and {@link Reports}, and the errors that name event
- * and topic.
+ * A task's {@link SendGate}, {@link StallWatch} and {@link Feedback}, and the errors that name
+ * event and topic.
  */
 public final class Delivery implements AutoCloseable {
 
@@ -45,11 +43,10 @@ public final class Delivery implements AutoCloseable {
       "The event is not the cause. [Hint: check the producer's ACLs and credentials, and the brokers; then restart the task if it is still failed]";
 
   private final EventInspector inspector;
-  private final Reports reports;
+  private final Feedback reports;
   private final Set<String> quarantineTopics;
   private final boolean hadMetrics;
   private final boolean hasInterceptor;
-  private final RestartChannel channel;
   private final RestartRequest previous;
   private final ProducerMetrics producer;
   private final @Nullable ProducerLink link;
@@ -62,7 +59,6 @@ public final class Delivery implements AutoCloseable {
   /**
    * Starts watching for stalls. Call it on the task's thread.
    *
-   * @param slot null for the polling relay
    * @throws ConnectException if the previous task found that a topic is missing
    */
   public Delivery(
@@ -70,12 +66,10 @@ public final class Delivery implements AutoCloseable {
       int task,
       SourceTaskContext context,
       EventInspector inspector,
-      Connections connections,
-      @Nullable String slot) {
+      Feedback reports) {
     this.inspector = inspector;
-    this.reports = new Reports(connections, slot);
+    this.reports = reports;
     this.quarantineTopics = quarantineTopics(settings);
-    this.channel = new RestartChannel(settings, connections);
     this.previous = RestartRequest.parse(settings.get(RestartRequest.KEY));
     if (previous.isRecent(Reason.MISSING_TOPIC, System.currentTimeMillis(), FAILURE_MILLIS)) {
       throw new ConnectException(
@@ -144,7 +138,7 @@ public final class Delivery implements AutoCloseable {
   }
 
   /** Where the task counts the publish errors that only it can see. */
-  public Reports reports() {
+  public Feedback reports() {
     return reports;
   }
 
@@ -277,7 +271,7 @@ public final class Delivery implements AutoCloseable {
 
   private void restart(RestartRequest request) {
     restarting = request.reason() != Reason.METRICS;
-    channel.send(request);
+    reports.requestRestart(request);
   }
 
   /** Whether this task has given up on its producer. */

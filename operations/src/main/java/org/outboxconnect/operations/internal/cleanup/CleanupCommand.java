@@ -18,6 +18,8 @@ import org.outboxconnect.operations.internal.server.Database;
 import org.outboxconnect.operations.internal.server.InboxOptions;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.OutboxOption;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.StoreAdmin;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -87,7 +89,7 @@ public final class CleanupCommand extends Subcommand {
       context.output().flush();
       Thread.sleep(interval.toMillis());
       try {
-        context.database().close(); // the connection may have been dropped meanwhile
+        context.disconnect(); // the connection may have been dropped meanwhile
         plan(context, retention).run();
       } catch (SQLException | RuntimeException failure) {
         context.output().error(Failures.explain(failure).toLine());
@@ -96,6 +98,9 @@ public final class CleanupCommand extends Subcommand {
   }
 
   private Round plan(Context context, Duration retention) throws SQLException {
+    if (context.hasStore()) {
+      return planStore(context, retention);
+    }
     Database database = context.database();
     Round round = new Round(context.output());
     boolean hasInbox = database.locate("inbox_progress").isPresent();
@@ -106,6 +111,26 @@ public final class CleanupCommand extends Subcommand {
       sources.forEach(source -> addAdopted(round, database, source, retention));
     }
     if (hasInbox) {
+      InboxPruning.addTo(round, context, inbox);
+    }
+    return round;
+  }
+
+  private Round planStore(Context context, Duration retention) throws SQLException {
+    allowOnStore(
+        "--keep", "--every", "--outbox", "--inbox-keep", "--inbox-source", "--trust-offsets");
+    StoreAdmin store = context.store();
+    Round round = new Round(context.output());
+    boolean hasInbox = store.inbox().isInstalled();
+    for (OutboxAdmin outbox : hasInbox ? selected.allIfInstalled(store) : selected.all(store)) {
+      round.add(
+          outbox.name(),
+          "deleted",
+          "Delete the rows of %s that were published more than %s ago"
+              .formatted(outbox.name(), Times.format(retention)),
+          () -> outbox.cleanUp(retention));
+    }
+    if (hasInbox && store.inbox().dataSource().isPresent()) {
       InboxPruning.addTo(round, context, inbox);
     }
     return round;

@@ -28,7 +28,8 @@ final class InboxPruning {
           "Delete the inbox rows older than %s, if Kafka cannot redeliver their records"
               .formatted(keep),
           () -> deleted(pruner.prune()));
-    } else if (context.database().holds("SELECT EXISTS (SELECT FROM inbox)")) {
+    } else if (context.hasStore()
+        || context.database().holds("SELECT EXISTS (SELECT FROM inbox)")) {
       round.skip(
           "The inbox is not pruned, because its topics are unknown. [Hint: add --inbox-source]");
     }

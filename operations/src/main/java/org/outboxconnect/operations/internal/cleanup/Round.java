@@ -9,6 +9,7 @@ import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Failures;
 import org.outboxconnect.operations.internal.cli.Output;
 import org.outboxconnect.operations.internal.cli.Plan;
+import org.outboxconnect.storeadmin.StoreAdminException;
 
 /** The jobs of one cleanup. A job that fails does not keep the others from running. */
 final class Round {
@@ -60,7 +61,7 @@ final class Round {
       if (rows > 0) {
         output.message("%s: %s %d rows.".formatted(job.table(), job.outcome(), rows));
       }
-    } catch (SQLException | CommandException failure) {
+    } catch (SQLException | CommandException | StoreAdminException failure) {
       CommandException explained = Failures.explain(failure);
       output.error(job.table() + ": " + explained.toLine());
       exitCode = explained.exitCode();

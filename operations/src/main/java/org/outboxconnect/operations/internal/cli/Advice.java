@@ -7,9 +7,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.internal.url.DatabaseUrl;
-import org.outboxconnect.internal.url.InvalidUrlException;
 import org.outboxconnect.operations.internal.server.ConnectClient;
 import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
  * Completes the outboxctl commands in a message with the addresses of this run, so that they work
@@ -57,12 +57,14 @@ final class Advice {
       if (root.url != null) {
         options.put(
             "--url",
-            new DatabaseUrl(root.url, null, root.terminal.environment()).withoutPassword());
+            StoreUrl.isStoreUrl(root.url)
+                ? StoreUrl.parse(root.url, null, null).withoutPassword()
+                : new DatabaseUrl(root.url, null, root.terminal.environment()).withoutPassword());
       }
       if (root.connect != null) {
         options.put("--connect", ConnectClient.withoutLogin(root.connect));
       }
-    } catch (InvalidUrlException | CommandException invalid) {
+    } catch (IllegalArgumentException | CommandException invalid) {
       return Map.of(); // the command reports that itself
     }
     options.compute(

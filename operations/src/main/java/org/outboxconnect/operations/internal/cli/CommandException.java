@@ -29,6 +29,13 @@ public final class CommandException extends RuntimeException {
     return new CommandException(ExitCode.UNREACHABLE, problem, hint);
   }
 
+  /** From a library's message, which has its hint already. */
+  static CommandException hinted(ExitCode exitCode, String message) {
+    String[] parts = message.replaceFirst("]$", "").split(" \\[Hint: ", 2);
+    return new CommandException(
+        exitCode, parts.length == 2 ? parts[0] : message, parts.length == 2 ? parts[1] : "");
+  }
+
   /** The message on one line. */
   public String toLine() {
     return TerminalText.printable(String.valueOf(getMessage()).replaceAll("\\s*\\R\\s*", " "));

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -14,13 +15,19 @@ import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Database;
 import org.outboxconnect.operations.internal.server.Kafka;
 import org.outboxconnect.operations.internal.server.Outbox;
+import org.outboxconnect.storeadmin.StoreAdmin;
+import org.outboxconnect.storeadmin.StoreUrl;
 
 /** What one run of a command works with. Servers are contacted on first use. */
 public final class Context implements AutoCloseable {
 
+  /** Counting the events of a replay can take this long. */
+  private static final Duration STORE_TIMEOUT = Duration.ofMinutes(2);
+
   private final RootCommand options;
   private final Output output;
   private @Nullable Database database;
+  private @Nullable StoreAdmin store;
   private @Nullable ConnectClient connect;
   private @Nullable Kafka kafka;
 
@@ -55,6 +62,11 @@ public final class Context implements AutoCloseable {
       throw CommandException.usage(
           "No database is given", "add --url postgres://user@host:5432/database, or set PGHOST");
     }
+    if (hasStore()) {
+      throw CommandException.usage(
+          "This command needs PostgreSQL",
+          "docs/guides/other-sql-databases.md lists the commands for other databases");
+    }
     if (database == null) {
       String url = options.valueOf("url", options.url).orElse(DatabaseUrl.FROM_ENVIRONMENT);
       try {
@@ -67,6 +79,33 @@ public final class Context implements AutoCloseable {
       }
     }
     return database;
+  }
+
+  /** Whether {@code --url} names a database other than PostgreSQL. */
+  public boolean hasStore() {
+    return options.valueOf("url", options.url).filter(StoreUrl::isStoreUrl).isPresent();
+  }
+
+  /** Its address and login. */
+  public StoreUrl storeUrl() {
+    if (schema().isPresent()) {
+      throw CommandException.usage(
+          "--schema needs PostgreSQL", "name the database or schema in --url");
+    }
+    try {
+      return StoreUrl.parse(options.valueOf("url", options.url).orElseThrow(), null, null)
+          .completedFrom(terminal().environment());
+    } catch (IllegalArgumentException invalid) {
+      throw CommandException.hinted(ExitCode.USAGE, String.valueOf(invalid.getMessage()));
+    }
+  }
+
+  /** Its outboxes and its inbox. */
+  public StoreAdmin store() {
+    if (store == null) {
+      store = StoreAdmin.of(storeUrl(), STORE_TIMEOUT);
+    }
+    return store;
   }
 
   /** The value of {@code --schema}. */
@@ -157,6 +196,14 @@ public final class Context implements AutoCloseable {
   public void close() throws SQLException {
     if (kafka != null) {
       kafka.close();
+    }
+    disconnect();
+  }
+
+  /** Closes the connections to the database. The next use opens new ones. */
+  public void disconnect() throws SQLException {
+    if (store != null) {
+      store.close();
     }
     if (database != null) {
       database.close();

@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.outboxconnect.storeadmin.StoreAdminException;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
@@ -19,6 +20,14 @@ public final class Failures {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof CommandException known) {
         return known;
+      } else if (cause instanceof StoreAdminException store) {
+        ExitCode code =
+            switch (store.kind()) {
+              case INPUT -> ExitCode.USAGE;
+              case UNREACHABLE, LOGIN -> ExitCode.UNREACHABLE;
+              case REFUSED -> ExitCode.FINDINGS;
+            };
+        return CommandException.hinted(code, String.valueOf(store.getMessage()));
       } else if (cause instanceof SQLException sql) {
         return explain(sql);
       } else if (cause instanceof TimeoutException || cause instanceof AuthenticationException) {

@@ -2,9 +2,11 @@ package org.outboxconnect.operations.internal.cli;
 
 import static java.util.Objects.requireNonNull;
 
+import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Spec;
 
 /** A command. Any exception that it throws becomes one line and an exit code. */
@@ -17,6 +19,20 @@ public abstract class Subcommand implements Callable<Integer> {
 
   /** Does the work of the command. */
   protected abstract ExitCode run(Context context) throws Exception;
+
+  /** Outside PostgreSQL, refuses the command's own options except these. */
+  protected final void allowOnStore(String... allowed) {
+    for (OptionSpec option : requireNonNull(spec).commandLine().getParseResult().matchedOptions()) {
+      String name = option.longestName();
+      if (!option.inherited()
+          && !List.of("--yes", "--dry-run").contains(name)
+          && !List.of(allowed).contains(name)) {
+        throw CommandException.usage(
+            name + " needs PostgreSQL",
+            "omit it; this database supports " + String.join(", ", allowed));
+      }
+    }
+  }
 
   @Override
   public final Integer call() {

@@ -51,12 +51,16 @@ public final class DoctorCommand extends Subcommand {
     List<Outbox> outboxes = new ArrayList<>();
     List<Connector> connectors = new ArrayList<>();
     List<Relay> relays = new ArrayList<>();
+    if (context.hasStore()) {
+      report.attempt("The database", () -> StoreChecks.run(context.store(), report));
+    }
     boolean database =
-        report.server(
-            "The database",
-            context.hasDatabase(),
-            "--url",
-            () -> outboxes.addAll(new DatabaseChecks(context.database(), report).run()));
+        !context.hasStore()
+            && report.server(
+                "The database",
+                context.hasDatabase(),
+                "--url",
+                () -> outboxes.addAll(new DatabaseChecks(context.database(), report).run()));
     boolean connect =
         report.server(
             "Kafka Connect",

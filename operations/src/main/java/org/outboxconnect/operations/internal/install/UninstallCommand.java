@@ -69,6 +69,10 @@ public final class UninstallCommand extends Subcommand {
 
   @Override
   protected ExitCode run(Context context) throws Exception {
+    if (context.hasStore()) {
+      allowOnStore("--inbox-only", "--discard-undelivered");
+      return new StoreInstallation(context, change).uninstall(inboxOnly, discard);
+    }
     Control control = new Control(context, Times.duration("--timeout", timeout));
     adoption.resolve(context.database(), inboxOnly || discard);
     Migrations migrations =

@@ -9,10 +9,11 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Subcommand;
-import org.outboxconnect.operations.internal.server.Database;
 import org.outboxconnect.operations.internal.server.OutboxOption;
 import org.outboxconnect.postgresql.internal.Jdbc;
 import org.outboxconnect.relay.OutboxRelay;
+import org.outboxconnect.storeadmin.StoreAdminException;
+import org.outboxconnect.storeadmin.StoreUrl;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -53,11 +54,15 @@ public final class RelayCommand extends Subcommand {
     if (settings.containsKey("table")) {
       throw CommandException.usage("--set cannot choose the table", "use --outbox");
     }
-    DatabaseUrl url = context.database().url();
-    OutboxRelay.Builder builder =
-        OutboxRelay.builder()
-            .url(url.jdbcUrl(), url.user(), url.password())
-            .kafka(context.kafka().settings());
+    OutboxRelay.Builder builder = OutboxRelay.builder();
+    if (context.hasStore()) {
+      StoreUrl url = context.storeUrl();
+      builder.url(url.url(), url.user(), url.password());
+    } else {
+      DatabaseUrl url = context.database().url();
+      builder.url(url.jdbcUrl(), url.user(), url.password());
+    }
+    builder.kafka(context.kafka().settings());
     settings.forEach(builder::setting);
     try (HealthEndpoint endpoint = new HealthEndpoint(listen);
         OutboxRelay relay = start(builder.setting("table", awaitTable(context)))) {
@@ -92,14 +97,20 @@ public final class RelayCommand extends Subcommand {
 
   private String awaitTable(Context context) throws SQLException, InterruptedException {
     for (boolean isFirst = true; ; isFirst = false) {
-      try (Database database = context.database()) {
-        return selected.one(database).table();
-      } catch (SQLException e) {
-        if (!Jdbc.isTransient(e)) {
+      try {
+        return context.hasStore()
+            ? selected.one(context.store()).name()
+            : selected.one(context.database()).table();
+      } catch (SQLException | StoreAdminException e) {
+        if (!(e instanceof StoreAdminException store
+            ? store.kind() == StoreAdminException.Kind.UNREACHABLE
+            : Jdbc.isTransient((SQLException) e))) {
           throw e;
         } else if (isFirst) {
           context.output().warning("Waiting for the database: " + e.getMessage());
         }
+      } finally {
+        context.disconnect();
       }
       Thread.sleep(1_000);
     }

@@ -20,6 +20,9 @@ public final class ConnectorOptions {
   /** The key of the password. */
   public static final String PASSWORD = "database.password";
 
+  /** The key that replaces the address for a database other than PostgreSQL. */
+  static final String URL = "database.url";
+
   /** The placeholder in a topic pattern. */
   public static final String AGGREGATE_TYPE = "${aggregate_type}";
 
@@ -248,6 +251,9 @@ public final class ConnectorOptions {
         config.put("database.port", "5432");
       }
       config.putAll(defaults);
+      if (defaults.containsKey(URL)) {
+        config.keySet().removeAll(List.of("database.hostname", "database.port", "database.dbname"));
+      }
       config.putAll(databaseSettings());
       if (platform.tls) {
         config.putIfAbsent("database.sslmode", "require");

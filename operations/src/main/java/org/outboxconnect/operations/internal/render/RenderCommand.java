@@ -14,6 +14,7 @@ import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Subcommand;
 import org.outboxconnect.operations.internal.server.Outbox;
+import org.outboxconnect.storeadmin.StoreUrl;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -58,7 +59,23 @@ public final class RenderCommand extends Subcommand {
 
   @Override
   protected ExitCode run(Context context) throws SQLException {
-    Relay relay = requireNonNullElse(options.relay, Relay.CDC);
+    if (context.hasStore()) {
+      allowOnStore(
+          "--relay",
+          "--name",
+          "--outbox",
+          "--topic-pattern",
+          "--preset",
+          "--db-user",
+          "--db-password-ref",
+          "--set",
+          "--format",
+          "--strimzi-cluster");
+      if (options.relay == Relay.CDC) {
+        throw CommandException.usage("CDC needs PostgreSQL", "omit --relay");
+      }
+    }
+    Relay relay = requireNonNullElse(options.relay, context.hasStore() ? Relay.POLLING : Relay.CDC);
     options.check(relay);
     Outbox names = options.names(Outbox.unregistered(requireNonNullElse(options.table, "outbox")));
     if (!names.publication().contains("${")) {
@@ -88,7 +105,14 @@ public final class RenderCommand extends Subcommand {
   /** Strimzi mounts secrets only below /mnt. */
   private Map<String, String> defaults(Context context, Relay relay) throws SQLException {
     Map<String, String> defaults =
-        context.hasUrl() ? ConnectorOptions.addressOf(context.database()) : new HashMap<>();
+        context.hasUrl() && !context.hasStore()
+            ? ConnectorOptions.addressOf(context.database())
+            : new HashMap<>();
+    if (context.hasStore()) {
+      StoreUrl url = context.storeUrl();
+      defaults.put(ConnectorOptions.URL, new StoreUrl(url.url(), null, null).withoutPassword());
+      defaults.compute("database.user", (key, none) -> url.user());
+    }
     if (format == Format.STRIMZI) {
       String reference =
           requireNonNull(Presets.of(relay, List.of()).get(ConnectorOptions.PASSWORD));

@@ -89,6 +89,28 @@ public final class ReplayCommand extends Subcommand {
   @Override
   protected ExitCode run(Context context) throws Exception {
     checkOptions();
+    if (context.hasStore()) {
+      allowOnStore(
+          "--id",
+          "--aggregate-type",
+          "--aggregate-id",
+          "--event-type",
+          "--since",
+          "--until",
+          "--all",
+          "--for-consumer",
+          "--rate",
+          "--again",
+          "--outbox");
+      Plan plan =
+          new StoreReplay(context, selection, consumer, rate)
+              .plan(outboxOption.one(context.store()), again);
+      if (!plan.isEmpty()) {
+        warn(plan, consumer);
+      }
+      change.apply(plan);
+      return ExitCode.OK;
+    }
     Outbox outbox = outboxOption.one(context.database());
     if (!context.database().holds("SELECT to_regclass('outbox_replays') IS NOT NULL")) {
       throw CommandException.refused("The outbox schema is too old", "run outboxctl install");

@@ -11,6 +11,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Times;
+import org.outboxconnect.storeadmin.OutboxAdmin;
 import picocli.CommandLine.Option;
 
 /** The options that select events. An event must match all of them. */
@@ -127,6 +128,18 @@ final class Selection {
     arguments.add(from == null ? null : from.toString());
     arguments.add(to.toString());
     return new Resolved(arguments, readings);
+  }
+
+  /** For another store, whose replay ends at the events that exist when it begins. */
+  OutboxAdmin.Selection forStore(Clock clock, List<String> readings) {
+    var unused = resolve(clock, Instant.MAX); // rejects contradictions
+    return new OutboxAdmin.Selection(
+        ids.isEmpty() ? null : List.copyOf(sortedIds()),
+        aggregateType,
+        aggregateId,
+        eventType,
+        since == null ? null : read("--since", since, clock, readings),
+        until == null ? null : read("--until", until, clock, readings));
   }
 
   private static Instant read(String option, String text, Clock clock, List<String> readings) {

@@ -54,6 +54,22 @@ public final class Database implements AutoCloseable {
     source.setPassword(url.password().isEmpty() ? null : url.password());
   }
 
+  /** Statements with a result. */
+  @FunctionalInterface
+  public interface Work<T> {
+    /** Runs them. */
+    T run() throws SQLException;
+  }
+
+  /** For interfaces that declare no SQLException. A command reports the cause. */
+  public static <T> T unchecked(Work<T> work) {
+    try {
+      return work.run();
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
   /** The address and the login. */
   public DatabaseUrl url() {
     return url;

@@ -59,13 +59,16 @@ public final class InboxOptions {
 
   /** The pruner for the inbox on the search path; empty if no consumer's topics are known. */
   public Optional<InboxPruner> pruner(Context context) throws SQLException {
-    Map<String, InboxSource> sources = sources(context.database());
+    Map<String, InboxSource> sources = sources(context);
     if (sources.isEmpty()) {
       return Optional.empty();
     }
     InboxPruner.Builder pruner =
         InboxPruner.builder()
-            .dataSource(context.database().dataSource())
+            .dataSource(
+                context.hasStore()
+                    ? context.store().inbox().dataSource().orElseThrow()
+                    : context.database().dataSource())
             .kafka(context.kafka().settings())
             .keep(keep());
     sources.values().forEach(pruner::source);
@@ -75,13 +78,24 @@ public final class InboxOptions {
     return Optional.of(pruner.build());
   }
 
-  private Map<String, InboxSource> sources(Database database) throws SQLException {
+  private Map<String, InboxSource> sources(Context context) throws SQLException {
     Map<String, InboxSource> sources = new TreeMap<>();
-    database
-        .query(
-            KNOWN_SOURCES,
-            row -> source(row.getString(1), null, (String[]) row.getArray(2).getArray()))
-        .forEach(source -> sources.put(source.consumer(), source));
+    if (context.hasStore()) {
+      context
+          .store()
+          .inbox()
+          .topics()
+          .forEach(
+              (consumer, topics) ->
+                  sources.put(consumer, source(consumer, null, topics.toArray(String[]::new))));
+    } else {
+      context
+          .database()
+          .query(
+              KNOWN_SOURCES,
+              row -> source(row.getString(1), null, (String[]) row.getArray(2).getArray()))
+          .forEach(source -> sources.put(source.consumer(), source));
+    }
     for (String text : given) {
       Matcher parts = SOURCE.matcher(text.strip());
       if (!parts.matches()) {

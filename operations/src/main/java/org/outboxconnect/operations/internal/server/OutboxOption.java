@@ -4,6 +4,8 @@ import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.CommandException;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.StoreAdmin;
 import picocli.CommandLine.Option;
 
 /** The mixin of a command that works on registered outboxes. */
@@ -41,6 +43,36 @@ public final class OutboxOption {
     if (all.size() > 1) {
       throw CommandException.usage(
           "The database has several outboxes", "add --outbox with one of " + Registry.tables(all));
+    }
+    return all.get(0);
+  }
+
+  /** The named outbox of another store, or all. */
+  public List<OutboxAdmin> all(StoreAdmin store) {
+    List<OutboxAdmin> found = allIfInstalled(store);
+    if (found.isEmpty()) {
+      throw CommandException.refused(
+          "The database has no outbox", "check --url, or run outboxctl install");
+    }
+    return found;
+  }
+
+  /** The same, but empty for a store without any. */
+  public List<OutboxAdmin> allIfInstalled(StoreAdmin store) {
+    if (name != null && !store.outbox(name).isInstalled()) {
+      throw CommandException.usage(
+          "The database has no outbox [%s]".formatted(name),
+          "choose one of %s, or run outboxctl install --outbox".formatted(store.outboxes()));
+    }
+    return (name == null ? store.outboxes() : List.of(name)).stream().map(store::outbox).toList();
+  }
+
+  /** The named outbox of another store, or the only one. */
+  public OutboxAdmin one(StoreAdmin store) {
+    List<OutboxAdmin> all = all(store);
+    if (all.size() > 1) {
+      throw CommandException.usage(
+          "The database has several outboxes", "add --outbox with one of " + store.outboxes());
     }
     return all.get(0);
   }

@@ -1,9 +1,10 @@
 package org.outboxconnect.operations.internal.status;
 
+import static org.outboxconnect.operations.internal.status.StatusReport.option;
+
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -11,7 +12,6 @@ import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
-import org.outboxconnect.operations.internal.cli.Output;
 import org.outboxconnect.operations.internal.cli.Subcommand;
 import org.outboxconnect.operations.internal.cli.Times;
 import org.outboxconnect.operations.internal.server.Connector;
@@ -19,6 +19,8 @@ import org.outboxconnect.operations.internal.server.Database;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.OutboxOption;
 import org.outboxconnect.operations.internal.server.Readers;
+import org.outboxconnect.operations.internal.status.StatusReport.ConsumerRow;
+import org.outboxconnect.operations.internal.status.StatusReport.OutboxRow;
 import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.schema.internal.RelayInstance;
 import picocli.CommandLine.Command;
@@ -58,28 +60,17 @@ public final class StatusCommand extends Subcommand {
       description = "The longest delay that is fine. Default: 60s.")
   private String maxDelay = "60s";
 
-  private final List<String> findings = new ArrayList<>();
-  private String schemaOption = "";
+  private final StatusReport report = new StatusReport();
   private boolean isEmbeddedOnly = true;
   private @Nullable List<Connector> cluster;
   private @Nullable CommandException connectFailure;
 
-  record OutboxRow(
-      String outbox,
-      String relay,
-      List<String> connectors,
-      List<String> instances,
-      @Nullable Duration delay,
-      long fallback,
-      long parked,
-      long quarantined,
-      @Nullable String problemCode) {}
-
-  record ConsumerRow(String consumer, long deadLetters, Instant oldest) {}
-
   @Override
   protected ExitCode run(Context context) throws SQLException {
     Duration limit = Times.duration("--max-delay", maxDelay);
+    if (context.hasStore()) {
+      return new StoreStatus(context, report).print(selected, limit);
+    }
     Database database = context.database();
     database.requirePrimary();
     boolean hasInbox = database.locate("inbox_parked").isPresent();
@@ -96,7 +87,7 @@ public final class StatusCommand extends Subcommand {
     for (String home : homes.size() < 2 ? List.<String>of() : homes) {
       if (database.holds(MAY_READ, home)) {
         database.prefer(home);
-        schemaOption = " --schema " + TerminalText.shellWord(home);
+        report.schemaOption = " --schema " + TerminalText.shellWord(home);
         outboxes.addAll(rows(context, selected.all(database), limit));
       } else {
         context
@@ -109,26 +100,15 @@ public final class StatusCommand extends Subcommand {
     if (homes.size() > 1 && outboxes.isEmpty()) {
       throw CommandException.refused("No outbox can be read", "grant outbox_monitor to this role");
     }
-    findings.replaceAll(context.output()::advice);
-    Output output = context.output();
-    output.table("outboxes", outboxes);
-    output.table("consumers", consumers);
-    output.field("findings", findings);
-    if (!output.isJson()) {
-      findings.forEach(output::message);
-      if (findings.isEmpty() && connectFailure == null) {
-        String unchecked =
-            context.hasConnect() || isEmbeddedOnly
-                ? ""
-                : " Add --connect to check the connectors too.";
-        output.message(
-            outboxes.isEmpty() ? "No dead letters." : "Nothing needs attention." + unchecked);
-      }
-    }
+    String unchecked =
+        context.hasConnect() || isEmbeddedOnly ? "" : " Add --connect to check the connectors too.";
+    ExitCode code =
+        report.print(
+            context.output(), outboxes, consumers, connectFailure == null ? unchecked : null);
     if (connectFailure != null) {
       throw connectFailure;
     }
-    return findings.isEmpty() ? ExitCode.OK : ExitCode.FINDINGS;
+    return code;
   }
 
   private List<ConsumerRow> consumers(Context context) throws SQLException {
@@ -137,7 +117,7 @@ public final class StatusCommand extends Subcommand {
         .holds("SELECT has_column_privilege('inbox_parked', 'parked_at', 'SELECT')")) {
       return context.database().query(DEAD_LETTERS, this::read);
     }
-    findings.add("Dead letters cannot be counted. [Hint: grant pg_monitor to this role]");
+    report.add("Dead letters cannot be counted. [Hint: grant pg_monitor to this role]");
     return List.of();
   }
 
@@ -152,9 +132,7 @@ public final class StatusCommand extends Subcommand {
       List<RelayInstance> holders = outbox.instances(database);
       List<String> instances = holders.stream().map(Object::toString).toList();
       if (outbox.isPolled() && instances.isEmpty() && !context.hasConnect()) {
-        findings.add(
-            "%s: no relay is polling it. [Hint: start the application that relays it, outboxctl relay, or the connector]"
-                .formatted(outbox.table()));
+        report.noteNoRelay(outbox.table());
       }
       isEmbeddedOnly &= isSpare || holders.stream().anyMatch(RelayInstance::isEmbedded);
       rows.addAll(
@@ -165,17 +143,13 @@ public final class StatusCommand extends Subcommand {
                       database, outbox.table(), connectors, instances, row, isSpare ? null : limit),
               outbox.table()));
       boolean replaying = database.holds("SELECT outbox_is_replaying(?::regclass)", outbox.table());
-      note(
+      report.note(
           replaying,
           outbox.table(),
           "a replay is running or was interrupted",
           "replay --resume" + option(outbox.table()));
     }
     return rows;
-  }
-
-  private static String option(String table) {
-    return " --outbox " + TerminalText.shellWord(table);
   }
 
   /** The database's state does not wait for a worker that does not answer. */
@@ -203,11 +177,11 @@ public final class StatusCommand extends Subcommand {
     } else if (connectors.isEmpty() && outbox.hasEmbeddedRelay(context.database())) {
       return List.of();
     } else if (connectors.isEmpty() && !readers.unconfirmed().isEmpty()) {
-      findings.add(
+      report.add(
           "%s: no connector is known to relay it. %s. [Hint: if one does, name it with --connector]"
               .formatted(outbox.table(), readers.doubt()));
     } else {
-      note(
+      report.note(
           connectors.isEmpty(),
           outbox.table(),
           "no connector relays it",
@@ -215,7 +189,7 @@ public final class StatusCommand extends Subcommand {
     }
     for (Connector each : connectors) {
       String problem = "connector %s is %s".formatted(each.name(), each.state());
-      note(!each.state().equals("RUNNING"), outbox.table(), problem, "doctor");
+      report.note(!each.state().equals("RUNNING"), outbox.table(), problem, "doctor");
     }
     return connectors.stream().map(each -> "%s (%s)".formatted(each.name(), each.state())).toList();
   }
@@ -241,61 +215,31 @@ public final class StatusCommand extends Subcommand {
             row.getLong("quarantined_events"),
             problem == null ? null : problem.code());
     if (limit != null) {
-      noteDelay(status, limit);
+      report.noteDelay(status, limit);
     }
-    note(status.fallback() > 0, table, "events were written without a working slot", "recover");
-    note(status.parked() > 0, table, "events are parked", "parked list" + option(table));
-    note(
+    report.note(
+        status.fallback() > 0, table, "events were written without a working slot", "recover");
+    report.note(status.parked() > 0, table, "events are parked", "parked list" + option(table));
+    report.note(
         status.quarantined() > 0,
         table,
         "events are quarantined (listing them needs --bootstrap-server)",
         "quarantine list" + option(table));
     if (problem != null) {
-      note(true, table, problem.text(), "doctor");
+      report.note(true, table, problem.text(), "doctor");
     }
     String gap = row.getString("possible_gap");
     if (gap != null) {
-      findings.add(
+      report.add(
           "%s: events may be lost: %s. [Hint: unless you have already, run `outboxctl recover%s`; write the lost events again, then run `%s`]"
-              .formatted(table, gap, schemaOption, Outbox.clearGap(database, table)));
+              .formatted(table, gap, report.schemaOption, Outbox.clearGap(database, table)));
     }
-    // Under polling, the error that parked an event blocks only that event's aggregate.
-    String error = row.getString("blocking_error");
-    note(
-        error != null,
-        table,
-        (status.parked() > 0
-                ? "the last publish error was: "
-                : "the relay is blocked by a publish error: ")
-            + error,
-        status.parked() > 0 ? "parked list" + option(table) : "doctor");
+    report.noteError(status, row.getString("blocking_error"));
     return status;
   }
 
-  /** The delay includes the events that wait behind parked ones. */
-  private void noteDelay(OutboxRow status, Duration limit) {
-    Duration delay = status.delay();
-    String table = status.outbox();
-    if (delay == null) {
-      note(true, table, "the delay is unknown, because no relay reports its progress", "doctor");
-    } else if (delay.compareTo(limit) > 0 && status.parked() > 0) {
-      String waiting = "events have waited for %s, possibly behind the parked ones";
-      note(true, table, waiting.formatted(Times.format(delay)), "parked list" + option(table));
-    } else if (delay.compareTo(limit) > 0) {
-      note(true, table, "the relay is %s behind".formatted(Times.format(delay)), "doctor");
-    }
-  }
-
   private ConsumerRow read(ResultSet row) throws SQLException {
-    note(true, row.getString(1), "records are dead-lettered", "dead-letters list");
+    report.note(true, row.getString(1), "records are dead-lettered", "dead-letters list");
     return new ConsumerRow(row.getString(1), row.getLong(2), row.getTimestamp(3).toInstant());
-  }
-
-  private void note(boolean applies, String subject, String problem, String command) {
-    if (applies) {
-      findings.add(
-          "%s: %s. [Hint: `outboxctl %s%s`]"
-              .formatted(subject, problem.replaceFirst("\\.$", ""), command, schemaOption));
-    }
   }
 }

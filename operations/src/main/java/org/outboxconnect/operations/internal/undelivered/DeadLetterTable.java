@@ -2,14 +2,16 @@ package org.outboxconnect.operations.internal.undelivered;
 
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.storeadmin.DeadLetters;
+import org.outboxconnect.storeadmin.DeadLetters.Count;
+import org.outboxconnect.storeadmin.DeadLetters.DeadLetter;
 
-/** The rows of {@code inbox_parked} that a command selects. */
-final class DeadLetterTable {
+/** The rows of {@code inbox_parked} in PostgreSQL that a command selects. */
+final class DeadLetterTable implements DeadLetters {
 
   /**
    * A record without a valid message ID is known by its position. Moved rows keep 48 bits of it.
@@ -36,18 +38,6 @@ final class DeadLetterTable {
   private final Database database;
   private final @Nullable Object[] selection;
 
-  record DeadLetter(
-      String id,
-      String consumer,
-      String position,
-      @Nullable String key,
-      String reason,
-      int attempts,
-      Instant parkedAt,
-      @Nullable String error) {}
-
-  record Count(String consumer, long records) {}
-
   /** Selects by consumer and IDs, where null is all. Rows that arrive later are never selected. */
   DeadLetterTable(Database database, @Nullable String consumer, @Nullable List<String> ids)
       throws SQLException {
@@ -62,11 +52,14 @@ final class DeadLetterTable {
         new @Nullable Object[] {consumer, consumer, array, array, database.text("SELECT now()")};
   }
 
-  List<DeadLetter> list(long limit) throws SQLException {
+  @Override
+  public List<DeadLetter> list(long limit) {
     String sql =
         "SELECT %s, consumer, %s, message_key, reason, attempts, parked_at, error FROM inbox_parked %s ORDER BY parked_at, record_offset LIMIT %d";
-    return database.query(
-        sql.formatted(ID, POSITION, SELECTED, limit), DeadLetterTable::read, selection);
+    return Database.unchecked(
+        () ->
+            database.query(
+                sql.formatted(ID, POSITION, SELECTED, limit), DeadLetterTable::read, selection));
   }
 
   private static DeadLetter read(ResultSet row) throws SQLException {
@@ -81,11 +74,14 @@ final class DeadLetterTable {
         row.getString(8));
   }
 
-  List<Count> counts() throws SQLException {
-    return database.query(
-        "SELECT consumer, count(*) FROM inbox_parked" + SELECTED + "GROUP BY 1 ORDER BY 1",
-        row -> new Count(row.getString(1), row.getLong(2)),
-        selection);
+  @Override
+  public List<Count> counts() {
+    return Database.unchecked(
+        () ->
+            database.query(
+                "SELECT consumer, count(*) FROM inbox_parked" + SELECTED + "GROUP BY 1 ORDER BY 1",
+                row -> new Count(row.getString(1), row.getLong(2)),
+                selection));
   }
 
   void requireRetryColumn() throws SQLException {
@@ -96,26 +92,30 @@ final class DeadLetterTable {
     }
   }
 
-  /** Asks the consumer to redrive the records, and those that wait for them. */
-  void requestRetry() throws SQLException {
+  @Override
+  public void requestRetry() {
     change("UPDATE inbox_parked SET retry = 'requested'");
   }
 
-  /** Deletes the records, and asks the consumer to redrive those that waited for them. */
-  void discard() throws SQLException {
+  @Override
+  public void discard() {
     change("DELETE FROM inbox_parked");
   }
 
-  private void change(String statement) throws SQLException {
-    database.execute(
-        "WITH changed AS (%s %s RETURNING *) %s".formatted(statement, SELECTED, WAITING),
-        selection);
+  private void change(String statement) {
+    Database.unchecked(
+        () ->
+            database.execute(
+                "WITH changed AS (%s %s RETURNING *) %s".formatted(statement, SELECTED, WAITING),
+                selection));
   }
 
-  /** The number of requests that these consumers have not finished. */
-  long pending(List<Count> consumers) throws SQLException {
-    return database.number(
-        "SELECT count(*) FROM inbox_parked WHERE retry IS NOT NULL AND consumer = ANY (?::text[])",
-        (Object) consumers.stream().map(Count::consumer).toArray(String[]::new));
+  @Override
+  public long pending(List<String> consumers) {
+    return Database.unchecked(
+        () ->
+            database.number(
+                "SELECT count(*) FROM inbox_parked WHERE retry IS NOT NULL AND consumer = ANY (?::text[])",
+                (Object) consumers.toArray(String[]::new)));
   }
 }

@@ -18,8 +18,9 @@ import org.outboxconnect.operations.internal.cli.Progress;
 import org.outboxconnect.operations.internal.cli.Subcommand;
 import org.outboxconnect.operations.internal.cli.Times;
 import org.outboxconnect.operations.internal.server.Kafka;
-import org.outboxconnect.operations.internal.undelivered.DeadLetterTable.Count;
-import org.outboxconnect.operations.internal.undelivered.DeadLetterTable.DeadLetter;
+import org.outboxconnect.storeadmin.DeadLetters;
+import org.outboxconnect.storeadmin.DeadLetters.Count;
+import org.outboxconnect.storeadmin.DeadLetters.DeadLetter;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -48,8 +49,14 @@ public final class DeadLettersCommand {
     @Option(names = "--consumer", paramLabel = "NAME", description = "Only this consumer.")
     private @Nullable String consumer;
 
-    DeadLetterTable select(Context context, @Nullable List<String> ids) throws SQLException {
-      return new DeadLetterTable(context.database(), consumer, ids);
+    DeadLetters select(Context context, @Nullable List<String> ids) throws SQLException {
+      if (!context.hasStore()) {
+        return new DeadLetterTable(context.database(), consumer, ids);
+      } else if (!context.store().inbox().isInstalled()) {
+        throw CommandException.refused(
+            "The database has no inbox", "give --url of the consumer's database");
+      }
+      return context.store().inbox().deadLetters(consumer, ids);
     }
   }
 
@@ -117,12 +124,14 @@ public final class DeadLettersCommand {
     @Mixin private Selection selection = new Selection();
     @Mixin ChangeOptions change = new ChangeOptions();
 
-    DeadLetterTable select(Context context, Plan plan) throws SQLException {
-      DeadLetterTable table = select(context, selection.isAll() ? null : selection.ids());
-      table.requireRetryColumn();
+    DeadLetters select(Context context, Plan plan) throws SQLException {
+      DeadLetters table = select(context, selection.isAll() ? null : selection.ids());
+      if (table instanceof DeadLetterTable postgres) {
+        postgres.requireRetryColumn();
+      }
       if (!selection.isAll()) {
         selection.warnOfMissing(
-            table.list(Long.MAX_VALUE).stream().map(DeadLetter::id).toList(), STATE, plan);
+            table.list(Integer.MAX_VALUE).stream().map(DeadLetter::id).toList(), STATE, plan);
       }
       return table;
     }
@@ -151,7 +160,7 @@ public final class DeadLettersCommand {
     protected ExitCode run(Context context) throws Exception {
       Duration patience = Times.duration("--wait", wait);
       Plan plan = new Plan(context);
-      DeadLetterTable table = select(context, plan);
+      DeadLetters table = select(context, plan);
       List<Count> counts = table.counts();
       if (!counts.isEmpty()) {
         plan.step("Request a retry of " + describe(counts), table::requestRetry);
@@ -177,15 +186,16 @@ public final class DeadLettersCommand {
     }
 
     private static boolean awaitConsumers(
-        Output output, DeadLetterTable table, List<Count> counts, Duration patience)
-        throws SQLException, InterruptedException {
+        Output output, DeadLetters table, List<Count> counts, Duration patience)
+        throws InterruptedException {
+      List<String> consumers = counts.stream().map(Count::consumer).toList();
       long deadline = System.nanoTime() + patience.toNanos();
-      long pending = table.pending(counts);
+      long pending = table.pending(consumers);
       try (Progress progress = output.progress("Retrying", pending)) {
         while (pending > 0 && System.nanoTime() - deadline < 0) {
           Thread.sleep(200);
           long before = pending;
-          pending = table.pending(counts);
+          pending = table.pending(consumers);
           progress.advance(before - pending);
         }
       }
@@ -201,7 +211,7 @@ public final class DeadLettersCommand {
     @Override
     protected ExitCode run(Context context) throws Exception {
       Plan plan = new Plan(context);
-      DeadLetterTable table = select(context, plan);
+      DeadLetters table = select(context, plan);
       List<Count> counts = table.counts();
       if (counts.size() > 1) {
         throw CommandException.usage(

@@ -1,12 +1,10 @@
 package org.outboxconnect.operations.internal.undelivered;
 
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
+import java.util.Optional;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.ChangeOptions;
 import org.outboxconnect.operations.internal.cli.Context;
@@ -14,9 +12,12 @@ import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.cli.Subcommand;
 import org.outboxconnect.operations.internal.server.Database;
-import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.OutboxOption;
 import org.outboxconnect.relay.internal.header.HeaderSet;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.ParkedEvents;
+import org.outboxconnect.storeadmin.ParkedEvents.Content;
+import org.outboxconnect.storeadmin.ParkedEvents.Parked;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -33,58 +34,16 @@ import picocli.CommandLine.Mixin;
     })
 public final class ParkedCommand {
 
-  /** Only columns that outbox_housekeeper may read. */
-  private static final String PARKED =
-      """
-      SELECT event_id, reason, attempts, first_at, last_at FROM %s
-      WHERE state = 'parked' AND (?::text[] IS NULL OR event_id::text = ANY (?::text[])) ORDER BY first_at, event_id LIMIT ?
-      """;
-
-  private static final String EVENT =
-      """
-      SELECT aggregate_type, aggregate_id, event_type, created_at,
-        CASE headers ->> '__connect.outbox.payload' WHEN 'bytes' THEN octet_length(rtrim(payload #>> '{}', '=')) * 3 / 4
-          WHEN 'tombstone' THEN 0 ELSE octet_length(payload::text) END,
-        (SELECT count(*) FROM %1$s AS later WHERE published_at IS NULL AND position > event.position
-           AND (aggregate_type, aggregate_id) = (event.aggregate_type, event.aggregate_id))
-      FROM %1$s AS event WHERE id = ?::uuid
-      """;
-
   private ParkedCommand() {}
 
-  record Parked(
-      String id, String outbox, String reason, int attempts, Instant firstAt, Instant lastAt) {}
-
-  record Event(
-      String aggregateType,
-      String aggregateId,
-      String eventType,
-      Instant createdAt,
-      long payloadBytes,
-      long laterEventsWaiting) {}
-
-  private static List<Parked> find(
-      Database database, List<Outbox> outboxes, String @Nullable [] ids, long limit)
-      throws SQLException {
-    List<Parked> found = new ArrayList<>();
-    for (Outbox outbox : outboxes) {
-      String table = database.text("SELECT outbox_parked_table(?::regclass)", outbox.table());
-      if (table != null) {
-        found.addAll(
-            database.query(PARKED.formatted(table), row -> read(outbox, row), ids, ids, limit));
-      }
+  private static List<ParkedEvents> of(Context context, OutboxOption outboxes) throws SQLException {
+    if (context.hasStore()) {
+      return outboxes.all(context.store()).stream().map(OutboxAdmin::parked).toList();
     }
-    return found;
-  }
-
-  private static Parked read(Outbox outbox, ResultSet row) throws SQLException {
-    return new Parked(
-        row.getString(1),
-        outbox.table(),
-        row.getString(2),
-        row.getInt(3),
-        row.getTimestamp(4).toInstant(),
-        row.getTimestamp(5).toInstant());
+    Database database = context.database();
+    return outboxes.all(database).stream()
+        .<ParkedEvents>map(outbox -> new PostgresParkedEvents(database, outbox.table()))
+        .toList();
   }
 
   @Command(name = "list", description = "List the parked events, oldest first.")
@@ -94,8 +53,10 @@ public final class ParkedCommand {
 
     @Override
     protected ExitCode run(Context context) throws SQLException {
-      Database database = context.database();
-      List<Parked> parked = find(database, outboxes.all(database), null, listing.fetchSize());
+      List<Parked> parked =
+          of(context, outboxes).stream()
+              .flatMap(events -> events.list(null, listing.fetchSize()).stream())
+              .toList();
       return listing.print(context.output(), "parked", parked, "No events are parked.");
     }
   }
@@ -107,62 +68,50 @@ public final class ParkedCommand {
 
     @Override
     protected ExitCode run(Context context) throws SQLException {
-      Database database = context.database();
-      Parked parked =
-          one.first(find(database, outboxes.all(database), new String[] {one.id()}, 1), "parked");
-      context.output().details("parked", parked);
-      database
-          .query(EVENT.formatted(parked.outbox()), Show::read, parked.id())
-          .forEach(event -> context.output().details("event", event));
-      String content =
-          "SELECT %s::text FROM "
-              + parked.outbox().replace("%", "%%")
-              + " WHERE ? AND id = ?::uuid";
-      String headers = database.text(content.formatted("headers"), one.withPayload(), parked.id());
-      String payload = database.text(content.formatted("payload"), one.withPayload(), parked.id());
-      one.print(context.output(), headers, Value.stored(HeaderSet.formatOf(headers), payload));
+      List<String> id = List.of(one.id());
+      ParkedEvents events =
+          one.first(
+              of(context, outboxes).stream().filter(each -> !each.list(id, 1).isEmpty()).toList(),
+              "parked");
+      context.output().details("parked", one.first(events.list(id, 1), "parked"));
+      events.describe(one.id()).ifPresent(event -> context.output().details("event", event));
+      Content content =
+          (one.withPayload() ? events.content(one.id()) : Optional.<Content>empty())
+              .orElse(new Content(null, null));
+      one.print(
+          context.output(),
+          content.headers(),
+          Value.stored(HeaderSet.formatOf(content.headers()), content.payload()));
       return ExitCode.OK;
-    }
-
-    private static Event read(ResultSet row) throws SQLException {
-      return new Event(
-          row.getString(1),
-          row.getString(2),
-          row.getString(3),
-          row.getTimestamp(4).toInstant(),
-          row.getLong(5),
-          row.getLong(6));
     }
   }
 
-  /** Calls one SQL function for the selected events of each outbox. */
+  /** Changes the selected events of each outbox. */
   abstract static class Change extends Subcommand {
     @Mixin private Selection selection = new Selection();
     @Mixin private OutboxOption outboxes = new OutboxOption();
     @Mixin private ChangeOptions change = new ChangeOptions();
 
-    boolean apply(Context context, String verb, String function, @Nullable String warning)
+    boolean apply(
+        Context context,
+        String verb,
+        BiConsumer<ParkedEvents, List<String>> action,
+        @Nullable String warning)
         throws Exception {
-      String[] ids = selection.isAll() ? null : selection.ids().toArray(String[]::new);
-      Database database = context.database();
-      List<Parked> parked = find(database, outboxes.all(database), ids, Long.MAX_VALUE);
+      List<String> wanted = selection.isAll() ? null : selection.ids();
       Plan plan = new Plan(context);
-      selection.warnOfMissing(parked.stream().map(Parked::id).toList(), "parked", plan);
-      parked.stream()
-          .collect(
-              Collectors.groupingBy(
-                  Parked::outbox,
-                  TreeMap::new,
-                  Collectors.mapping(Parked::id, Collectors.toList())))
-          .forEach(
-              (table, events) ->
-                  plan.step(
-                      "%s %d parked event(s) of %s".formatted(verb, events.size(), table),
-                      () ->
-                          database.execute(
-                              "SELECT %s(?::uuid[], ?::regclass)".formatted(function),
-                              events.toArray(String[]::new),
-                              table)));
+      List<String> found = new ArrayList<>();
+      for (ParkedEvents events : of(context, outboxes)) {
+        List<Parked> parked = events.list(wanted, Integer.MAX_VALUE);
+        List<String> ids = parked.stream().map(Parked::id).toList();
+        found.addAll(ids);
+        if (!ids.isEmpty()) {
+          plan.step(
+              "%s %d parked event(s) of %s".formatted(verb, ids.size(), parked.get(0).outbox()),
+              () -> action.accept(events, ids));
+        }
+      }
+      selection.warnOfMissing(found, "parked", plan);
       if (warning != null && !plan.isEmpty()) {
         plan.warn(warning);
       }
@@ -176,7 +125,7 @@ public final class ParkedCommand {
   static final class Retry extends Change {
     @Override
     protected ExitCode run(Context context) throws Exception {
-      if (apply(context, "Release", "outbox_release", null)) {
+      if (apply(context, "Release", ParkedEvents::release, null)) {
         context.output().message("The relay retries them now, and parks those that fail again.");
       }
       return ExitCode.OK;
@@ -191,7 +140,10 @@ public final class ParkedCommand {
     @Override
     protected ExitCode run(Context context) throws Exception {
       if (apply(
-          context, "Discard", "outbox_discard", "No consumer will ever receive these events.")) {
+          context,
+          "Discard",
+          ParkedEvents::discard,
+          "No consumer will receive these events, unless a replay sends them.")) {
         context.output().message("Discarded.");
       }
       return ExitCode.OK;

@@ -79,6 +79,7 @@ public final class RelayLoop implements AutoCloseable {
       if (!(e instanceof StoreException failure
           && failure.kind() == StoreException.Kind.TRANSIENT)) {
         loop.sender.close();
+        store.close();
         throw new IllegalStateException("Cannot relay %s: %s".formatted(store, e.getMessage()), e);
       }
       loop.note(failure);
@@ -126,6 +127,7 @@ public final class RelayLoop implements AutoCloseable {
       sender.close(); // before another instance gets the buckets
       closeEngine();
       reports.execute(store::writeErrors);
+      reports.execute(store::close);
       reports.shutdown();
       LOG.info("Instance {} has stopped relaying {}", instance, store);
     }

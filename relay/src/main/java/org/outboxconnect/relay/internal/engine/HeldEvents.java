@@ -262,7 +262,7 @@ public final class HeldEvents {
     save(one, reason);
     listener.onParked();
     LOG.warn(
-        "Parked {}, reason [{}]: {}. {} [Hint: fix the cause, then run outboxctl parked retry --outbox {} {} as a member of outbox_housekeeper; parked discard drops the event]",
+        "Parked {}, reason [{}]: {}. {} [Hint: fix the cause, then run outboxctl parked retry --outbox {} {} with the database's --url; parked discard drops the event]",
         one.event,
         reason,
         details,

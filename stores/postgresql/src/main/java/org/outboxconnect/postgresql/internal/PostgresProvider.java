@@ -1,11 +1,14 @@
 package org.outboxconnect.postgresql.internal;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.store.OutboxStore;
+import org.outboxconnect.relay.store.StoreException;
 import org.outboxconnect.relay.store.StoreProvider;
 import org.outboxconnect.relay.store.StoreSettings;
 
@@ -32,15 +35,19 @@ public final class PostgresProvider implements StoreProvider {
 
   @Override
   public Optional<OutboxStore> forDataSource(
-      DataSource dataSource, String instance, StoreSettings settings) {
+      DataSource dataSource, String instance, StoreSettings settings) throws StoreException {
     Optional<Supplier<UrlEndpoint.Login>> login =
         hasHikari() ? HikariLogin.of(dataSource) : Optional.empty();
-    return Optional.of(
-        store(
-            login.isPresent()
-                ? new UrlEndpoint(login.get(), instance)
-                : new PoolEndpoint(dataSource, instance),
-            settings));
+    if (login.isPresent()) {
+      return Optional.of(store(new UrlEndpoint(login.get(), instance), settings));
+    }
+    try (Connection connection = dataSource.getConnection()) {
+      return "PostgreSQL".equals(connection.getMetaData().getDatabaseProductName())
+          ? Optional.of(store(new PoolEndpoint(dataSource, instance), settings))
+          : Optional.empty();
+    } catch (SQLException e) {
+      throw Problem.failureOf(e);
+    }
   }
 
   private static boolean hasHikari() {

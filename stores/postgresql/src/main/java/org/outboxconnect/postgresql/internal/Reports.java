@@ -7,7 +7,6 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,7 +19,6 @@ public final class Reports {
 
   private static final Logger LOG = LoggerFactory.getLogger(Reports.class);
   private static final int NETWORK_TIMEOUT_MILLIS = 10_000;
-  private static final long LAST_REPORT_MILLIS = 1_000;
 
   /** The key for the task's own outbox, or for all outboxes of its slot. */
   private static final String OWN = "";
@@ -67,7 +65,6 @@ public final class Reports {
   private final Connections connections;
   private final @Nullable String slot;
   private final Map<String, Counts> pending = new ConcurrentHashMap<>();
-  private final AtomicLong refusals = new AtomicLong();
   private volatile long outbox;
   private boolean isFailing;
 
@@ -95,36 +92,10 @@ public final class Reports {
     pending.merge(OWN, new Counts(1, cause, 0), Counts::plus);
   }
 
-  /** Counts a publish error that the producer's metrics may also contain. */
-  public void refusal(String cause) {
-    refusals.incrementAndGet();
-    error(cause);
-  }
-
-  /** How many of those it has counted. */
-  public long refusals() {
-    return refusals.get();
-  }
-
   /** Counts an event of the table {@code schema.table}, or of an unknown one. */
   public void quarantined(@Nullable String table) {
     String key = table == null || pending.size() > MAX_NAMES ? OWN : table;
     pending.merge(key, new Counts(0, "", 1), Counts::plus);
-  }
-
-  /** Waits only briefly, because Connect is stopping the task. */
-  public void writeLast() {
-    if (pending.isEmpty()) {
-      return;
-    }
-    Thread writer = new Thread(this::write, "outbox-reports");
-    writer.setDaemon(true);
-    writer.start();
-    try {
-      writer.join(LAST_REPORT_MILLIS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
   }
 
   /** Never throws. What cannot be written stays for the next call. */

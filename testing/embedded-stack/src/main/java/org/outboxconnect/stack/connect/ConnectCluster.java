@@ -144,6 +144,7 @@ public final class ConnectCluster implements AutoCloseable {
   public static final class Builder {
 
     private final List<Path> archives = new ArrayList<>();
+    private final List<Path> jars = new ArrayList<>();
     private final List<Path> folders = new ArrayList<>();
     private final Map<String, String> settings = new LinkedHashMap<>();
     private final Map<String, String> environment = new LinkedHashMap<>();
@@ -172,6 +173,12 @@ public final class ConnectCluster implements AutoCloseable {
     /** Unpacks a zip or tar.gz with one top folder into the folder that is plugin.path. */
     public Builder pluginArchive(Path archive) {
       archives.add(archive);
+      return this;
+    }
+
+    /** Copies a jar, such as a JDBC driver, into the folder of each archive. */
+    public Builder pluginJar(Path jar) {
+      jars.add(jar);
       return this;
     }
 
@@ -265,6 +272,7 @@ public final class ConnectCluster implements AutoCloseable {
     private WorkerPlan plan(WorkFolder folder, String bootstrapServers) {
       PluginFolder plugins = new PluginFolder(folder);
       archives.forEach(plugins::unpack);
+      jars.forEach(plugins::addToEach);
       List<String> pluginPath = new ArrayList<>(List.of(plugins.path().toString()));
       folders.forEach(more -> pluginPath.add(more.toAbsolutePath().toString()));
       WorkerSettings workerSettings =

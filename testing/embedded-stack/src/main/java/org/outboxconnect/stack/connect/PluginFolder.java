@@ -62,6 +62,16 @@ final class PluginFolder {
     }
   }
 
+  void addToEach(Path jar) {
+    try {
+      for (Path plugin : children()) {
+        Files.copy(jar, plugin.resolve(jar.getFileName()));
+      }
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
+
   private void unzip(Path archive) {
     try (ZipFile zip = new ZipFile(archive.toFile())) {
       Enumeration<? extends ZipEntry> entries = zip.entries();

@@ -69,7 +69,8 @@ public final class CdcRoad implements BeforeAllCallback, AfterAllCallback, TestW
     this.shares = false;
   }
 
-  private static EmbeddedStackBuilder defaults() {
+  /** A worker with the packaged archive and properties. */
+  public static EmbeddedStackBuilder defaults() {
     return EmbeddedStack.builder()
         .pluginArchive(archive())
         .workerProperties(workerLines())

@@ -4,6 +4,7 @@ import java.net.ConnectException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import org.outboxconnect.sql.SqlMigrator;
 
 /** The ways in which a handler fails. */
 enum Failure {
@@ -19,10 +20,10 @@ enum Failure {
   /** When the effect is written already, and has to go again. */
   THROWN_AFTER_THE_EFFECT(false, null),
 
-  SQL_ERROR(false, "SELECT 1 / 0"),
+  SQL_ERROR(false, "SELECT absent"),
 
   /** The handler returns as if nothing were wrong; the transaction is aborted. */
-  SWALLOWED_SQL_ERROR(false, "SELECT 1 / 0"),
+  SWALLOWED_SQL_ERROR(false, "SELECT absent"),
 
   /** Another transaction was first: no attempt of the record. */
   CONFLICT(false, "DO 'BEGIN RAISE SQLSTATE ''40001''; END'");
@@ -40,6 +41,16 @@ enum Failure {
     return beforeEffect;
   }
 
+  /**
+   * There, a swallowed error matters only if it has rolled back the transaction, as a deadlock
+   * does.
+   */
+  private String onMySql() {
+    return this == CONFLICT
+        ? "SIGNAL SQLSTATE '40001'"
+        : this == SWALLOWED_SQL_ERROR ? "ROLLBACK" : sql;
+  }
+
   void happen(Connection connection) throws SQLException {
     if (this == REJECTED) {
       throw new IllegalArgumentException(name());
@@ -49,7 +60,7 @@ enum Failure {
       throw new IllegalStateException(name());
     }
     try (Statement statement = connection.createStatement()) {
-      statement.execute(sql);
+      statement.execute(SqlMigrator.supports(connection) ? onMySql() : sql);
     } catch (SQLException failed) {
       if (this != SWALLOWED_SQL_ERROR) {
         throw failed;

@@ -3,19 +3,18 @@ package org.outboxconnect.it.inbox;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToIntFunction;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.outboxconnect.testing.RequiredTool;
 
 /**
  * Consumers with an inbox under repeats, failures, rebalances and SIGKILL, each after a plan of its
@@ -29,31 +28,31 @@ class InboxModelIT {
   private static final int CONTROLS = 2;
   private static final Path LOGS = Path.of("target", "inbox-logs");
 
-  private static InboxStack stack;
-
-  @BeforeAll
-  static void start() throws SQLException {
-    stack = new InboxStack();
-  }
-
-  @AfterAll
-  static void stop() {
-    stack.close();
-  }
+  @AutoClose private InboxStack stack;
 
   @Test
   @Tag("soak")
   void should_have_each_effect_once_and_in_order_in_50_plans() throws Exception {
+    stack = new InboxStack(false);
     run("ci", 1, 50);
   }
 
   @Test
   @Tag("soak")
+  @RequiredTool("mysqld")
+  void should_have_each_effect_once_and_in_order_in_50_plans_on_mysql() throws Exception {
+    stack = new InboxStack(true);
+    run("mysql", 1, 50);
+  }
+
+  @Test
+  @Tag("soak")
   void should_have_each_effect_once_and_in_order_in_500_plans() throws Exception {
+    stack = new InboxStack(false);
     run("soak", 1001, 500);
   }
 
-  private static void run(String name, long first, int number) throws Exception {
+  private void run(String name, long first, int number) throws Exception {
     long begin = System.nanoTime();
     List<Long> seeds = seeds(first, number);
     List<Proof> proofs = runInWaves(name, seeds);
@@ -75,7 +74,7 @@ class InboxModelIT {
         .anyMatch(proof -> proof.overtaken() > 0);
   }
 
-  private static List<Proof> runInWaves(String name, List<Long> seeds) throws Exception {
+  private List<Proof> runInWaves(String name, List<Long> seeds) throws Exception {
     List<Proof> proofs = new ArrayList<>();
     try {
       for (int from = 0; from < seeds.size(); from += WAVE) {

@@ -9,32 +9,52 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
+import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.ChildProcess;
 import org.outboxconnect.stack.process.JavaCommand;
 import org.outboxconnect.stack.process.WorkFolder;
+import org.outboxconnect.stack.sql.SqlDatabaseServer;
+import org.outboxconnect.stack.sql.SqlProduct;
 
 /** Database and broker for consumers, and the processes in which they live. */
+@SuppressWarnings("try") // close may throw anything
 final class InboxStack implements AutoCloseable {
 
   private static final int HEAP_MEGABYTES = 768;
 
   private final WorkFolder folder = WorkFolder.create();
-  private final PostgresServer postgres;
+  private final AutoCloseable server;
+  private final String databaseUrl;
   private final KafkaBroker broker;
   private final Topics topics;
   private final HikariDataSource pool;
   private final List<ChildProcess> processes = new CopyOnWriteArrayList<>();
 
-  InboxStack() throws SQLException {
-    postgres =
-        PostgresServer.builder()
-            .setting("max_connections", "500")
-            // It is the consumers that are killed: what they commit need not be on the disk.
-            .setting("synchronous_commit", "off")
-            .start(folder);
+  InboxStack(boolean onMySql) throws SQLException {
+    // It is the consumers that are killed: what they commit need not be on the disk.
+    if (onMySql) {
+      SqlDatabaseServer mysql =
+          SqlDatabaseServer.start(
+              SqlProduct.MYSQL,
+              "--max-connections=500",
+              "--innodb-flush-log-at-trx-commit=2",
+              "--skip-log-bin");
+      server = mysql;
+      mysql.createDatabase("model");
+      databaseUrl =
+          withLogin(mysql.jdbcUrl("model"), SqlDatabaseServer.USER, SqlDatabaseServer.PASSWORD);
+    } else {
+      PostgresServer postgres =
+          PostgresServer.builder()
+              .setting("max_connections", "500")
+              .setting("synchronous_commit", "off")
+              .start(folder);
+      server = postgres;
+      databaseUrl = withLogin(postgres.jdbcUrl(), postgres.user(), postgres.password());
+    }
     broker =
         KafkaBroker.builder()
             .setting("group.min.session.timeout.ms", "500")
@@ -45,11 +65,11 @@ final class InboxStack implements AutoCloseable {
             .heapMegabytes(HEAP_MEGABYTES)
             .start(folder);
     topics = new Topics(broker.bootstrapServers());
-    try (Connection connection = postgres.connect()) {
-      SchemaScripts.INBOX.apply(connection);
+    pool = ConsumerProcess.pool(databaseUrl);
+    SchemaMigrator.migrate(pool, SchemaScripts.INBOX, null);
+    try (Connection connection = pool.getConnection()) {
       Journal.createTables(connection);
     }
-    pool = ConsumerProcess.pool(databaseUrl());
   }
 
   String bootstrapServers() {
@@ -60,9 +80,8 @@ final class InboxStack implements AutoCloseable {
     return pool;
   }
 
-  private String databaseUrl() {
-    return "%s?user=%s&password=%s"
-        .formatted(postgres.jdbcUrl(), postgres.user(), postgres.password());
+  private static String withLogin(String url, String user, String password) {
+    return "%s?user=%s&password=%s".formatted(url, user, password);
   }
 
   Topics topics() {
@@ -77,7 +96,7 @@ final class InboxStack implements AutoCloseable {
   ChildProcess startConsumers(String process, boolean stopsAtGates, List<String> names) {
     List<String> arguments = new ArrayList<>();
     arguments.add(bootstrapServers());
-    arguments.add(databaseUrl());
+    arguments.add(databaseUrl);
     arguments.add(Boolean.toString(stopsAtGates));
     arguments.addAll(names);
     JavaCommand java =
@@ -100,12 +119,12 @@ final class InboxStack implements AutoCloseable {
   }
 
   @Override
-  public void close() {
+  public void close() throws Exception {
     processes.forEach(ChildProcess::close);
     pool.close();
     topics.close();
     broker.close();
-    postgres.close();
+    server.close();
     folder.close();
   }
 }

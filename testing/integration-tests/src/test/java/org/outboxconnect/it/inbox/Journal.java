@@ -10,9 +10,11 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import javax.sql.DataSource;
+import org.outboxconnect.sql.SqlMigrator;
 
 /**
  * What consumers leave in the database: effects, in a table that keeps every double one, and what
@@ -46,11 +48,13 @@ final class Journal {
   static void createTables(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement()) {
       statement.execute(
-          "CREATE TABLE effect (number bigint GENERATED ALWAYS AS IDENTITY, consumer text,"
-              + " event_id uuid, by_redrive boolean)");
-      statement.execute("CREATE INDEX ON effect (consumer)");
-      statement.execute("CREATE TABLE journal (consumer text, entry text, event_id uuid)");
-      statement.execute("CREATE INDEX ON journal (consumer text_pattern_ops)");
+          "CREATE TABLE effect (number serial, consumer varchar(200), event_id varchar(36), by_redrive boolean)");
+      statement.execute("CREATE INDEX effect_consumer ON effect (consumer)");
+      statement.execute(
+          "CREATE TABLE journal (consumer varchar(200), entry text, event_id varchar(36))");
+      statement.execute(
+          "CREATE INDEX journal_consumer ON journal (consumer%s)"
+              .formatted(SqlMigrator.supports(connection) ? "" : " text_pattern_ops"));
     }
   }
 
@@ -59,7 +63,7 @@ final class Journal {
       throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(EFFECT)) {
       statement.setString(1, consumer);
-      statement.setObject(2, event);
+      statement.setString(2, event.toString());
       statement.setBoolean(3, byRedrive);
       statement.executeUpdate();
     }
@@ -71,7 +75,7 @@ final class Journal {
         PreparedStatement statement = connection.prepareStatement(NOTE)) {
       statement.setString(1, consumer);
       statement.setString(2, entry.name());
-      statement.setObject(3, event);
+      statement.setString(3, Objects.toString(event, null));
       statement.executeUpdate();
     } catch (SQLException e) {
       throw new IllegalStateException(e);
@@ -100,7 +104,7 @@ final class Journal {
         consumer,
         row -> {
           if (row.getString(2).equals(entry.name())) {
-            events.add(row.getObject(1, UUID.class));
+            events.add(row.getString(1) == null ? null : UUID.fromString(row.getString(1)));
           }
         });
     return events;
@@ -111,7 +115,7 @@ final class Journal {
     query(
         "SELECT event_id, by_redrive FROM effect WHERE consumer = ? ORDER BY number",
         consumer,
-        row -> effects.add(new Effect(row.getObject(1, UUID.class), row.getBoolean(2))));
+        row -> effects.add(new Effect(UUID.fromString(row.getString(1)), row.getBoolean(2))));
     return effects;
   }
 

@@ -30,7 +30,7 @@ import org.outboxconnect.storecontract.TestEvent;
 
 /** An outbox in a database of its own, which relays reach through a proxy each. */
 @SuppressWarnings("try")
-final class PostgresOutbox implements OutboxUnderTest {
+public final class PostgresOutbox implements OutboxUnderTest {
 
   private static final AtomicInteger NUMBER = new AtomicInteger();
   private static final String OWNERS =
@@ -115,21 +115,7 @@ final class PostgresOutbox implements OutboxUnderTest {
     return new Transaction() {
       @Override
       public void append(TestEvent event) throws SQLException {
-        OutboxEvent.Builder builder =
-            OutboxEvent.builder()
-                .id(event.id())
-                .aggregateType(event.aggregateType())
-                .aggregateId(event.aggregateId())
-                .eventType(TestEvent.EVENT_TYPE)
-                .headers(event.headers());
-        if (event.value() == null) {
-          builder.tombstone();
-        } else if (event.isJson()) {
-          builder.payloadJson(new String(event.value(), StandardCharsets.UTF_8));
-        } else {
-          builder.payloadBytes(event.value(), TestEvent.CONTENT_TYPE);
-        }
-        writer.append(connection, builder.build());
+        writer.append(connection, eventOf(event));
       }
 
       @Override
@@ -240,5 +226,24 @@ final class PostgresOutbox implements OutboxUnderTest {
   @Override
   public void close() {
     pool.close();
+  }
+
+  /** The same event for the writer. */
+  public static OutboxEvent eventOf(TestEvent event) {
+    OutboxEvent.Builder builder =
+        OutboxEvent.builder()
+            .id(event.id())
+            .aggregateType(event.aggregateType())
+            .aggregateId(event.aggregateId())
+            .eventType(TestEvent.EVENT_TYPE)
+            .headers(event.headers());
+    if (event.value() == null) {
+      builder.tombstone();
+    } else if (event.isJson()) {
+      builder.payloadJson(new String(event.value(), StandardCharsets.UTF_8));
+    } else {
+      builder.payloadBytes(event.value(), TestEvent.CONTENT_TYPE);
+    }
+    return builder.build();
   }
 }

@@ -65,6 +65,7 @@ public final class Servers {
     all.put("spring.main.web-application-type", "none");
     all.put("spring.main.banner-mode", "off");
     all.put("spring.main.register-shutdown-hook", false);
+    all.put("spring.datasource.embedded-database-connection", "none");
     all.put("spring.flyway.enabled", false);
     all.put("spring.liquibase.enabled", false);
     all.put("spring.jpa.open-in-view", false);

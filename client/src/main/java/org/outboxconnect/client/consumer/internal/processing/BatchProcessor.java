@@ -44,9 +44,9 @@ final class BatchProcessor {
     this.database = database;
     this.topic = topic;
     this.stop = stop;
-    this.tables = ConsumerTables.of(settings.name(), settings.schema(), settings.keyPolicy());
+    this.tables = new ConsumerTables(settings.name(), settings.schema(), settings.keyPolicy());
     this.processor = new RecordProcessor(settings, database, tables, topic, outages, stop);
-    this.retries = new RequestedRetries(settings, database, tables.retries(), stop);
+    this.retries = new RequestedRetries(settings, database, tables, stop);
   }
 
   /** A batch's records, and what the tables held about them when it began. */
@@ -102,16 +102,18 @@ final class BatchProcessor {
   }
 
   private void cancel(Batch batch) {
-    database.execute(connection -> tables.progress().cancel(connection, batch.ranges().keySet()));
+    database.execute(
+        connection -> tables.on(connection).progress().cancel(connection, batch.ranges().keySet()));
   }
 
   private Begun begin(Connection connection, Batch batch, List<Received> records)
       throws SQLException {
-    List<Progress> previous = tables.progress().begin(connection, batch.assignedRanges(), records);
+    List<Progress> previous =
+        tables.on(connection).progress().begin(connection, batch.assignedRanges(), records);
     requireCheckpoints(connection, batch, previous);
     ParkedRecords parked =
         !records.isEmpty() && previous.stream().anyMatch(Progress::anyParked)
-            ? tables.parked().find(connection, records, batch.ranges())
+            ? tables.on(connection).parked().find(connection, records, batch.ranges())
             : new ParkedRecords(settings.keyPolicy());
     Begun begun = new Begun(batch, records, previous, parked);
     if (records.isEmpty() || begun.hasDeadLetters()) { // otherwise the first insert checks it
@@ -137,6 +139,7 @@ final class BatchProcessor {
           && !(row.run() == null
               && mirrored != null
               && tables
+                  .on(connection)
                   .progress()
                   .hasReachedUnderOtherName(connection, row.partition(), mirrored))) {
         behind.add(row);
@@ -223,7 +226,8 @@ final class BatchProcessor {
       } catch (Outages.Postponed outage) {
         postponed.add(record.partition());
         database.execute(
-            connection -> tables.progress().cancel(connection, Set.of(record.partition())));
+            connection ->
+                tables.on(connection).progress().cancel(connection, Set.of(record.partition())));
       }
     }
   }
@@ -244,7 +248,8 @@ final class BatchProcessor {
   }
 
   private Database.Write finish(Batch batch, Map<TopicPartition, Long> ends) {
-    return connection -> tables.progress().finish(connection, ends, batch::checkpoint);
+    return connection ->
+        tables.on(connection).progress().finish(connection, ends, batch::checkpoint);
   }
 
   private static final class NotReleased extends Stopped {

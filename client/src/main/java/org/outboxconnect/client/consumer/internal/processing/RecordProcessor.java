@@ -156,7 +156,8 @@ final class RecordProcessor {
     }
     int crashes = counting == Counting.INCLUDING_LAST_CRASH ? policy.attemptsForCrash() : 0;
     RetryState stored =
-        database.query(connection -> tables.attempts().start(connection, record, crashes));
+        database.query(
+            connection -> tables.on(connection).attempts().start(connection, record, crashes));
     try {
       if (policy.decide(record, parked, stored) instanceof RetryPolicy.Reject reject) {
         parked.add(record); // earlier processes have used up its attempts
@@ -165,12 +166,13 @@ final class RecordProcessor {
         applyOrPostpone(
             record,
             connection -> {
-              tables.attempts().delete(connection, List.of(record));
+              tables.on(connection).attempts().delete(connection, List.of(record));
               finish.on(connection);
             });
       }
     } catch (Stopped | InboxConsumerException notAnAttempt) {
-      database.execute(connection -> tables.attempts().cancel(connection, record, stored));
+      database.execute(
+          connection -> tables.on(connection).attempts().cancel(connection, record, stored));
       throw notAnAttempt;
     }
   }
@@ -180,7 +182,11 @@ final class RecordProcessor {
     Throwable reason = failure.reason();
     RetryState state =
         database.query(
-            connection -> tables.attempts().fail(connection, record, Failures.describe(reason)));
+            connection ->
+                tables
+                    .on(connection)
+                    .attempts()
+                    .fail(connection, record, Failures.describe(reason)));
     LOG.log(
         Level.WARNING,
         "%s failed at attempt %d of %d: %s%s"
@@ -233,7 +239,10 @@ final class RecordProcessor {
                 int count = effects.apply(connection, accepted, beforeHandler);
                 boolean finishes =
                     !scope.isSet()
-                        || tables.progress().isVisible(connection, accepted.get(0).partition());
+                        || tables
+                            .on(connection)
+                            .progress()
+                            .isVisible(connection, accepted.get(0).partition());
                 (finishes ? finish : (Database.Write) Durability::require).on(connection);
                 return new Applied(count, finishes);
               });
@@ -258,8 +267,11 @@ final class RecordProcessor {
     topic.send(letters);
     database.execute(
         connection -> {
-          tables.parked().insert(connection, letters);
-          tables.attempts().delete(connection, letters.stream().map(DeadLetter::record).toList());
+          tables.on(connection).parked().insert(connection, letters);
+          tables
+              .on(connection)
+              .attempts()
+              .delete(connection, letters.stream().map(DeadLetter::record).toList());
           makeDurable.on(connection);
         });
     for (DeadLetter letter : letters) {

@@ -35,7 +35,7 @@ public final class Redrive {
   private final Database database;
   private final Effects effects;
   private final Unhandled unhandled;
-  private final ParkedTable parked;
+  private final ConsumerTables tables;
   private final Set<Identity> failed = new HashSet<>();
   private final Set<Identity> waiting = new HashSet<>();
   private int applied;
@@ -51,13 +51,14 @@ public final class Redrive {
     this.database = database;
     effects = new Effects(settings, database.clock()::handle);
     unhandled = new Unhandled(settings);
-    parked = ConsumerTables.of(settings.name(), settings.schema(), settings.keyPolicy()).parked();
+    tables = new ConsumerTables(settings.name(), settings.schema(), settings.keyPolicy());
   }
 
   /** Reads the topic again for as long as that applies more records. */
   public RedriveResult run() {
     try {
-      return run(record -> true, () -> database.query(parked::count));
+      return run(
+          record -> true, () -> database.query(connection -> parked(connection).count(connection)));
     } catch (Stopped interrupted) {
       throw new InboxConsumerException("The redrive was interrupted", interrupted);
     }
@@ -114,7 +115,7 @@ public final class Redrive {
 
   private Outcome apply(Received record) throws HandlerFailure {
     if (!(record instanceof Received.WithMessage readable)) {
-      if (database.query(connection -> parked.lock(connection, record)).isPresent()) {
+      if (database.query(connection -> parked(connection).lock(connection, record)).isPresent()) {
         failed.add(Identity.of(record));
       }
       return Outcome.SKIPPED;
@@ -130,7 +131,7 @@ public final class Redrive {
                     return Outcome.SKIPPED;
                   }
                   Outcome result = effect(connection, accepted);
-                  parked.delete(connection, row.get());
+                  parked(connection).delete(connection, row.get());
                   return result;
                 })
             : applyInContext(record, accepted);
@@ -153,9 +154,9 @@ public final class Redrive {
     }
     database.execute(
         connection -> {
-          Optional<RecordPosition> row = parked.lock(connection, record);
+          Optional<RecordPosition> row = parked(connection).lock(connection, record);
           if (row.isPresent()) {
-            parked.delete(connection, row.get());
+            parked(connection).delete(connection, row.get());
           }
         });
     return outcome;
@@ -164,10 +165,10 @@ public final class Redrive {
   /** Empty if the record has no row, or has to wait for an earlier one of its key. */
   private Optional<RecordPosition> lockIfNext(Connection connection, Received record)
       throws SQLException {
-    Optional<RecordPosition> row = parked.lock(connection, record);
+    Optional<RecordPosition> row = parked(connection).lock(connection, record);
     if (row.isPresent()
         && settings.keyPolicy() == KeyPolicy.WAIT
-        && parked.hasEarlier(connection, record, row.get())) {
+        && parked(connection).hasEarlier(connection, record, row.get())) {
       waiting.add(Identity.of(record));
       return Optional.empty();
     }
@@ -191,11 +192,15 @@ public final class Redrive {
         settings.failures().loggable(failure.reason()));
     database.execute(
         connection -> {
-          Optional<RecordPosition> row = parked.lock(connection, record);
+          Optional<RecordPosition> row = parked(connection).lock(connection, record);
           if (row.isPresent()) {
-            parked.fail(connection, row.get(), error);
+            parked(connection).fail(connection, row.get(), error);
           }
         });
+  }
+
+  private ParkedTable parked(Connection connection) throws SQLException {
+    return tables.on(connection).parked();
   }
 
   private enum Outcome {

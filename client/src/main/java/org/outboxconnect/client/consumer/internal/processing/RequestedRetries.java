@@ -11,7 +11,7 @@ import org.outboxconnect.client.consumer.internal.Identity;
 import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
-import org.outboxconnect.client.consumer.internal.tables.RetryRequests;
+import org.outboxconnect.client.consumer.internal.tables.ConsumerTables;
 
 /**
  * Redrives the dead letters that an operator has requested, and all of them on a schedule. It runs
@@ -24,15 +24,15 @@ final class RequestedRetries {
 
   private final Settings settings;
   private final Database database;
-  private final RetryRequests requests;
+  private final ConsumerTables tables;
   private final Stop stop;
   private long dueAt = System.nanoTime();
   private long scheduledAt = System.nanoTime();
 
-  RequestedRetries(Settings settings, Database database, RetryRequests requests, Stop stop) {
+  RequestedRetries(Settings settings, Database database, ConsumerTables tables, Stop stop) {
     this.settings = settings;
     this.database = database;
-    this.requests = requests;
+    this.tables = tables;
     this.stop = stop;
   }
 
@@ -48,7 +48,9 @@ final class RequestedRetries {
     boolean isScheduled = interval != null && System.nanoTime() - scheduledAt >= interval.toNanos();
     try {
       Set<Identity> claimed =
-          database.query(connection -> requests.claim(connection, partitions, isScheduled));
+          database.query(
+              connection ->
+                  tables.on(connection).retries().claim(connection, partitions, isScheduled));
       if (!claimed.isEmpty()) {
         redrive(claimed, partitions);
       }
@@ -73,15 +75,20 @@ final class RequestedRetries {
                         || claimed.contains(
                             new Identity(record.position(), record.formerMessageId()));
                   },
-                  () -> database.query(connection -> requests.running(connection, partitions)));
+                  () ->
+                      database.query(
+                          connection ->
+                              tables.on(connection).retries().running(connection, partitions)));
       LOG.log(
           Level.INFO, "Inbox consumer [{0}] retried dead letters: {1}", settings.name(), result);
     } catch (Stopped stopped) {
       Thread.interrupted(); // the interrupt was for the handler
-      database.execute(connection -> requests.postpone(connection, partitions));
+      database.execute(
+          connection -> tables.on(connection).retries().postpone(connection, partitions));
       throw stopped;
     } finally {
-      database.execute(connection -> requests.finish(connection, partitions));
+      database.execute(
+          connection -> tables.on(connection).retries().finish(connection, partitions));
     }
   }
 }

@@ -3,99 +3,28 @@ package org.outboxconnect.client.consumer.internal.tables;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
-import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.RetryState;
 
 /**
  * Table {@code inbox_attempt}: the {@link RetryState} of each record that is processed
- * individually. Column {@code topic} holds {@code <topic>/<message id>}, because a recreated topic
- * has other messages at the same offsets.
+ * individually.
  */
-public final class AttemptTable {
-
-  // Must survive a crash of the process, not of the server, so the commit is asynchronous.
-  private static final String START =
-      """
-      WITH before AS (
-        SELECT error FROM inbox_attempt
-        WHERE consumer = ? AND topic = ? AND partition = ? AND record_offset = ?),
-      started AS (
-        INSERT INTO inbox_attempt AS known (consumer, topic, partition, record_offset, attempts)
-        SELECT ?, ?, ?::int4, ?::int8, ?::int4
-        FROM set_config('synchronous_commit', 'off', true) AS no_wait WHERE no_wait = 'off'
-        ON CONFLICT (consumer, topic, partition, record_offset) DO UPDATE
-          SET attempts = known.attempts + 1, error = NULL, last_at = excluded.last_at
-        RETURNING attempts)
-      SELECT started.attempts, before.error FROM started LEFT JOIN before ON true""";
-
-  private static final String FAIL =
-      """
-      INSERT INTO inbox_attempt AS known
-        (consumer, topic, partition, record_offset, attempts, error)
-      VALUES (?, ?, ?, ?, 1, ?)
-      ON CONFLICT (consumer, topic, partition, record_offset) DO UPDATE
-        SET error = excluded.error, last_at = excluded.last_at
-      RETURNING attempts""";
-
-  // A single attempt leaves no row.
-  private static final String CANCEL =
-      """
-      WITH single AS (
-        DELETE FROM inbox_attempt
-        WHERE consumer = ? AND topic = ? AND partition = ? AND record_offset = ? AND attempts = 1)
-      UPDATE inbox_attempt SET attempts = attempts - 1, error = ?
-      WHERE consumer = ? AND topic = ? AND partition = ? AND record_offset = ? AND attempts > 1""";
-
-  // Also the rows of other messages that once had this offset.
-  private static final String DELETE =
-      """
-      DELETE FROM inbox_attempt
-      WHERE consumer = ? AND split_part(topic, '/', 1) = split_part(?, '/', 1)
-        AND partition = ? AND record_offset = ?""";
-
-  private final String consumer;
-  private final Sql sql;
-
-  AttemptTable(String consumer, Sql sql) {
-    this.consumer = consumer;
-    this.sql = sql;
-  }
+public interface AttemptTable {
 
   /**
    * Counts an attempt before it runs, so that a crash counts too. Returns the state before it.
    *
    * @param crashes the earlier attempts to assume if the record has no row
    */
-  public RetryState start(Connection connection, Received record, int crashes) throws SQLException {
-    Sql.RowMapper<RetryState> before = row -> new RetryState(row.getInt(1) - 1, row.getString(2));
-    return sql.query(connection, START, before, key(record), key(record), crashes + 1).get(0);
-  }
+  RetryState start(Connection connection, Received record, int crashes) throws SQLException;
 
   /** Records how an attempt failed. It is the first one if its start was not recorded. */
-  public RetryState fail(Connection connection, Received record, String error) throws SQLException {
-    return sql.query(
-            connection, FAIL, row -> new RetryState(row.getInt(1), error), key(record), error)
-        .get(0);
-  }
+  RetryState fail(Connection connection, Received record, String error) throws SQLException;
 
   /** Undoes {@link #start}. */
-  public void cancel(Connection connection, Received record, RetryState before)
-      throws SQLException {
-    sql.update(connection, CANCEL, key(record), before.lastError(), key(record));
-  }
+  void cancel(Connection connection, Received record, RetryState before) throws SQLException;
 
   /** For the transaction that applies or dead-letters the records. */
-  public void delete(Connection connection, List<Received> records) throws SQLException {
-    sql.batch(connection, DELETE, records, this::key);
-  }
-
-  private List<?> key(Received record) {
-    RecordPosition position = record.position();
-    return List.of(
-        consumer,
-        position.topic() + "/" + record.messageId(),
-        position.partition(),
-        position.offset());
-  }
+  void delete(Connection connection, List<Received> records) throws SQLException;
 }

@@ -1,19 +1,41 @@
 package org.outboxconnect.client.consumer.internal.tables;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import org.outboxconnect.client.consumer.KeyPolicy;
 import org.outboxconnect.client.internal.InboxSchema;
+import org.outboxconnect.sql.internal.Sql;
 
 /** The only way to the rows of one consumer or redrive. Callers supply the transaction. */
-public record ConsumerTables(
-    ProgressTable progress, AttemptTable attempts, ParkedTable parked, RetryRequests retries) {
+public final class ConsumerTables {
+
+  private final Tables postgres;
+  private final Tables standard;
+
+  /** The tables in one kind of database. */
+  public record Tables(
+      ProgressTable progress, AttemptTable attempts, ParkedTable parked, RetryRequests retries) {}
 
   /** Creates the tables for one run. */
-  public static ConsumerTables of(String consumer, InboxSchema schema, KeyPolicy policy) {
-    Sql sql = new Sql(schema);
-    return new ConsumerTables(
-        new ProgressTable(consumer, sql),
-        new AttemptTable(consumer, sql),
-        new ParkedTable(consumer, sql, policy),
-        new RetryRequests(consumer, sql));
+  public ConsumerTables(String consumer, InboxSchema schema, KeyPolicy policy) {
+    PostgresSql sql = new PostgresSql(schema);
+    postgres =
+        new Tables(
+            new PostgresProgressTable(consumer, sql),
+            new PostgresAttemptTable(consumer, sql),
+            new PostgresParkedTable(consumer, sql, policy),
+            new PostgresRetryRequests(consumer, sql));
+    ConsumerRows rows = new ConsumerRows(consumer, schema);
+    standard =
+        new Tables(
+            new StandardProgressTable(rows),
+            new StandardAttemptTable(rows),
+            new StandardParkedTable(rows, policy),
+            new StandardRetryRequests(rows));
+  }
+
+  /** The tables for this connection's database. */
+  public Tables on(Connection connection) throws SQLException {
+    return Sql.of(connection).isPresent() ? standard : postgres;
   }
 }

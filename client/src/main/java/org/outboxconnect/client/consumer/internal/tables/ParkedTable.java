@@ -1,10 +1,8 @@
 package org.outboxconnect.client.consumer.internal.tables;
 
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -24,7 +22,7 @@ import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
 
 /** Table {@code inbox_parked}: the dead letters that have not been redriven. */
-public final class ParkedTable {
+public abstract class ParkedTable {
 
   /**
    * A recreated topic reuses offsets, but the primary key allows one row per offset. Rows of the
@@ -32,137 +30,32 @@ public final class ParkedTable {
    * new records: the first time to {@code FIRST_GENERATION + offset}, and each further time one
    * {@link #GENERATION} higher.
    */
-  private static final long FIRST_GENERATION = -(1L << 62);
+  static final long FIRST_GENERATION = -(1L << 62);
 
   static final long GENERATION = 1L << 48;
 
-  /** Moves the row at an offset, those after it, and those that were dead-lettered before it. */
-  private static final String MOVE =
-      """
-      WITH own AS (SELECT * FROM inbox_parked WHERE consumer = ? AND topic = ? AND partition = ?),
-      stale AS (SELECT * FROM own WHERE record_offset = ?)
-      UPDATE inbox_parked AS parked
-      SET record_offset = parked.record_offset + (
-        SELECT coalesce((max(record_offset) | (%s - 1)) + 1, %s) FROM own WHERE record_offset < 0)
-      FROM stale
-      WHERE (parked.consumer, parked.topic, parked.partition) = (stale.consumer, stale.topic, stale.partition)
-        AND parked.record_offset >= 0
-        AND (parked.record_offset >= stale.record_offset OR parked.parked_at <= stale.parked_at)"""
-          .formatted(GENERATION, FIRST_GENERATION);
+  final KeyPolicy policy;
 
-  /**
-   * The first row of each given topic and key in each partition, with one index lookup each. It
-   * uses ranges and ORDER BY instead of equality to force that plan: if one key fills the table,
-   * the statistics would favour a sequential scan.
-   */
-  private static final String WITH_FIRSTS =
-      """
-      WITH RECURSIVE steps (consumer, topic, message_key, partition, record_offset, parked_at) AS (
-        SELECT ?::text, *, -1, NULL::int8, NULL::timestamptz FROM unnest(?::text[], ?::text[])
-        UNION ALL
-        SELECT next.* FROM steps, LATERAL (
-          SELECT consumer, topic, message_key, partition, record_offset, parked_at FROM inbox_parked
-          WHERE (key_hash, consumer, topic, partition)
-              > (hashtextextended(steps.message_key, 0), steps.consumer, steps.topic, steps.partition)
-            AND key_hash <= hashtextextended(steps.message_key, 0) AND message_key = steps.message_key
-          ORDER BY key_hash, consumer, topic, partition, record_offset LIMIT 1) AS next
-        WHERE next.consumer = steps.consumer AND next.topic = steps.topic),
-      firsts AS (SELECT * FROM steps WHERE partition >= 0)
-      """;
-
-  /** OFFSET forces a primary key lookup per range; a join would read whole partitions. */
-  private static final String FIND =
-      WITH_FIRSTS
-          + """
-          SELECT topic, message_key, partition, record_offset,
-            NULL::uuid AS message_id, NULL AS reason, NULL AS error, 0 AS attempts
-          FROM firsts
-          UNION ALL
-          SELECT parked.topic, message_key, parked.partition, record_offset,
-            message_id, reason, error, attempts
-          FROM unnest(?::text[], ?::int4[], ?::int8[], ?::int8[])
-            AS batch (topic, partition, first, after), LATERAL (
-            SELECT * FROM inbox_parked
-            WHERE consumer = ? AND topic = batch.topic AND partition = batch.partition
-              AND record_offset >= batch.first AND record_offset < batch.after
-            OFFSET 0) AS parked""";
-
-  private static final String INSERT =
-      """
-      INSERT INTO inbox_parked (consumer, topic, partition, record_offset, message_key, message_id,
-        reason, error, attempts)
-      VALUES (?, ?, ?, ?, ?, ?::uuid, ?, ?, ?) ON CONFLICT DO NOTHING""";
-
-  private static final String WHERE_KEY =
-      " WHERE consumer = ? AND topic = ? AND partition = ? AND record_offset = ?";
-
-  /**
-   * Matches the message ID too, because a recreated topic has other records at the same offsets.
-   * The row may have moved to any generation, see {@link #FIRST_GENERATION}.
-   */
-  private static final String LOCK =
-      """
-      SELECT parked.record_offset
-      FROM (SELECT ?::text, ?::text, ?::int4, ?::int8) AS wanted (consumer, topic, partition, record_offset),
-        LATERAL (
-          SELECT generate_series(%s, max(record_offset), %s) FROM inbox_parked
-          WHERE (consumer, topic, partition) = (wanted.consumer, wanted.topic, wanted.partition)
-            AND record_offset < 0
-          UNION ALL SELECT 0) AS generation (base),
-        LATERAL (
-          SELECT record_offset FROM inbox_parked
-          WHERE (consumer, topic, partition, record_offset)
-              = (wanted.consumer, wanted.topic, wanted.partition, wanted.record_offset + base)
-            AND (message_id IS NOT DISTINCT FROM ?::uuid OR message_id IS NOT DISTINCT FROM ?::uuid)
-          FOR UPDATE) AS parked
-      LIMIT 1"""
-          .formatted(FIRST_GENERATION, GENERATION);
-
-  /** A key can be in two partitions after partitions were added to the topic. */
-  private static final String EARLIER =
-      WITH_FIRSTS
-          + """
-      SELECT 1 FROM firsts AS own
-      WHERE own.partition = ? AND (own.record_offset < ?
-        OR own.parked_at > (SELECT min(parked_at) FROM firsts))""";
-
-  private static final String DELETE = "DELETE FROM inbox_parked" + WHERE_KEY;
-
-  private static final String FAIL =
-      "UPDATE inbox_parked SET error = ?, attempts = attempts + 1" + WHERE_KEY;
-
-  private static final String COUNT = "SELECT count(*) FROM inbox_parked WHERE consumer = ?";
-
-  private final String consumer;
-  private final Sql sql;
-  private final KeyPolicy policy;
-
-  ParkedTable(String consumer, Sql sql, KeyPolicy policy) {
-    this.consumer = consumer;
-    this.sql = sql;
+  ParkedTable(KeyPolicy policy) {
     this.policy = policy;
   }
 
-  /** A row of {@link #FIND}. The reason is null if it only marks the first row of a key. */
-  private record Row(
+  /** The reason is null if it only marks the first row of a key. */
+  record Row(
       RecordPosition position,
       @Nullable String key,
       @Nullable UUID messageId,
       @Nullable String reason,
       @Nullable String error,
-      int attempts) {
+      int attempts) {}
 
-    static Row of(ResultSet row) throws SQLException {
-      RecordPosition position = new RecordPosition(row.getString(1), row.getInt(3), row.getLong(4));
-      return new Row(
-          position,
-          row.getString(2),
-          row.getObject(5, UUID.class),
-          row.getString(6),
-          row.getString(7),
-          row.getInt(8));
-    }
-  }
+  /** The first row of each of these records' keys in each partition, and all rows in the ranges. */
+  abstract List<Row> rows(
+      Connection connection, List<Received> ofKeys, Map<TopicPartition, Range> ranges)
+      throws SQLException;
+
+  /** Moves the row at an offset, those after it, and those that were dead-lettered before it. */
+  abstract void move(Connection connection, RecordPosition stale) throws SQLException;
 
   /**
    * Returns the dead letters among these records and their keys. Rows of other messages at the same
@@ -173,10 +66,9 @@ public final class ParkedTable {
       throws SQLException {
     Map<RecordPosition, Received> byPosition = new HashMap<>();
     records.forEach(record -> byPosition.put(record.position(), record));
-    List<?> keys = keys(policy == KeyPolicy.PASS ? List.of() : records);
     ParkedRecords parked = new ParkedRecords(policy);
     List<RecordPosition> stale = new ArrayList<>();
-    for (Row row : sql.query(connection, FIND, Row::of, keys, Sql.ranges(ranges), consumer)) {
+    for (Row row : rows(connection, policy == KeyPolicy.PASS ? List.of() : records, ranges)) {
       Received record = byPosition.get(row.position);
       if (row.reason == null) {
         parked.addKey(row.position, row.key);
@@ -197,79 +89,28 @@ public final class ParkedTable {
     if (stale.isEmpty()) {
       return parked;
     }
-    sql.update(
-        connection,
-        MOVE,
-        key(Collections.min(stale, Comparator.comparingLong(RecordPosition::offset))));
+    move(connection, Collections.min(stale, Comparator.comparingLong(RecordPosition::offset)));
     return find(connection, records, ranges);
   }
 
   /** Inserts the missing rows. */
-  public void insert(Connection connection, List<DeadLetter> letters) throws SQLException {
-    sql.batch(connection, INSERT, letters, this::values);
-  }
-
-  private List<?> values(DeadLetter letter) {
-    Received record = letter.record();
-    return Arrays.<@Nullable Object>asList(
-        key(record.position()),
-        record.key(),
-        record.messageId(),
-        letter.reasonText(),
-        letter.error(),
-        letter.attempts());
-  }
+  public abstract void insert(Connection connection, List<DeadLetter> letters) throws SQLException;
 
   /** Locks the record's row until the transaction ends, and returns the row's position. */
-  public Optional<RecordPosition> lock(Connection connection, Received record) throws SQLException {
-    RecordPosition position = record.position();
-    return sql
-        .query(
-            connection,
-            LOCK,
-            row -> row.getLong(1),
-            key(position),
-            record.messageId(),
-            record.formerMessageId())
-        .stream()
-        .findFirst()
-        .map(offset -> new RecordPosition(position.topic(), position.partition(), offset));
-  }
+  public abstract Optional<RecordPosition> lock(Connection connection, Received record)
+      throws SQLException;
 
   /** Whether the record's key has a row that precedes this one. */
-  public boolean hasEarlier(Connection connection, Received record, RecordPosition row)
-      throws SQLException {
-    return !sql.query(
-            connection, EARLIER, any -> true, keys(List.of(record)), row.partition(), row.offset())
-        .isEmpty();
-  }
+  public abstract boolean hasEarlier(Connection connection, Received record, RecordPosition row)
+      throws SQLException;
 
   /** Deletes a row that {@link #lock} returned. */
-  public void delete(Connection connection, RecordPosition row) throws SQLException {
-    sql.update(connection, DELETE, key(row));
-  }
+  public abstract void delete(Connection connection, RecordPosition row) throws SQLException;
 
   /** Counts a failed redrive. */
-  public void fail(Connection connection, RecordPosition row, String error) throws SQLException {
-    sql.update(connection, FAIL, error, key(row));
-  }
+  public abstract void fail(Connection connection, RecordPosition row, String error)
+      throws SQLException;
 
   /** The number of this consumer's rows. */
-  public long count(Connection connection) throws SQLException {
-    return sql.query(connection, COUNT, row -> row.getLong(1), consumer).get(0);
-  }
-
-  private List<?> key(RecordPosition position) {
-    return List.of(consumer, position.topic(), position.partition(), position.offset());
-  }
-
-  /** The three parameters of {@link #WITH_FIRSTS}. */
-  private List<?> keys(List<Received> records) {
-    List<ParkedRecords.Key> keys =
-        records.stream().map(ParkedRecords.Key::of).flatMap(Optional::stream).distinct().toList();
-    return List.of(
-        consumer,
-        Sql.Column.of("text", keys, ParkedRecords.Key::topic),
-        Sql.Column.of("text", keys, ParkedRecords.Key::text));
-  }
+  public abstract long count(Connection connection) throws SQLException;
 }

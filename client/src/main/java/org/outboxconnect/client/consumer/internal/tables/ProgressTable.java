@@ -1,9 +1,7 @@
 package org.outboxconnect.client.consumer.internal.tables;
 
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -14,75 +12,9 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Stopped;
-import org.outboxconnect.client.internal.Durability;
 
 /** Table {@code inbox_progress}: the last batch of each partition, and whether it finished. */
-public final class ProgressTable {
-
-  /**
-   * Returns the rows as they were, and marks the batch as in flight. If it overlaps an interrupted
-   * one, {@code inbox_attempt} tracks what is in flight instead: the interrupted partitions keep
-   * their rows, and the others get an empty range. The mark must survive a crash of the process,
-   * not of the server, so the commit is asynchronous.
-   */
-  private static final String BEGIN =
-      """
-      WITH previous AS (
-        SELECT batch.*, known.finished_to, known.started_to, known.run AS previous_run,
-          (finished_to < started_to AND finished_to < after AND first < started_to) IS TRUE AS interrupted
-        FROM unnest(?::text[], ?::int4[], ?::int8[], ?::int8[], ?::uuid[])
-          AS batch (topic, partition, first, after, run)
-        LEFT JOIN (SELECT * FROM inbox_progress WHERE consumer = ?) AS known USING (topic, partition)),
-      started AS (
-        INSERT INTO inbox_progress (consumer, topic, partition, finished_to, started_to, run)
-        SELECT ?, topic, partition, first,
-          CASE WHEN EXISTS (SELECT FROM previous WHERE interrupted) THEN first ELSE after END, run
-        FROM previous, set_config('synchronous_commit', 'off', true) AS no_wait
-        WHERE no_wait = 'off' AND first < after AND NOT interrupted
-        ORDER BY topic, partition
-        ON CONFLICT (consumer, topic, partition) DO UPDATE
-          SET finished_to = excluded.finished_to, started_to = excluded.started_to,
-            run = excluded.run, started_at = excluded.started_at)
-      SELECT topic, partition, finished_to, started_to, previous_run, interrupted,
-        EXISTS (SELECT FROM inbox_parked)
-      FROM previous""";
-
-  // Always writes, so the commit flushes the WAL even if every record was a duplicate.
-  private static final String FINISH =
-      """
-      UPDATE inbox_progress AS known
-      SET finished_to = greatest(known.finished_to, done.finished_to),
-        started_to = greatest(known.started_to, done.finished_to)
-      FROM unnest(?::text[], ?::int4[], ?::int8[], ?::int8[])
-        AS done (topic, partition, finished_to, checkpoint)
-      WHERE known.consumer = ? AND known.topic = done.topic AND known.partition = done.partition
-        AND known.finished_to >= done.checkpoint
-      RETURNING %s"""
-          .formatted(Durability.EXPRESSION);
-
-  private static final String CANCEL =
-      """
-      UPDATE inbox_progress AS known SET started_to = known.finished_to
-      FROM unnest(?::text[], ?::int4[]) AS begun (topic, partition)
-      WHERE known.consumer = ? AND known.run BETWEEN ?::uuid AND ?::uuid
-        AND known.topic = begun.topic AND known.partition = begun.partition""";
-
-  private static final String REACHED =
-      "SELECT 1 FROM inbox_progress WHERE consumer = ? AND topic <> ? AND partition = ? AND finished_to >= ?";
-
-  private static final String OWN =
-      "SELECT 1 FROM inbox_progress WHERE consumer = ? AND topic = ? AND partition = ? AND run BETWEEN ?::uuid AND ?::uuid";
-
-  private final String consumer;
-  private final Sql sql;
-
-  /** The first half of column {@code run}; the second is the first message's fingerprint. */
-  private final long run = UUID.randomUUID().getMostSignificantBits();
-
-  ProgressTable(String consumer, Sql sql) {
-    this.consumer = consumer;
-    this.sql = sql;
-  }
+public interface ProgressTable {
 
   /**
    * A partition's state before a batch.
@@ -92,7 +24,7 @@ public final class ProgressTable {
    * @param interrupted whether a process crashed or failed with some of these records in flight
    * @param anyParked false if {@code inbox_parked} is empty, which saves looking up the keys
    */
-  public record Progress(
+  record Progress(
       TopicPartition partition,
       Range unfinished,
       @Nullable UUID run,
@@ -109,7 +41,8 @@ public final class ProgressTable {
     }
   }
 
-  private static long fingerprint(Received record) {
+  /** Identifies a message in a row. */
+  static long fingerprint(Received record) {
     UUID id = record.messageId();
     return id == null ? 0 : id.getMostSignificantBits() ^ id.getLeastSignificantBits();
   }
@@ -119,27 +52,9 @@ public final class ProgressTable {
    *
    * @param ranges the offsets of the records; empty for an assigned partition without any
    */
-  public List<Progress> begin(
+  List<Progress> begin(
       Connection connection, Map<TopicPartition, Range> ranges, List<Received> records)
-      throws SQLException {
-    Map<TopicPartition, Long> firsts = new HashMap<>();
-    records.forEach(
-        record -> firsts.computeIfAbsent(record.partition(), any -> fingerprint(record)));
-    Sql.Column runs =
-        Sql.Column.of(
-            "uuid", ranges.keySet(), each -> new UUID(run, firsts.getOrDefault(each, 0L)));
-    return sql.query(
-        connection, BEGIN, ProgressTable::progress, Sql.ranges(ranges), runs, consumer, consumer);
-  }
-
-  private static Progress progress(ResultSet row) throws SQLException {
-    return new Progress(
-        new TopicPartition(row.getString(1), row.getInt(2)),
-        new Range(row.getLong(3), row.getLong(4)),
-        row.getObject(5, UUID.class),
-        row.getBoolean(6),
-        row.getBoolean(7));
-  }
+      throws SQLException;
 
   /**
    * Advances the partitions in the transaction that settles their records, and makes it durable.
@@ -147,57 +62,19 @@ public final class ProgressTable {
    * @throws Stopped if a row is missing or below its checkpoint: the database has lost transactions
    *     since the batch began, and the next batch determines where to resume
    */
-  public void finish(
+  void finish(
       Connection connection,
       Map<TopicPartition, Long> ends,
       ToLongFunction<TopicPartition> checkpoint)
-      throws SQLException {
-    List<?> columns =
-        List.of(
-            Sql.partitions(ends.keySet()),
-            Sql.Column.of("int8", ends.values(), end -> end),
-            Sql.Column.of("int8", ends.keySet(), checkpoint::applyAsLong));
-    if (sql.query(connection, FINISH, row -> true, columns, consumer).size() < ends.size()) {
-      throw new Stopped();
-    }
-  }
+      throws SQLException;
 
   /** Whether a partition with this number has reached the checkpoint under another topic name. */
-  public boolean hasReachedUnderOtherName(
-      Connection connection, TopicPartition partition, long checkpoint) throws SQLException {
-    return !sql.query(
-            connection,
-            REACHED,
-            row -> true,
-            consumer,
-            partition.topic(),
-            partition.partition(),
-            checkpoint)
-        .isEmpty();
-  }
+  boolean hasReachedUnderOtherName(Connection connection, TopicPartition partition, long checkpoint)
+      throws SQLException;
 
   /** Whether the connection sees this run's row, which a tenant's database or schema lacks. */
-  public boolean isVisible(Connection connection, TopicPartition partition) throws SQLException {
-    return !sql.query(
-            connection,
-            OWN,
-            row -> true,
-            consumer,
-            partition.topic(),
-            partition.partition(),
-            new UUID(run, 0),
-            new UUID(run, -1))
-        .isEmpty();
-  }
+  boolean isVisible(Connection connection, TopicPartition partition) throws SQLException;
 
   /** Removes this run's in-flight marks, so that an orderly stop does not look like a crash. */
-  public void cancel(Connection connection, Set<TopicPartition> partitions) throws SQLException {
-    sql.update(
-        connection,
-        CANCEL,
-        Sql.partitions(partitions),
-        consumer,
-        new UUID(run, 0),
-        new UUID(run, -1));
-  }
+  void cancel(Connection connection, Set<TopicPartition> partitions) throws SQLException;
 }

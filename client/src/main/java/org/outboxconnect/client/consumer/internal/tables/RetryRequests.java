@@ -1,55 +1,17 @@
 package org.outboxconnect.client.consumer.internal.tables;
 
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Collection;
-import java.util.List;
 import java.util.Set;
-import java.util.UUID;
 import org.apache.kafka.common.TopicPartition;
-import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.consumer.internal.Identity;
 
 /** Column {@code inbox_parked.retry}, through which operators request a redrive. */
-public final class RetryRequests {
+public interface RetryRequests {
 
   /** Bounds the memory of one round, and how long it delays new records. */
-  private static final int MAX_CLAIMED = 10_000;
-
-  private static final String HAS_COLUMN =
-      "SELECT 1 FROM pg_catalog.pg_attribute WHERE attrelid = pg_catalog.to_regclass('inbox_parked') AND attname = 'retry'";
-
-  private static final String WHERE_OWN =
-      " WHERE consumer = ? AND (topic, partition) IN (SELECT * FROM unnest(?::text[], ?::int4[])) AND retry = ";
-
-  private static final String CLAIM =
-      "UPDATE inbox_parked SET retry = 'running' WHERE ctid = ANY (ARRAY(SELECT ctid FROM inbox_parked"
-          + WHERE_OWN
-          + "'requested' ORDER BY record_offset LIMIT %d FOR UPDATE SKIP LOCKED))"
-              .formatted(MAX_CLAIMED)
-          + " RETURNING topic, partition, record_offset & (%d - 1), message_id"
-              .formatted(ParkedTable.GENERATION);
-
-  private static final String COUNT = "SELECT count(*) FROM inbox_parked" + WHERE_OWN + "'running'";
-
-  private static final String RELEASE =
-      "UPDATE inbox_parked SET retry = ?" + WHERE_OWN + "'running'";
-
-  /**
-   * An unreadable record would fail again, and one that has crashed a process could do so again.
-   */
-  private static final String REQUEST =
-      "UPDATE inbox_parked SET retry = 'requested' WHERE consumer = ? AND (topic, partition) IN (SELECT * FROM unnest(?::text[], ?::int4[]))"
-          + " AND retry IS NULL AND reason IN ('failed', 'waits')";
-
-  private final String consumer;
-  private final Sql sql;
-
-  RetryRequests(String consumer, Sql sql) {
-    this.consumer = consumer;
-    this.sql = sql;
-  }
+  int MAX_CLAIMED = 10_000;
 
   /**
    * Marks the requested records of these partitions as running, and returns them. Commit this
@@ -57,43 +19,15 @@ public final class RetryRequests {
    *
    * @param all whether to request every record that a retry could help first
    */
-  public Set<Identity> claim(
-      Connection connection, Collection<TopicPartition> partitions, boolean all)
-      throws SQLException {
-    if (sql.query(connection, HAS_COLUMN, row -> true).isEmpty()) {
-      return Set.of(); // inbox schema V5
-    }
-    finish(connection, partitions); // what a crash has left
-    if (all) {
-      sql.update(connection, REQUEST, own(partitions));
-    }
-    return Set.copyOf(sql.query(connection, CLAIM, RetryRequests::identity, own(partitions)));
-  }
-
-  private static Identity identity(ResultSet row) throws SQLException {
-    RecordPosition position = new RecordPosition(row.getString(1), row.getInt(2), row.getLong(3));
-    return new Identity(position, row.getObject(4, UUID.class));
-  }
+  Set<Identity> claim(Connection connection, Collection<TopicPartition> partitions, boolean all)
+      throws SQLException;
 
   /** The number of claimed records that are still dead letters. */
-  public long running(Connection connection, Collection<TopicPartition> partitions)
-      throws SQLException {
-    return sql.query(connection, COUNT, row -> row.getLong(1), own(partitions)).get(0);
-  }
+  long running(Connection connection, Collection<TopicPartition> partitions) throws SQLException;
 
   /** Ends the claim on the records that were not applied. */
-  public void finish(Connection connection, Collection<TopicPartition> partitions)
-      throws SQLException {
-    sql.update(connection, RELEASE, null, own(partitions));
-  }
+  void finish(Connection connection, Collection<TopicPartition> partitions) throws SQLException;
 
   /** Leaves the claimed records to the next round, or to the next owner of their partitions. */
-  public void postpone(Connection connection, Collection<TopicPartition> partitions)
-      throws SQLException {
-    sql.update(connection, RELEASE, "requested", own(partitions));
-  }
-
-  private List<?> own(Collection<TopicPartition> partitions) {
-    return List.of(consumer, Sql.partitions(partitions));
-  }
+  void postpone(Connection connection, Collection<TopicPartition> partitions) throws SQLException;
 }

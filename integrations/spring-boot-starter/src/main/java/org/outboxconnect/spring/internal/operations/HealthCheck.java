@@ -1,7 +1,10 @@
 package org.outboxconnect.spring.internal.operations;
 
+import static java.util.Objects.requireNonNull;
+
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +17,13 @@ import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.spring.internal.ConsumerStates;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.spring.internal.relay.ManagedRelay;
+import org.outboxconnect.sql.SqlMigrator;
+import org.outboxconnect.sql.internal.SqlDatabase;
+import org.outboxconnect.sql.internal.admin.SqlAdmin;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.StoreAdminException;
 import org.springframework.dao.DataAccessException;
+import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.core.RowCallbackHandler;
 
@@ -94,6 +103,9 @@ final class HealthCheck {
 
   private boolean describeOutbox(Map<String, Object> details) {
     try {
+      if (Boolean.TRUE.equals(jdbc.execute((ConnectionCallback<Boolean>) SqlMigrator::supports))) {
+        return describeOtherDatabase(details);
+      }
       String table = properties.quotedTable();
       List<Map<String, Object>> found = jdbc.queryForList(FIND, table);
       if (found.isEmpty()) {
@@ -105,9 +117,22 @@ final class HealthCheck {
         RowCallbackHandler describe = row -> describeStatus(row, details);
         jdbc.query(STATUS.formatted(home), describe, found.get(0).get("oid"));
       }
-    } catch (DataAccessException e) {
+    } catch (DataAccessException | StoreAdminException e) {
       details.put("problem", "outbox_status is unreadable"); // Boot's db indicator covers an outage
     }
+    return true;
+  }
+
+  private boolean describeOtherDatabase(Map<String, Object> details) {
+    OutboxAdmin outbox =
+        new SqlAdmin(new SqlDatabase(requireNonNull(jdbc.getDataSource()), Duration.ofSeconds(2)))
+            .outbox(properties.getTable());
+    if (!outbox.isInstalled()) {
+      details.put("problem", "Table %s does not exist".formatted(outbox.name()));
+      return false;
+    }
+    details.put("relay", "polling");
+    details.put("maxEventAgeSeconds", outbox.status().oldestAge().toSeconds());
     return true;
   }
 

@@ -16,6 +16,7 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.spring.internal.HousekeepingTask;
+import org.outboxconnect.sql.SqlMigrator;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 
@@ -87,32 +88,37 @@ final class HousekeepingScheduler implements SmartLifecycle {
     }
   }
 
-  /** The locks belong to a transaction, so that they also work through PgBouncer. */
   private List<Job> claim(List<Job> due, long holdMillis) throws InterruptedException {
-    List<Job> claimed = new ArrayList<>();
-    try (Connection connection = dataSource.getConnection();
-        PreparedStatement lock =
-            connection.prepareStatement(
-                "SELECT pg_catalog.pg_try_advisory_xact_lock(pg_catalog.hashtextextended(?, 0))")) {
-      connection.setAutoCommit(false);
-      try {
-        for (Job job : due) {
-          lock.setString(1, "org.outboxconnect.housekeeping " + job.task().name());
-          try (ResultSet locked = lock.executeQuery()) {
-            if (locked.next() && locked.getBoolean(1)) {
-              claimed.add(job);
-            }
-          }
-        }
-        Thread.sleep(claimed.isEmpty() ? 0 : holdMillis);
-      } finally {
-        connection.rollback();
-      }
+    try (Connection connection = dataSource.getConnection()) {
+      // Without locks, each instance runs the jobs. That is safe, and the later ones find nothing.
+      return SqlMigrator.supports(connection) ? due : lock(connection, due, holdMillis);
     } catch (SQLException e) {
       LOG.warn(
           "Skipped housekeeping, because the database is unavailable (SQLSTATE %s)"
               .formatted(e.getSQLState()));
       return List.of();
+    }
+  }
+
+  /** The locks belong to a transaction, so that they also work through PgBouncer. */
+  private static List<Job> lock(Connection connection, List<Job> due, long holdMillis)
+      throws SQLException, InterruptedException {
+    List<Job> claimed = new ArrayList<>();
+    connection.setAutoCommit(false);
+    try (PreparedStatement lock =
+        connection.prepareStatement(
+            "SELECT pg_catalog.pg_try_advisory_xact_lock(pg_catalog.hashtextextended(?, 0))")) {
+      for (Job job : due) {
+        lock.setString(1, "org.outboxconnect.housekeeping " + job.task().name());
+        try (ResultSet locked = lock.executeQuery()) {
+          if (locked.next() && locked.getBoolean(1)) {
+            claimed.add(job);
+          }
+        }
+      }
+      Thread.sleep(claimed.isEmpty() ? 0 : holdMillis);
+    } finally {
+      connection.rollback();
     }
     return claimed;
   }

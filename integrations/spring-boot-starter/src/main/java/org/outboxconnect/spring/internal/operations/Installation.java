@@ -11,6 +11,7 @@ import org.apache.commons.logging.LogFactory;
 import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.spring.internal.OutboxProperties;
+import org.outboxconnect.sql.SqlMigrator;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -40,8 +41,28 @@ final class Installation {
     this.properties = properties;
   }
 
+  /** False also if the database does not answer. */
+  boolean isOtherDatabase() {
+    try {
+      return Boolean.TRUE.equals(jdbc.execute((ConnectionCallback<Boolean>) SqlMigrator::supports));
+    } catch (DataAccessException e) {
+      noteUnreadable(e);
+      return false;
+    }
+  }
+
+  private void noteUnreadable(DataAccessException cause) {
+    isReadable = false; // without migrations, an application may start before its database
+    LOG.warn(
+        "Cannot look for the outbox and inbox, so the search path decides: "
+            + cause.getClass().getName());
+  }
+
   /** Points the properties that were not set to an installation outside the search path. */
   void locate() {
+    if (!isReadable) {
+      return;
+    }
     try {
       if (!properties.namesTable()
           && isSeparate(SchemaScripts.OUTBOX, "outbox.table=SCHEMA.outbox")) {
@@ -52,10 +73,7 @@ final class Installation {
         properties.getInbox().setSchema(SEPARATE_SCHEMA);
       }
     } catch (DataAccessException e) {
-      isReadable = false; // without migrations, an application may start before its database
-      LOG.warn(
-          "Cannot look for the outbox and inbox, so the search path decides: "
-              + e.getClass().getName());
+      noteUnreadable(e);
     }
   }
 

@@ -8,9 +8,11 @@ import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.spring.internal.OutboxProperties;
+import org.outboxconnect.sql.SqlMigrator;
 import org.springframework.beans.factory.InitializingBean;
 
 /** Finds the installation and applies its missing migrations when the bean is created. */
@@ -26,6 +28,8 @@ public final class Migrations implements InitializingBean {
   /** The embedded relay needs no DBA, and checks its own privileges. */
   private final boolean hasRelay;
 
+  private volatile boolean isOtherDatabase;
+
   Migrations(DataSource dataSource, OutboxProperties properties, boolean hasRelay) {
     this.hasRelay = hasRelay;
     this.dataSource = dataSource;
@@ -35,11 +39,42 @@ public final class Migrations implements InitializingBean {
   @Override
   public void afterPropertiesSet() {
     Installation installation = new Installation(dataSource, properties);
+    isOtherDatabase = installation.isOtherDatabase();
+    if (isOtherDatabase) {
+      migrateOtherDatabase();
+      return;
+    }
     installation.locate();
     if (properties.getMigrations().isEnabled()) {
       migrateAll();
     }
     installation.checkTable();
+  }
+
+  /**
+   * Whether the database has answered at the start, and has an SQL dialect instead of being
+   * PostgreSQL.
+   */
+  public boolean isOtherDatabase() {
+    return isOtherDatabase;
+  }
+
+  private void migrateOtherDatabase() {
+    if (properties.getMode() == OutboxMode.WAL_MESSAGE || properties.isLockAggregates()) {
+      throw new IllegalStateException(
+          "outbox.mode=wal-message and outbox.lock-aggregates need PostgreSQL. [Hint: remove them, in tests with a profile]");
+    }
+    if (properties.getMigrations().isEnabled() && properties.getMigrations().isOutbox()) {
+      try {
+        SqlMigrator.migrateOutbox(dataSource, properties.getTable());
+      } catch (SQLException e) {
+        throw new IllegalStateException(
+            "Cannot migrate the outbox. %s Set outbox.table to choose another name, or outbox.migrations.outbox=false to skip this."
+                .formatted(e.getMessage()),
+            e);
+      }
+    }
+    migrateInbox(dataSource);
   }
 
   private void migrateAll() {
@@ -83,7 +118,7 @@ public final class Migrations implements InitializingBean {
       String hint =
           "42P07".equals(e.getSQLState()) || "42710".equals(e.getSQLState())
               ? "if that table or type is your own, choose another schema with " + schemaProperty
-              : "the database must be PostgreSQL 14 or later, and the role must be able to create tables and functions";
+              : "the role must be able to create tables and functions, and the database must be PostgreSQL 14 or later, or one in docs/guides/other-sql-databases.md";
       throw new IllegalStateException(
           "Cannot migrate the %s. %s [Hint: %s; or set outbox.migrations.%s=false]"
               .formatted(name, e.getMessage(), hint, name),

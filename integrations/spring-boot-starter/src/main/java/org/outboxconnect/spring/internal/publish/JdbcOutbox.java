@@ -10,9 +10,12 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
+import org.outboxconnect.client.InvalidEventException;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.client.PayloadStoreException;
 import org.outboxconnect.spring.Outbox;
+import org.outboxconnect.sql.SqlMigrator;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
@@ -24,18 +27,24 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class JdbcOutbox implements Outbox {
 
   private final DataSource dataSource;
+  private final TransactionTracker tracker;
   private final Events converter;
   private final OutboxWriter writer;
   private final boolean flushes;
   private final Consumer<OutboxEvent> committed;
 
   JdbcOutbox(
-      DataSource dataSource, Events converter, boolean flushes, Consumer<OutboxEvent> committed) {
+      DataSource dataSource,
+      TransactionTracker tracker,
+      Events converter,
+      boolean flushes,
+      Consumer<OutboxEvent> committed) {
     // A transaction manager binds its connection to the proxy's target.
     this.dataSource =
         dataSource instanceof TransactionAwareDataSourceProxy proxy
             ? requireNonNull(proxy.getTargetDataSource())
             : dataSource;
+    this.tracker = tracker;
     this.converter = converter;
     this.writer = converter.writer();
     this.flushes = flushes;
@@ -59,12 +68,38 @@ final class JdbcOutbox implements Outbox {
             throw new IllegalTransactionStateException(
                 "Cannot publish: the transaction is read-only, so its other changes may not be saved. [Hint: publish in a read-write transaction]");
           }
-          writer.appendAll(connection, batch);
+          if (SqlMigrator.supports(connection)) {
+            appendGuarded(connection, batch, transaction);
+          } else {
+            writer.appendAll(connection, batch);
+            // After a swallowed SQL error, the driver's commit rolls back without an exception.
+            transaction.checkAtCommit(() -> onConnection(OutboxWriter::requireCommittable));
+          }
         });
-    // After a swallowed SQL error, the driver's commit rolls back without an exception.
-    transaction.aroundCommit(
-        () -> onConnection(OutboxWriter::requireCommittable), () -> batch.forEach(committed));
+    transaction.onCommit(() -> batch.forEach(committed));
     return Events.ids(batch);
+  }
+
+  /** For a database other than PostgreSQL. */
+  void guardTransactions() {
+    tracker.guard(dataSource);
+  }
+
+  private void appendGuarded(
+      Connection connection, List<OutboxEvent> batch, TransactionTracker.Tracked transaction)
+      throws SQLException {
+    guardTransactions(); // in case the database was down at the start
+    TransactionGuard guard = transaction.guard(dataSource);
+    transaction.checkAtCommit(() -> onConnection(same -> guard.requireIntact()));
+    try {
+      writer.appendAll(connection, batch);
+    } catch (InvalidEventException | PayloadStoreException nothingWasSent) {
+      throw nothingWasSent;
+    } catch (SQLException | RuntimeException rolledBack) {
+      guard.noteFailedAppend();
+      transaction.setRollbackOnly();
+      throw rolledBack;
+    }
   }
 
   /** The exception is unchecked, because Spring commits after a checked one. */

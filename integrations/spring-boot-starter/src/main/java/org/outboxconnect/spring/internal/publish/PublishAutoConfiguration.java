@@ -82,10 +82,24 @@ public final class PublishAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
   @ConditionalOnSingleCandidate(DataSource.class)
+  @Lazy(false) // before the first transaction begins
   Outbox outbox(
-      DataSource dataSource, OutboxWriter writer, OutboxProperties properties, BeanFactory beans) {
-    return new JdbcOutbox(
-        dataSource, events(writer, beans), properties.isFlushBeforePublish(), onCommit(beans));
+      DataSource dataSource,
+      TransactionTracker tracker,
+      OutboxWriter writer,
+      OutboxProperties properties,
+      BeanFactory beans) {
+    JdbcOutbox outbox =
+        new JdbcOutbox(
+            dataSource,
+            tracker,
+            events(writer, beans),
+            properties.isFlushBeforePublish(),
+            onCommit(beans));
+    if (beans.getBeanProvider(Migrations.class).stream().anyMatch(Migrations::isOtherDatabase)) {
+      outbox.guardTransactions();
+    }
+    return outbox;
   }
 
   @Bean

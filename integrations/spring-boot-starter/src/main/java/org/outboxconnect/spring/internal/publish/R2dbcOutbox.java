@@ -50,6 +50,13 @@ final class R2dbcOutbox implements ReactiveOutbox {
 
   @Override
   public Mono<List<UUID>> publishAll(Collection<?> events) {
+    String database = connections.getMetadata().getName();
+    if (database.matches("(?i).*(mysql|mariadb|h2).*")) {
+      return Mono.error(
+          new IllegalStateException(
+              "ReactiveOutbox needs PostgreSQL, and the database is %s. [Hint: publish with Outbox in a JDBC transaction]"
+                  .formatted(database)));
+    }
     return TransactionSynchronizationManager.forCurrentTransaction()
         .onErrorMap(NoTransactionException.class, none -> Events.noTransaction())
         .filter(

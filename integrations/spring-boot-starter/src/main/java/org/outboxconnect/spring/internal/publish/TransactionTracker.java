@@ -8,10 +8,13 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.core.Ordered;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -22,36 +25,56 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 final class TransactionTracker implements BeanPostProcessor {
 
-  private static final TransactionExecutionListener LISTENER =
-      new TransactionExecutionListener() {
-        @Override
-        public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
-          if (failure == null
-              && transaction.isNewTransaction()
-              && TransactionSynchronizationManager.isSynchronizationActive()) {
-            TransactionSynchronizationManager.registerSynchronization(new Tracked(transaction));
-          }
-        }
+  /** The outbox's data source, once its database is known not to be PostgreSQL. */
+  private volatile @Nullable DataSource guarded;
 
-        /** Runs after all BEFORE_COMMIT callbacks. What it throws rolls the transaction back. */
-        @Override
-        public void beforeCommit(TransactionExecution transaction) {
-          tracked()
-              .filter(each -> each.transaction.equals(transaction))
-              .forEach(
-                  each -> {
-                    each.flushing = true;
-                    each.lastCheck.run();
-                  });
+  private final class Listener implements TransactionExecutionListener {
+    private final PlatformTransactionManager manager;
+
+    Listener(PlatformTransactionManager manager) {
+      this.manager = manager;
+    }
+
+    @Override
+    public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
+      if (failure == null
+          && transaction.isNewTransaction()
+          && TransactionSynchronizationManager.isSynchronizationActive()) {
+        Tracked tracked = new Tracked(transaction, manager);
+        TransactionSynchronizationManager.registerSynchronization(tracked);
+        DataSource dataSource = guarded;
+        if (dataSource != null
+            && !transaction.isReadOnly()
+            && TransactionSynchronizationManager.hasResource(dataSource)) {
+          tracked.guard(dataSource).markBeginning();
         }
-      };
+      }
+    }
+
+    /** Runs after all BEFORE_COMMIT callbacks. What it throws rolls the transaction back. */
+    @Override
+    public void beforeCommit(TransactionExecution transaction) {
+      tracked()
+          .filter(each -> each.transaction.equals(transaction))
+          .forEach(
+              each -> {
+                each.flushing = true;
+                each.lastCheck.run();
+              });
+    }
+  }
 
   @Override
   public Object postProcessBeforeInitialization(Object bean, String name) {
     if (bean instanceof AbstractPlatformTransactionManager manager) {
-      manager.addListener(LISTENER);
+      manager.addListener(new Listener(manager));
     }
     return bean;
+  }
+
+  /** Gives each later transaction on this data source a {@link TransactionGuard}. */
+  void guard(DataSource dataSource) {
+    guarded = dataSource;
   }
 
   /** The running transaction that holds a connection of this DataSource. */
@@ -74,6 +97,8 @@ final class TransactionTracker implements BeanPostProcessor {
   /** One transaction. Its callbacks run before all others. */
   static final class Tracked implements TransactionSynchronization {
     private final TransactionExecution transaction;
+    private final PlatformTransactionManager manager;
+    private @Nullable TransactionGuard guard;
 
     /** A connection that is bound later is not part of the transaction. */
     private final List<Object> resources =
@@ -85,8 +110,23 @@ final class TransactionTracker implements BeanPostProcessor {
     private boolean flushing;
     private boolean ended;
 
-    private Tracked(TransactionExecution transaction) {
+    private Tracked(TransactionExecution transaction, PlatformTransactionManager manager) {
       this.transaction = transaction;
+      this.manager = manager;
+    }
+
+    TransactionGuard guard(DataSource dataSource) {
+      guard = guard == null ? new TransactionGuard(dataSource) : guard;
+      return guard;
+    }
+
+    /**
+     * As a participant, so that the commit throws. The owner's own mark would roll back silently.
+     */
+    void setRollbackOnly() {
+      manager.rollback(
+          manager.getTransaction(
+              new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_MANDATORY)));
     }
 
     /** Flushes JPA, unless this is a call from an entity callback of such a flush. */
@@ -101,10 +141,14 @@ final class TransactionTracker implements BeanPostProcessor {
       }
     }
 
-    /** Sets what runs immediately before the commit, and adds to what runs after it. */
-    void aroundCommit(Runnable before, Runnable after) {
-      lastCheck = before;
-      afterCommit.add(after);
+    /** Sets what runs immediately before the commit. */
+    void checkAtCommit(Runnable check) {
+      lastCheck = check;
+    }
+
+    /** Adds to what runs after the commit. */
+    void onCommit(Runnable action) {
+      afterCommit.add(action);
     }
 
     @Override

@@ -1,4 +1,4 @@
-package org.outboxconnect.monitor.command;
+package org.outboxconnect.internal.lib;
 
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
@@ -18,29 +18,29 @@ import java.util.stream.Stream;
  * The folder {@code lib} beside the jar. If there are jars in it, the program runs with them on its
  * class path, which {@code java -jar} has no option for.
  */
-final class LibFolder {
+public final class LibFolder {
 
   /** Names the class loader, so that the program knows that it runs there already. */
-  private static final String LOADER = "outbox-monitor-with-lib";
+  private static final String LOADER = "outbox-tool-with-lib";
 
   private LibFolder() {}
 
   /** Runs the program again with the folder's jars; false if there are none, or it does already. */
-  static boolean runsAgain(String[] arguments) {
-    if (LOADER.equals(Main.class.getClassLoader().getName())) {
+  public static boolean runsAgain(Class<?> main, String[] arguments) {
+    if (LOADER.equals(main.getClassLoader().getName())) {
       return false;
     }
-    Optional<Path> jar = ownJar();
+    Optional<Path> jar = ownJar(main);
     List<Path> jars = jar.map(LibFolder::besides).orElse(List.of());
     if (jar.isEmpty() || jars.isEmpty()) {
       return false;
     }
-    run(urls(jar.get(), jars), arguments);
+    run(main, urls(jar.get(), jars), arguments);
     return true;
   }
 
-  private static Optional<Path> ownJar() {
-    CodeSource source = Main.class.getProtectionDomain().getCodeSource();
+  private static Optional<Path> ownJar(Class<?> main) {
+    CodeSource source = main.getProtectionDomain().getCodeSource();
     try {
       return Optional.of(Path.of(source.getLocation().toURI())).filter(Files::isRegularFile);
     } catch (URISyntaxException | IllegalArgumentException noFile) {
@@ -48,9 +48,26 @@ final class LibFolder {
     }
   }
 
-  /** The jars in the folder beside a file, in the order of their names. */
-  static List<Path> besides(Path jar) {
-    Path folder = jar.resolveSibling("lib");
+  /**
+   * In a release, the tools' own jars are in a folder {@code lib}, and its other jars count too.
+   */
+  private static List<Path> besides(Path jar) {
+    List<Path> jars = new ArrayList<>(jarsIn(jar.resolveSibling("lib")));
+    if (isReleasedTool(jar)) {
+      jarsIn(jar.resolveSibling(".")).stream()
+          .filter(other -> !isReleasedTool(other))
+          .forEach(jars::add);
+    }
+    return jars;
+  }
+
+  private static boolean isReleasedTool(Path jar) {
+    return Files.isRegularFile(
+        jar.resolveSibling("../bin/" + jar.getFileName().toString().replaceFirst("\\.jar$", "")));
+  }
+
+  /** In the order of their names. */
+  private static List<Path> jarsIn(Path folder) {
     if (!Files.isDirectory(folder)) {
       return List.of();
     }
@@ -75,18 +92,18 @@ final class LibFolder {
     }
   }
 
-  private static void run(URL[] urls, String[] arguments) {
+  private static void run(Class<?> main, URL[] urls, String[] arguments) {
     ClassLoader loader = new URLClassLoader(LOADER, urls, ClassLoader.getPlatformClassLoader());
     Thread.currentThread().setContextClassLoader(loader); // where JDBC looks for its driver
     try {
       loader
-          .loadClass(Main.class.getName())
+          .loadClass(main.getName())
           .getMethod("main", String[].class)
           .invoke(null, (Object) arguments);
     } catch (InvocationTargetException thrown) {
       throw new IllegalStateException("The program failed", thrown.getCause());
     } catch (ReflectiveOperationException impossible) {
-      throw new IllegalStateException("Cannot start the monitor with the jars in lib/", impossible);
+      throw new IllegalStateException("Cannot start with the jars in lib/", impossible);
     }
   }
 }

@@ -16,7 +16,7 @@ import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.internal.InboxSchema;
 
 /** Runs statements in the inbox's schema. A {@link List} parameter fills several placeholders. */
-record Sql(InboxSchema schema) {
+record PostgresSql(InboxSchema schema) {
 
   @FunctionalInterface
   interface RowMapper<T> {

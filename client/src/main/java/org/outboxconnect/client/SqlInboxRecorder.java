@@ -1,0 +1,87 @@
+package org.outboxconnect.client;
+
+import java.sql.SQLException;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.outboxconnect.client.internal.InboxSchema;
+import org.outboxconnect.sql.internal.Sql;
+import org.outboxconnect.sql.internal.Table;
+
+/** Records messages on a database other than PostgreSQL. Thread-safe. */
+final class SqlInboxRecorder {
+
+  private final String consumer;
+  private final InboxSchema schema;
+  private final SqlChecks checks = new SqlChecks();
+
+  SqlInboxRecorder(String consumer, InboxSchema schema) {
+    this.consumer = consumer;
+    this.schema = schema;
+  }
+
+  /** Any failure rolls the transaction back, because some of the messages may be recorded. */
+  List<InboxOutcome> insertAll(Sql sql, List<UUID> ids, String what) throws SQLException {
+    try {
+      Table inbox = schema.table();
+      Set<UUID> fresh = new HashSet<>();
+      // Sorted, so that overlapping lists lock in the same order.
+      for (UUID id :
+          ids.stream().sorted(Comparator.comparing(UUID::toString)).distinct().toList()) {
+        checks.requireSound(sql, inbox, what, () -> requireKey(sql, inbox, what));
+        if (insert(sql, inbox, consumer, id)) {
+          fresh.add(id);
+        }
+      }
+      return ids.stream()
+          .map(id -> fresh.remove(id) ? InboxOutcome.FIRST_TIME : InboxOutcome.DUPLICATE)
+          .toList();
+    } catch (SQLException e) {
+      SqlRefusal.rollBack(sql.connection(), e);
+      throw SqlRefusal.explain(e, what);
+    } catch (RuntimeException e) {
+      SqlRefusal.rollBack(sql.connection(), e);
+      throw e;
+    }
+  }
+
+  /**
+   * One row at a time. When InnoDB undoes an insert, for a later duplicate in the statement or for
+   * a savepoint, it locks the gap until the handler commits, and other consumers would wait.
+   */
+  private static boolean insert(Sql sql, Table inbox, String name, UUID id) throws SQLException {
+    return sql.insertIfAbsent(
+        "INSERT INTO " + inbox + " (consumer, message_id) VALUES (?, ?)", name, id);
+  }
+
+  /** Tries the key instead of reading the catalog, which differs on every database. */
+  private static void requireKey(Sql sql, Table inbox, String what) throws SQLException {
+    UUID id = UUID.randomUUID();
+    List<Map.Entry<String, UUID>> keys =
+        List.of(
+            Map.entry("e", id),
+            Map.entry("E", id),
+            Map.entry("é", id),
+            Map.entry("e", UUID.randomUUID()));
+    boolean isSound = true;
+    for (Map.Entry<String, UUID> key : keys) {
+      isSound &= insert(sql, inbox, key.getKey(), key.getValue());
+    }
+    isSound &= !insert(sql, inbox, "e", id);
+    if (!isSound) {
+      throw new OutboxException(
+          "Cannot %s, and the transaction is rolled back: table %s does not detect exactly the duplicates. [Hint: give it the primary key (consumer, message_id), no other unique key, and a binary collation]"
+              .formatted(what, inbox),
+          null);
+    }
+    for (Map.Entry<String, UUID> key : keys) {
+      sql.update(
+          "DELETE FROM " + inbox + " WHERE consumer = ? AND message_id = ?",
+          key.getKey(),
+          key.getValue());
+    }
+  }
+}

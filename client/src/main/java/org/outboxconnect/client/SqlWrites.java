@@ -1,0 +1,101 @@
+package org.outboxconnect.client;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.sql.SqlFailure;
+import org.outboxconnect.sql.internal.Sql;
+import org.outboxconnect.sql.internal.Table;
+
+/** Inserts validated events on a database other than PostgreSQL. Thread-safe. */
+final class SqlWrites {
+
+  private static final int MAX_ROWS = 250;
+
+  /** A statement ends with the event that reaches this size. */
+  private static final int MAX_CHARACTERS = 250_000;
+
+  private final String name;
+  private final @Nullable String unsupported;
+  private final SqlChecks checks = new SqlChecks();
+  private volatile @Nullable Table parsed;
+
+  SqlWrites(TableName table, OutboxMode mode, boolean locksAggregates) {
+    this.name = table.unquoted();
+    this.unsupported =
+        mode == OutboxMode.WAL_MESSAGE
+            ? "mode WAL_MESSAGE needs PostgreSQL. [Hint: use the default mode]"
+            : locksAggregates
+                ? "lockAggregates needs PostgreSQL. [Hint: update or lock the aggregate's row before you append]"
+                : null;
+  }
+
+  /** Any failure rolls the transaction back. */
+  void execute(Sql sql, EventColumns columns, String what) throws SQLException {
+    try {
+      write(sql, columns, what);
+    } catch (SQLException e) {
+      SqlRefusal.rollBack(sql.connection(), e);
+      throw SqlRefusal.explain(e, what);
+    } catch (RuntimeException e) {
+      SqlRefusal.rollBack(sql.connection(), e);
+      throw e;
+    }
+  }
+
+  private void write(Sql sql, EventColumns columns, String what) throws SQLException {
+    if (unsupported != null) {
+      throw new OutboxException(
+          "Cannot %s, and the transaction is rolled back: %s".formatted(what, unsupported), null);
+    }
+    Table table = parsed == null ? Table.outbox(name) : parsed;
+    parsed = table;
+    // First, because a table without transactions would keep the row.
+    checks.requireSound(sql, table, what, () -> {});
+    List<String[]> arrays = columns.arrays();
+    List<String> values = new ArrayList<>();
+    long characters = 0;
+    for (int event = 0, first = 0; event < columns.size(); event++) {
+      for (String[] column : arrays) {
+        values.add(column[event]);
+        characters += column[event].length();
+      }
+      int rows = event + 1 - first;
+      if (event + 1 == columns.size() || rows == MAX_ROWS || characters >= MAX_CHARACTERS) {
+        if (!sql.insertIfAbsent(
+            "INSERT INTO "
+                + table
+                + " (id, aggregate_type, aggregate_id, event_type, payload, headers) VALUES (?, ?, ?, ?, ?, ?)"
+                + ", (?, ?, ?, ?, ?, ?)".repeat(rows - 1),
+            values)) {
+          throw duplicate(sql, table, columns.ids(), first, event, what);
+        }
+        values.clear();
+        characters = 0;
+        first = event + 1;
+      }
+    }
+  }
+
+  private static OutboxException duplicate(
+      Sql sql, Table table, List<String> ids, int first, int last, String what)
+      throws SQLException {
+    int index = first;
+    while (index < last
+        && sql.number(
+                "SELECT position FROM %s WHERE id = ? %s"
+                    .formatted(table, sql.dialect().forUpdate()),
+                ids.get(index))
+            .isEmpty()) {
+      index++;
+    }
+    return new DuplicateEventException(
+        "Cannot %s: event [index %d, id %s] is already in the outbox. %s [Hint: if this is a retried request, do not append the event again; otherwise omit the id to have a new one generated]"
+            .formatted(what, index, ids.get(index), SqlRefusal.ROLLED_BACK),
+        new SQLException("The key already exists", SqlFailure.DUPLICATE_KEY.sqlState()),
+        index,
+        UUID.fromString(ids.get(index)));
+  }
+}

@@ -1,0 +1,189 @@
+package org.outboxconnect.client.consumer.internal.tables;
+
+import static java.util.Objects.requireNonNull;
+import static org.outboxconnect.client.consumer.internal.tables.ConsumerRows.PARTITION;
+import static org.outboxconnect.client.consumer.internal.tables.ConsumerRows.sql;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.ToLongFunction;
+import org.apache.kafka.common.TopicPartition;
+import org.outboxconnect.client.consumer.internal.Range;
+import org.outboxconnect.client.consumer.internal.Received;
+import org.outboxconnect.client.consumer.internal.Stopped;
+import org.outboxconnect.sql.internal.Sql;
+import org.outboxconnect.sql.internal.Table;
+
+/** {@link ProgressTable} in standard SQL. */
+final class StandardProgressTable implements ProgressTable {
+
+  private final ConsumerRows rows;
+  private final long run = UUID.randomUUID().getMostSignificantBits();
+
+  private record Row(TopicPartition partition, Range unfinished, UUID run) {}
+
+  StandardProgressTable(ConsumerRows rows) {
+    this.rows = rows;
+  }
+
+  /**
+   * If the batch overlaps an interrupted one, {@code inbox_attempt} tracks what is in flight
+   * instead: the interrupted partitions keep their rows, and the others get an empty range.
+   */
+  @Override
+  public List<Progress> begin(
+      Connection connection, Map<TopicPartition, Range> ranges, List<Received> records)
+      throws SQLException {
+    Sql sql = sql(connection);
+    Map<TopicPartition, Row> known = new HashMap<>();
+    sql.query(
+            "SELECT topic, partition_number, finished_to, started_to, run, fingerprint FROM %s WHERE consumer = ?"
+                .formatted(table()),
+            row ->
+                new Row(
+                    new TopicPartition(row.getString(1), row.getInt(2)),
+                    new Range(row.getLong(3), row.getLong(4)),
+                    new UUID(row.getLong(5), row.getLong(6))),
+            rows.consumer())
+        .forEach(row -> known.put(row.partition, row));
+    boolean anyParked =
+        sql.number(
+                "SELECT attempts FROM %s WHERE consumer = ? ORDER BY consumer %s"
+                    .formatted(rows.table("parked"), sql.dialect().limit(1)),
+                rows.consumer())
+            .isPresent();
+    List<Progress> previous = new ArrayList<>();
+    for (TopicPartition partition : sorted(ranges.keySet())) {
+      Row row = known.get(partition);
+      Range left = row == null ? new Range(0, 0) : row.unfinished;
+      Range batch = requireNonNull(ranges.get(partition));
+      previous.add(
+          new Progress(
+              partition,
+              left,
+              row == null ? null : row.run,
+              left.first() < left.end() && left.first() < batch.end() && batch.first() < left.end(),
+              anyParked));
+    }
+    Map<TopicPartition, Long> firsts = new HashMap<>();
+    records.forEach(
+        record -> firsts.putIfAbsent(record.partition(), ProgressTable.fingerprint(record)));
+    boolean anyInterrupted = previous.stream().anyMatch(Progress::interrupted);
+    for (Progress each : previous) {
+      Range batch = requireNonNull(ranges.get(each.partition()));
+      if (batch.first() < batch.end() && !each.interrupted()) {
+        write(
+            sql,
+            each,
+            List.of(
+                batch.first(),
+                anyInterrupted ? batch.first() : batch.end(),
+                run,
+                firsts.getOrDefault(each.partition(), 0L),
+                rows.key(each.partition())));
+      }
+    }
+    return previous;
+  }
+
+  private void write(Sql sql, Progress previous, List<?> values) throws SQLException {
+    if (previous.run() == null) {
+      ConsumerRows.requireInserted(
+          sql.insertIfAbsent(
+              "INSERT INTO %s (finished_to, started_to, run, fingerprint, consumer, topic, partition_number) VALUES (?, ?, ?, ?, ?, ?, ?)"
+                  .formatted(table()),
+              values));
+    } else {
+      sql.update(
+          "UPDATE "
+              + table()
+              + " SET finished_to = ?, started_to = ?, run = ?, fingerprint = ?"
+              + PARTITION,
+          values);
+    }
+  }
+
+  @Override
+  public void finish(
+      Connection connection,
+      Map<TopicPartition, Long> ends,
+      ToLongFunction<TopicPartition> checkpoint)
+      throws SQLException {
+    Sql sql = sql(connection);
+    for (TopicPartition partition : sorted(ends.keySet())) {
+      String where = PARTITION + " AND finished_to >= " + checkpoint.applyAsLong(partition);
+      String raise =
+          "%1$s = CASE WHEN %1$s < "
+              + ends.get(partition)
+              + " THEN "
+              + ends.get(partition)
+              + " ELSE %1$s END";
+      // A driver may not count a row that already has these values.
+      if (sql.update(
+                  "UPDATE %s SET %s, %s%s"
+                      .formatted(
+                          table(),
+                          raise.formatted("finished_to"),
+                          raise.formatted("started_to"),
+                          where),
+                  rows.key(partition))
+              == 0
+          && sql.number(
+                  "SELECT run FROM %s%s %s".formatted(table(), where, sql.dialect().forUpdate()),
+                  rows.key(partition))
+              .isEmpty()) {
+        throw new Stopped();
+      }
+    }
+  }
+
+  @Override
+  public boolean hasReachedUnderOtherName(
+      Connection connection, TopicPartition partition, long checkpoint) throws SQLException {
+    return sql(connection)
+        .number(
+            "SELECT run FROM %s WHERE consumer = ? AND topic <> ? AND partition_number = ? AND finished_to >= ?"
+                .formatted(table()),
+            rows.key(partition),
+            checkpoint)
+        .isPresent();
+  }
+
+  @Override
+  public boolean isVisible(Connection connection, TopicPartition partition) throws SQLException {
+    return sql(connection)
+        .number("SELECT run FROM " + table() + PARTITION, rows.key(partition))
+        .equals(Optional.of(run));
+  }
+
+  @Override
+  public void cancel(Connection connection, Set<TopicPartition> partitions) throws SQLException {
+    for (TopicPartition partition : sorted(partitions)) {
+      sql(connection)
+          .update(
+              "UPDATE " + table() + " SET started_to = finished_to" + PARTITION + " AND run = ?",
+              rows.key(partition),
+              run);
+    }
+  }
+
+  /** So that two instances lock rows in the same order. */
+  private static List<TopicPartition> sorted(Set<TopicPartition> partitions) {
+    return partitions.stream()
+        .sorted(
+            Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition))
+        .toList();
+  }
+
+  private Table table() {
+    return rows.table("progress");
+  }
+}

@@ -1,0 +1,83 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.postgresql.internal.Reports;
+import org.outboxconnect.relay.store.OutboxStore;
+
+/** How a task tells operators about errors, and its connector that it needs a restart. */
+public final class Feedback {
+
+  private static final long LAST_REPORT_MILLIS = 1_000;
+
+  private final Consumer<String> errors;
+  private final Consumer<@Nullable String> quarantined;
+  private final Runnable write;
+  private final Consumer<RestartRequest> restarts;
+  private final AtomicLong refusals = new AtomicLong();
+
+  private Feedback(
+      Consumer<String> errors,
+      Consumer<@Nullable String> quarantined,
+      Runnable write,
+      Consumer<RestartRequest> restarts) {
+    this.errors = errors;
+    this.quarantined = quarantined;
+    this.write = write;
+    this.restarts = restarts;
+  }
+
+  /** Through PostgreSQL. */
+  public static Feedback of(Reports reports, RestartChannel channel) {
+    return new Feedback(reports::error, reports::quarantined, reports::write, channel::send);
+  }
+
+  /** Through another store. */
+  public static Feedback of(OutboxStore store, StoreRestarts channel) {
+    return new Feedback(store::countError, table -> {}, store::writeErrors, channel::send);
+  }
+
+  /**
+   * Counts a publish error.
+   *
+   * @param cause without payload or secret
+   */
+  public void error(String cause) {
+    errors.accept(cause);
+  }
+
+  /** Counts a publish error that the producer's metrics may also contain. */
+  public void refusal(String cause) {
+    refusals.incrementAndGet();
+    error(cause);
+  }
+
+  long refusals() {
+    return refusals.get();
+  }
+
+  void quarantined(@Nullable String table) {
+    quarantined.accept(table);
+  }
+
+  void write() {
+    write.run();
+  }
+
+  /** Waits only briefly, because Connect is stopping the task. */
+  void writeLast() {
+    Thread writer = new Thread(write, "outbox-reports");
+    writer.setDaemon(true);
+    writer.start();
+    try {
+      writer.join(LAST_REPORT_MILLIS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  void requestRestart(RestartRequest request) {
+    restarts.accept(request);
+  }
+}

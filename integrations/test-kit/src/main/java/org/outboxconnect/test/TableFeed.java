@@ -1,0 +1,114 @@
+package org.outboxconnect.test;
+
+import static java.util.Objects.requireNonNullElse;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.outboxconnect.contract.internal.PayloadFormat;
+import org.outboxconnect.sql.internal.Sql;
+import org.outboxconnect.sql.internal.Table;
+
+/** Reads the outbox of a database other than PostgreSQL, where every event stays a row. */
+final class TableFeed implements EventFeed {
+
+  private static final JsonFactory JSON = new JsonFactory();
+
+  private final Sql sql;
+  private final Table table;
+  private final int originalIsolation;
+  private final Set<String> seen;
+
+  TableFeed(Sql sql, Table table) throws SQLException {
+    this.sql = sql;
+    this.table = table;
+    this.originalIsolation = sql.connection().getTransactionIsolation();
+    this.seen = new HashSet<>(ids(Connection.TRANSACTION_READ_COMMITTED));
+  }
+
+  /** In the order of the inserts, because the table does not show that of the commits. */
+  @Override
+  public List<CommittedEvent> read() throws SQLException {
+    List<CommittedEvent> events = new ArrayList<>();
+    for (String id : ids(Connection.TRANSACTION_READ_COMMITTED)) {
+      if (seen.add(id)) {
+        events.addAll(
+            sql.query(
+                "SELECT id, aggregate_type, aggregate_id, event_type, payload, headers FROM %s WHERE id = ?"
+                    .formatted(table),
+                TableFeed::event,
+                id));
+      }
+    }
+    return events;
+  }
+
+  /** Their uncommitted events stand for them. SQLite does not show those. */
+  @Override
+  public List<String> openTransactions() throws SQLException {
+    Set<String> uncommitted = new HashSet<>(ids(Connection.TRANSACTION_READ_UNCOMMITTED));
+    ids(Connection.TRANSACTION_READ_COMMITTED).forEach(uncommitted::remove);
+    return List.copyOf(uncommitted);
+  }
+
+  private List<String> ids(int isolation) throws SQLException {
+    if (sql.connection().getMetaData().supportsTransactionIsolationLevel(isolation)) {
+      sql.connection().setTransactionIsolation(isolation);
+    }
+    return sql.query(
+        "SELECT id FROM %s ORDER BY position".formatted(table), row -> row.getString(1));
+  }
+
+  private static CommittedEvent event(ResultSet row) throws SQLException {
+    Map<String, String> headers = headers(requireNonNullElse(row.getString(6), "{}"));
+    byte[] value =
+        PayloadFormat.named(headers.remove(PayloadFormat.MARKER)).decode(row.getString(5));
+    return new CommittedEvent(
+        UUID.fromString(row.getString(1)),
+        row.getString(2),
+        row.getString(3),
+        row.getString(4),
+        value == null ? null : ByteBuffer.wrap(value),
+        headers);
+  }
+
+  /** As the relay sends them: anything but a string as its JSON text, and no header for null. */
+  private static Map<String, String> headers(String json) {
+    Map<String, String> headers = new HashMap<>();
+    try (JsonParser parser = JSON.createParser(json)) {
+      parser.nextToken();
+      for (String name; (name = parser.nextFieldName()) != null; ) {
+        JsonToken token = parser.nextToken();
+        int start = (int) parser.currentTokenLocation().getCharOffset();
+        if (token.isStructStart()) {
+          headers.put(
+              name,
+              json.substring(start, (int) parser.skipChildren().currentLocation().getCharOffset()));
+        } else if (token != JsonToken.VALUE_NULL) {
+          headers.put(name, parser.getText());
+        }
+      }
+    } catch (IOException e) {
+      throw new AssertionError(
+          "The headers of an event are not JSON, so the relay would park it", e);
+    }
+    return headers;
+  }
+
+  @Override
+  public void close() throws SQLException {
+    sql.connection().setTransactionIsolation(originalIsolation);
+  }
+}

@@ -1,0 +1,116 @@
+package org.outboxconnect.operations.internal.install;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.operations.internal.cli.ChangeOptions;
+import org.outboxconnect.operations.internal.cli.CommandException;
+import org.outboxconnect.operations.internal.cli.Context;
+import org.outboxconnect.operations.internal.cli.ExitCode;
+import org.outboxconnect.operations.internal.cli.Plan;
+import org.outboxconnect.storeadmin.Finding;
+import org.outboxconnect.storeadmin.Installable;
+import org.outboxconnect.storeadmin.StoreAdmin;
+
+/** The commands {@code install} and {@code uninstall} for a database other than PostgreSQL. */
+record StoreInstallation(Context context, ChangeOptions change) {
+
+  /**
+   * An existing inbox is always upgraded.
+   *
+   * @param table null for the inbox alone
+   */
+  ExitCode install(@Nullable String table, boolean withInbox, boolean printsScript)
+      throws Exception {
+    StoreAdmin store = context.store();
+    List<Installable> parts = new ArrayList<>();
+    Stream.ofNullable(table).map(store::outbox).forEach(parts::add);
+    if (table == null || withInbox || store.inbox().isInstalled()) {
+      parts.add(store.inbox());
+    }
+    List<Installable.Change> changes =
+        parts.stream().flatMap(part -> part.installation().stream()).toList();
+    if (printsScript) {
+      // Both parts begin with the same version table.
+      context
+          .output()
+          .verbatim(
+              changes.stream()
+                  .flatMap(each -> Stream.of(each.script().split("(?<=;\n)")))
+                  .distinct()
+                  .collect(Collectors.joining()));
+      return ExitCode.OK;
+    }
+    Plan plan = new Plan(context);
+    for (Finding finding : store.check()) {
+      if (finding
+          .rule()
+          .equals("read-only-server")) { // an administrator could create tables on a replica
+        throw CommandException.refused(finding.problem(), finding.fix());
+      }
+      if (!finding.rule().equals("tables-missing")) { // which this command corrects
+        plan.warn(finding.message());
+      }
+    }
+    changes.forEach(each -> plan.step(each.description(), each.action()::run));
+    if (context.hasConnect()) {
+      plan.warn(
+          "install creates a connector only for PostgreSQL. [Hint: POST what outboxctl config render prints]");
+    }
+    if (change.apply(plan)) {
+      context
+          .output()
+          .message(
+              table == null
+                  ? "The inbox is installed."
+                  : "The outbox is installed. Relay it from the application, with outboxctl relay, or with the connector of outboxctl config render.");
+    }
+    return ExitCode.OK;
+  }
+
+  ExitCode uninstall(boolean inboxOnly, boolean discards) throws Exception {
+    StoreAdmin store = context.store();
+    // The default name also finds what an interrupted installation has left.
+    List<? extends Installable> parts =
+        inboxOnly
+            ? List.of(store.inbox())
+            : Stream.concat(store.outboxes().stream(), Stream.of("outbox"))
+                .distinct()
+                .map(store::outbox)
+                .toList();
+    Plan plan = new Plan(context);
+    for (Installable part : parts) {
+      Plan.Action check =
+          () ->
+              Undelivered.requireNone(
+                  discards ? 0 : part.undelivered(),
+                  inboxOnly
+                      ? "handle them with outboxctl dead-letters"
+                      : "stop the writers and let the relay catch up");
+      check.run();
+      part.removal()
+          .ifPresent(
+              removal ->
+                  plan.step(
+                      removal.description(),
+                      () -> {
+                        check.run();
+                        removal.action().run();
+                      }));
+    }
+    if (!plan.isEmpty()) {
+      plan.warn(
+          inboxOnly
+              ? "Without the inbox, consumers apply redelivered events again."
+              : discards
+                  ? "Undelivered events are lost."
+                  : "Stop the writers first: an event that is written during the removal is lost.");
+    }
+    if (change.apply(plan)) {
+      context.output().message("The %s is removed.".formatted(inboxOnly ? "inbox" : "outbox"));
+    }
+    return ExitCode.OK;
+  }
+}

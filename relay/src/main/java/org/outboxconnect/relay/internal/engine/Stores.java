@@ -1,0 +1,103 @@
+package org.outboxconnect.relay.internal.engine;
+
+import java.util.Iterator;
+import java.util.Optional;
+import java.util.ServiceLoader;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.relay.store.OutboxStore;
+import org.outboxconnect.relay.store.StoreException;
+import org.outboxconnect.relay.store.StoreProvider;
+import org.outboxconnect.relay.store.StoreSession;
+import org.outboxconnect.relay.store.StoreSettings;
+
+/** Finds a store among the providers on the class path. */
+public final class Stores {
+
+  private static final String HINT =
+      "depend on outbox-relay-postgresql for PostgreSQL, or on outbox-relay-sql for MySQL, MariaDB, H2 and SQLite";
+
+  private Stores() {}
+
+  /**
+   * Does not connect.
+   *
+   * @throws IllegalArgumentException if the URL is invalid, or has no store or driver
+   */
+  public static OutboxStore forUrl(
+      String url,
+      @Nullable String user,
+      @Nullable String password,
+      String instance,
+      StoreSettings settings) {
+    for (StoreProvider provider : providers()) {
+      Optional<OutboxStore> store = provider.forUrl(url, user, password, instance, settings);
+      if (store.isPresent()) {
+        return store.get();
+      }
+    }
+    throw new IllegalArgumentException(
+        "No store on the class path supports the relay's database. [Hint: use a JDBC URL, and %s]"
+            .formatted(HINT));
+  }
+
+  /** The store is chosen when it is first opened, because that may take a connection. */
+  public static OutboxStore forDataSource(
+      DataSource dataSource, String instance, StoreSettings settings) {
+    return new Deferred(dataSource, instance, settings);
+  }
+
+  private static ServiceLoader<StoreProvider> providers() {
+    return ServiceLoader.load(StoreProvider.class, Stores.class.getClassLoader());
+  }
+
+  private static final class Deferred implements OutboxStore {
+    private final DataSource dataSource;
+    private final String instance;
+    private final StoreSettings settings;
+    private volatile Optional<OutboxStore> chosen = Optional.empty();
+
+    Deferred(DataSource dataSource, String instance, StoreSettings settings) {
+      this.dataSource = dataSource;
+      this.instance = instance;
+      this.settings = settings;
+    }
+
+    @Override
+    public StoreSession open() throws StoreException {
+      for (Iterator<StoreProvider> providers = providers().iterator();
+          chosen.isEmpty() && providers.hasNext(); ) {
+        chosen = providers.next().forDataSource(dataSource, instance, settings);
+      }
+      return chosen
+          .orElseThrow(
+              () ->
+                  new StoreException(
+                      StoreException.Kind.PERMANENT,
+                      "No store on the class path supports this database. [Hint: %s]"
+                          .formatted(HINT),
+                      null))
+          .open();
+    }
+
+    @Override
+    public void countError(String cause) {
+      chosen.ifPresent(store -> store.countError(cause));
+    }
+
+    @Override
+    public void writeErrors() {
+      chosen.ifPresent(OutboxStore::writeErrors);
+    }
+
+    @Override
+    public void close() {
+      chosen.ifPresent(OutboxStore::close);
+    }
+
+    @Override
+    public String toString() {
+      return chosen.map(Object::toString).orElse(settings.table());
+    }
+  }
+}

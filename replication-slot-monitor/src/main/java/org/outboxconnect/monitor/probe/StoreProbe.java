@@ -1,0 +1,168 @@
+package org.outboxconnect.monitor.probe;
+
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.monitor.sample.DeadLetters;
+import org.outboxconnect.monitor.sample.Discovery;
+import org.outboxconnect.monitor.sample.Lsn;
+import org.outboxconnect.monitor.sample.OutboxSample;
+import org.outboxconnect.monitor.sample.Reading;
+import org.outboxconnect.monitor.sample.Reading.Reason;
+import org.outboxconnect.monitor.sample.RelayStatus;
+import org.outboxconnect.monitor.sample.ServerPosition;
+import org.outboxconnect.monitor.sample.ServerSample;
+import org.outboxconnect.monitor.sample.Surroundings;
+import org.outboxconnect.monitor.sample.WaitingRows;
+import org.outboxconnect.monitor.watch.OutboxMode;
+import org.outboxconnect.monitor.watch.OutboxWatch;
+import org.outboxconnect.monitor.watch.ServerAccess;
+import org.outboxconnect.storeadmin.InboxAdmin;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.ParkedEvents;
+import org.outboxconnect.storeadmin.StoreAdmin;
+import org.outboxconnect.storeadmin.StoreAdminException;
+import org.outboxconnect.storeadmin.StoreUrl;
+
+/**
+ * Samples a database other than PostgreSQL. It has polled outboxes and an inbox, and no slots. Not
+ * thread-safe.
+ */
+final class StoreProbe implements AutoCloseable {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+  private final ServerAccess server;
+  private @Nullable StoreAdmin admin;
+
+  StoreProbe(ServerAccess server) {
+    this.server = server;
+  }
+
+  Reading<ServerSample> poll(Instant now) {
+    try {
+      StoreAdmin store = connected();
+      List<OutboxSample> outboxes =
+          store.outboxes().stream().map(name -> sample(name, store.outbox(name).status())).toList();
+      if (outboxes.isEmpty() && !store.inbox().isInstalled()) {
+        return Reading.unknown(
+            Reason.FAILED,
+            "The database has neither an outbox nor an inbox. [Hint: check its name in the URL and the privilege SELECT, or run outboxctl install]");
+      }
+      Discovery discovery =
+          new Discovery(
+              !outboxes.isEmpty(),
+              outboxes.isEmpty() ? Discovery.NONE.outboxes() : Reading.known(outboxes.size()),
+              deadLetters(store.inbox()),
+              null);
+      Surroundings around =
+          new Surroundings(
+              absent(), absent(), absent(), absent(), absent(), absent(), absent(), absent());
+      return Reading.known(
+          new ServerSample(
+              now,
+              ServerSample.NOT_POSTGRESQL,
+              new ServerPosition(false, new Lsn(0), new Lsn(0)),
+              List.of(),
+              around,
+              outboxes,
+              Map.of(),
+              discovery));
+    } catch (StoreAdminException | UncheckedIOException failure) {
+      close(); // the password may have changed
+      return Reading.unknown(Reason.FAILED, sqlState(failure) + failure.getMessage());
+    }
+  }
+
+  /** As for PostgreSQL, this prefix makes the failure critical for {@code check}. */
+  private static String sqlState(RuntimeException failure) {
+    return failure instanceof StoreAdminException store
+        ? switch (store.kind()) {
+          case UNREACHABLE -> "08001: ";
+          case LOGIN -> "28000: ";
+          case INPUT, REFUSED -> "";
+        }
+        : "";
+  }
+
+  private StoreAdmin connected() {
+    if (admin == null) {
+      String password = server.password().get();
+      admin =
+          StoreAdmin.of(
+              new StoreUrl(
+                  server.url(),
+                  server.user().isEmpty() ? null : server.user(),
+                  password.isEmpty() ? null : password),
+              TIMEOUT);
+    }
+    return admin;
+  }
+
+  /** The label {@code schema} is the database's name. */
+  private String schema() {
+    return server.toString().replaceFirst(".*[/:]", "");
+  }
+
+  private OutboxSample sample(String table, OutboxAdmin.Status status) {
+    ParkedEvents.Parked parked = status.oldestParked();
+    return new OutboxSample(
+        new OutboxWatch(schema(), table, OutboxMode.POLLING, null, null),
+        absent(),
+        absent(),
+        Reading.known(
+            new WaitingRows(Math.min(status.waiting(), WaitingRows.LIMIT), status.oldestAge())),
+        new RelayStatus(
+            "",
+            table,
+            "polling",
+            List.of(),
+            false,
+            status.oldestAge(),
+            status.delay(),
+            null,
+            WaitingRows.NONE,
+            new RelayStatus.Parked(
+                status.parked(),
+                parked == null ? "" : parked.id(),
+                parked == null ? "" : parked.reason()),
+            new RelayStatus.Errors(
+                status.publishErrors(), status.lastError(), status.lastErrorAge()),
+            0,
+            null,
+            null,
+            null,
+            status.instances().stream().map(Object::toString).toList()));
+  }
+
+  private Reading<List<DeadLetters>> deadLetters(InboxAdmin inbox) {
+    try {
+      return inbox.isInstalled()
+          ? Reading.known(
+              inbox.backlogs().stream()
+                  .map(
+                      each ->
+                          new DeadLetters(
+                              schema(), each.consumer(), each.deadLetters(), each.age()))
+                  .toList())
+          : Discovery.NONE.deadLetters();
+    } catch (StoreAdminException failure) {
+      return Reading.unknown(Reason.FAILED, String.valueOf(failure.getMessage()));
+    }
+  }
+
+  private static <T> Reading<T> absent() {
+    return Reading.unknown(Reason.NOT_APPLICABLE, "only PostgreSQL has it");
+  }
+
+  @Override
+  public void close() {
+    if (admin != null) {
+      admin.close();
+      admin = null;
+    }
+  }
+}

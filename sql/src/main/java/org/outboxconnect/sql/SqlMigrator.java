@@ -1,0 +1,56 @@
+package org.outboxconnect.sql;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.sql.internal.Installation;
+import org.outboxconnect.sql.internal.Sql;
+import org.outboxconnect.sql.internal.SqlDatabase;
+import org.outboxconnect.sql.internal.Table;
+
+/**
+ * Creates or upgrades the tables on a database that has an {@link SqlDialect}. If they are current,
+ * it needs only SELECT. Several instances may call it at once, and a call that fails or is
+ * interrupted is resumed by the next.
+ */
+public final class SqlMigrator {
+
+  /** The version that both methods install. */
+  public static final int VERSION = Installation.VERSION;
+
+  private SqlMigrator() {}
+
+  /**
+   * Whether the database has a dialect. PostgreSQL has none, because it has migrations of its own.
+   */
+  public static boolean supports(Connection connection) throws SQLException {
+    return Sql.of(connection).isPresent();
+  }
+
+  /**
+   * Installs an outbox, and returns the earlier version; 0 for none.
+   *
+   * @param table {@code table} or {@code schema.table}, in ASCII letters, digits and _
+   */
+  public static int migrateOutbox(DataSource dataSource, String table) throws SQLException {
+    return migrate(dataSource, new Installation(Table.outbox(table), false));
+  }
+
+  /**
+   * Installs the inbox, and returns the earlier version; 0 for none.
+   *
+   * @param schema an existing one; null for the connection's own
+   */
+  public static int migrateInbox(DataSource dataSource, @Nullable String schema)
+      throws SQLException {
+    return migrate(dataSource, new Installation(Table.inbox(schema), true));
+  }
+
+  private static int migrate(DataSource dataSource, Installation installation) throws SQLException {
+    try (SqlDatabase database = new SqlDatabase(dataSource, Duration.ZERO)) {
+      return database.call(installation::migrate);
+    }
+  }
+}

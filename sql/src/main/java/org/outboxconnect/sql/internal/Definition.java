@@ -1,0 +1,180 @@
+package org.outboxconnect.sql.internal;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.outboxconnect.sql.SqlDialect;
+
+/**
+ * A table in version 1 of the schema. A released definition never changes; a later version adds
+ * statements that can be repeated.
+ *
+ * @param columns each with its name first
+ * @param indexes the columns by the index's suffix
+ */
+record Definition(
+    Table table, List<String> columns, List<String> constraints, Map<String, String> indexes) {
+
+  private static final String NUMBER = " BIGINT NOT NULL";
+  private static final String INTEGER = " INTEGER NOT NULL";
+
+  /** The outbox comes last, so that writers cannot use a partial installation. */
+  static List<Definition> outbox(Table outbox, SqlDialect dialect) {
+    String id = " " + dialect.textType(36) + " NOT NULL";
+    String text = " " + dialect.longTextType();
+    return List.of(
+        of(
+            outbox.with("parked"),
+            "event_id",
+            "event_id" + id,
+            "reason " + dialect.textType(100) + " NOT NULL",
+            "attempts" + INTEGER,
+            "state " + dialect.textType(10) + " NOT NULL",
+            "first_at" + now(dialect),
+            "last_at" + now(dialect)),
+        of(
+            outbox.with("relay"),
+            "session_id",
+            "session_id" + id,
+            "instance " + dialect.textType(300) + " NOT NULL",
+            "is_balanced" + INTEGER,
+            "expires_at" + NUMBER),
+        of(outbox.with("bucket"), "bucket", "bucket" + INTEGER, "session_id" + id),
+        of(
+            outbox.with("state"),
+            "id",
+            "id" + INTEGER,
+            "publish_errors" + NUMBER,
+            "last_error" + text,
+            "last_error_at BIGINT",
+            "host_message" + text),
+        new Definition(
+            outbox,
+            List.of(
+                "position " + dialect.positionType(),
+                "id" + id,
+                // Longer than any valid type, so that one that the database truncates is still
+                // invalid.
+                "aggregate_type " + dialect.textType(255) + " NOT NULL",
+                "aggregate_id" + text + " NOT NULL",
+                "event_type" + text + " NOT NULL",
+                "payload" + text + " NOT NULL",
+                "headers" + text,
+                "created_at" + now(dialect),
+                "published_at BIGINT",
+                "replay" + text),
+            List.of(
+                "UNIQUE (id)",
+                "CONSTRAINT %s_id_is_uuid CHECK (id = LOWER(id) AND id LIKE '________-____-____-____-____________' AND %s)"
+                    .formatted(outbox.name(), dialect.isHex("REPLACE(id, '-', '')", 32))),
+            Map.of("unpublished", "published_at, position")));
+  }
+
+  /** Column {@code partition_number} has this name because MySQL reserves {@code partition}. */
+  static List<Definition> inbox(Table inbox, SqlDialect dialect) {
+    String consumer = "consumer " + dialect.textType(200) + " NOT NULL";
+    String topic = "topic " + dialect.textType(249) + " NOT NULL";
+    String partition = "partition_number" + INTEGER;
+    String text = " " + dialect.longTextType();
+    String id = "message_id " + dialect.textType(36);
+    String key = "consumer, topic, partition_number";
+    return List.of(
+        of(
+            inbox.with("progress"),
+            key,
+            consumer,
+            topic,
+            partition,
+            "finished_to" + NUMBER,
+            "started_to" + NUMBER,
+            "run" + NUMBER,
+            "fingerprint" + NUMBER),
+        of(
+            inbox.with("attempt"),
+            key + ", record_offset",
+            consumer,
+            topic,
+            partition,
+            "record_offset" + NUMBER,
+            id,
+            "attempts" + INTEGER,
+            "error" + text),
+        of(
+                inbox.with("parked"),
+                key + ", record_offset",
+                consumer,
+                topic,
+                partition,
+                "record_offset" + NUMBER,
+                "message_key" + text,
+                "key_hash " + dialect.textType(64),
+                id,
+                "reason " + dialect.textType(20) + " NOT NULL",
+                "error" + text,
+                "attempts" + INTEGER,
+                "parked_at" + now(dialect),
+                "retry " + dialect.textType(10))
+            .indexed(
+                Map.of(
+                    "key",
+                    "consumer, key_hash, topic, partition_number, record_offset",
+                    "retry",
+                    "consumer, retry")),
+        of(inbox, "consumer, message_id", consumer, id + " NOT NULL", "received_at" + now(dialect))
+            .indexed(Map.of("received", "received_at")));
+  }
+
+  static Definition versions(Table anyTable, SqlDialect dialect) {
+    String name = " " + dialect.textType(64) + " NOT NULL";
+    return of(
+        anyTable.sibling("outbox_schema_version"),
+        "table_name",
+        "table_name" + name,
+        "kind" + name,
+        "version" + INTEGER);
+  }
+
+  private static String now(SqlDialect dialect) {
+    return " BIGINT DEFAULT (%s) NOT NULL".formatted(dialect.nowMicros());
+  }
+
+  private static Definition of(Table table, String primaryKey, String... columns) {
+    return new Definition(
+        table, List.of(columns), List.of("PRIMARY KEY (" + primaryKey + ")"), Map.of());
+  }
+
+  private Definition indexed(Map<String, String> added) {
+    return new Definition(table, columns, constraints, added);
+  }
+
+  /** A query that fails unless the table has all its columns. */
+  String probe() {
+    return "SELECT %s FROM %s WHERE 1 = 0"
+        .formatted(
+            columns.stream()
+                .map(column -> column.substring(0, column.indexOf(' ')))
+                .collect(Collectors.joining(", ")),
+            table);
+  }
+
+  List<String> statements(SqlDialect dialect) {
+    List<String> statements = new ArrayList<>();
+    statements.add(
+        "CREATE TABLE %s (\n  %s\n)%s"
+            .formatted(
+                table,
+                Stream.concat(columns.stream(), constraints.stream())
+                    .collect(Collectors.joining(",\n  ")),
+                dialect.tableOptions()));
+    new TreeMap<>(indexes)
+        .forEach(
+            (suffix, indexed) ->
+                statements.add(
+                    "CREATE INDEX %s ON %s (%s)"
+                        .formatted(table.with(suffix).name(), table, indexed)));
+    return statements;
+  }
+}

@@ -1,0 +1,224 @@
+package org.outboxconnect.sql.internal;
+
+import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.sql.SqlDialect;
+import org.outboxconnect.sql.SqlFailure;
+import org.outboxconnect.storeadmin.Finding;
+
+/** MySQL or MariaDB, through either of their drivers. */
+record MySqlDialect(boolean isMariaDb) implements SqlDialect {
+
+  private static final String SETTINGS =
+      "SELECT @@read_only + 0, @@innodb_flush_log_at_trx_commit, @@log_bin + 0, @@sync_binlog, @@character_set_results";
+  private static final String TABLE =
+      "SELECT engine, table_collation FROM information_schema.tables WHERE table_schema = COALESCE(?, DATABASE()) AND table_name = ?";
+
+  @Override
+  public boolean supports(DatabaseMetaData database) throws SQLException {
+    String product = database.getDatabaseProductName();
+    return ("MySQL".equals(product) || "MariaDB".equals(product))
+        && isMariaDb
+            == (product.equals("MariaDB")
+                || database.getDatabaseProductVersion().contains("MariaDB"));
+  }
+
+  /** UNIX_TIMESTAMP would be ambiguous in the hour that a time zone repeats. */
+  @Override
+  public String nowMicros() {
+    return "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))";
+  }
+
+  @Override
+  public String bucketOf(String column) {
+    return "MOD(CRC32(" + column + "), 64)";
+  }
+
+  /** JSON would round numbers, and TEXT is truncated silently without a strict sql_mode. */
+  @Override
+  public String longTextType() {
+    return "LONGTEXT";
+  }
+
+  @Override
+  public String positionType() {
+    return "BIGINT NOT NULL AUTO_INCREMENT PRIMARY KEY";
+  }
+
+  @Override
+  public String tableOptions() {
+    return " ENGINE=InnoDB ROW_FORMAT=DYNAMIC DEFAULT CHARSET=utf8mb4 COLLATE=" + collation();
+  }
+
+  /** utf8mb4_bin would ignore trailing spaces. */
+  private String collation() {
+    return isMariaDb ? "utf8mb4_nopad_bin" : "utf8mb4_0900_bin";
+  }
+
+  /** The server evaluates it for each mark too, so it has to be cheap. */
+  @Override
+  public String isHex(String text, int digits) {
+    return "COALESCE(LENGTH(UNHEX(%s)), 0) = %s AND LENGTH(%1$s) = %s"
+        .formatted(text, digits / 2, digits);
+  }
+
+  @Override
+  public String limit(long rows) {
+    return "LIMIT " + rows;
+  }
+
+  /** Another plan could read all published rows, or wait for a writer's uncommitted one. */
+  @Override
+  public String usingIndex(String table, @Nullable String index) {
+    return "%s FORCE INDEX (%s)".formatted(table, index == null ? "PRIMARY" : index);
+  }
+
+  /** With both columns, MySQL would sort the whole backlog for each batch. */
+  @Override
+  public String unpublishedOrder() {
+    return "position";
+  }
+
+  /** A string would be converted to the connection's character set, with ? for what that lacks. */
+  @Override
+  public void setText(PreparedStatement statement, int index, String text) throws SQLException {
+    byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+    if (bytes.length == text.length()) {
+      statement.setString(index, text);
+    } else {
+      statement.setBytes(index, bytes);
+    }
+  }
+
+  @Override
+  public SqlFailure classify(SQLException error) {
+    if (error.getErrorCode() <= 0
+        && String.valueOf(error.getMessage()).contains("max_allowed_packet")) {
+      return SqlFailure.TOO_LARGE; // the driver has refused to send it
+    }
+    return switch (error.getErrorCode()) {
+      case 1062 -> SqlFailure.DUPLICATE_KEY;
+      case 1050, 1061 -> SqlFailure.ALREADY_EXISTS;
+      case 1142, 1143, 1227 -> SqlFailure.DENIED;
+      case 1205 -> SqlFailure.LOCK_TIMEOUT;
+      case 1020, 1213 -> SqlFailure.CONFLICT;
+      case 1290, 1792, 1836 -> SqlFailure.READ_ONLY;
+      case 1153 -> SqlFailure.TOO_LARGE;
+      case 1044, 1045, 1046, 1049, 1130 -> SqlFailure.LOGIN;
+      // Too many connections, a full disk, a shutdown, or a killed statement or connection.
+      case 1021, 1040, 1053, 1114, 1203, 1226, 1317, 1927, 4031 -> SqlFailure.UNAVAILABLE;
+      default -> SqlFailure.of(error);
+    };
+  }
+
+  @Override
+  public List<Finding> check(Connection connection, List<String> tables) throws SQLException {
+    Sql sql = new Sql(connection, this);
+    List<Finding> findings =
+        new ArrayList<>(sql.query(SETTINGS, MySqlDialect::checkSettings).get(0));
+    for (String name : tables) {
+      Table table = Table.parse(name);
+      sql.query(
+              TABLE,
+              row -> checkTable(name, row.getString(1), row.getString(2)),
+              table.schema(),
+              table.name())
+          .forEach(findings::addAll);
+    }
+    return findings;
+  }
+
+  private static List<Finding> checkSettings(ResultSet row) throws SQLException {
+    List<Finding> findings = new ArrayList<>();
+    if (row.getInt(1) != 0) {
+      findings.add(
+          new Finding(
+              true,
+              Sql.READ_ONLY_RULE,
+              "read_only",
+              "The server is read-only, as a replica is",
+              "Events cannot be written or marked here",
+              "connect to the primary"));
+    }
+    String lost =
+        "A crash of the machine can undo commits whose events are published or whose Kafka offsets are committed";
+    if (row.getInt(2) != 1 && row.getInt(2) != 3) { // MariaDB's 3 flushes even more
+      findings.add(
+          new Finding(
+              false,
+              "commits-not-durable",
+              "innodb_flush_log_at_trx_commit",
+              "innodb_flush_log_at_trx_commit is " + row.getInt(2),
+              lost,
+              "set it to 1"));
+    }
+    if (row.getInt(3) != 0 && row.getInt(4) != 1) {
+      findings.add(
+          new Finding(
+              false,
+              "commits-not-durable",
+              "sync_binlog",
+              "sync_binlog is " + row.getInt(4),
+              lost,
+              "set it to 1"));
+    }
+    String results = row.getString(5);
+    if (results != null && !results.matches("|utf8mb4|binary")) {
+      findings.add(
+          new Finding(
+              true,
+              "character-set",
+              "character_set_results",
+              "The connection reads text as " + results,
+              "Other characters would become question marks",
+              "remove the character set from the JDBC URL and the pool's settings"));
+    }
+    return findings;
+  }
+
+  private List<Finding> checkTable(
+      String table, @Nullable String engine, @Nullable String collation) {
+    if (!"InnoDB".equals(engine)) {
+      return List.of(
+          new Finding(
+              true,
+              "table-engine",
+              table,
+              "Table %s uses the engine %s".formatted(table, engine),
+              "Its rows would survive a rollback",
+              "run ALTER TABLE %s ENGINE=InnoDB".formatted(table)));
+    } else if (!collation().equals(collation)) {
+      return List.of(
+          new Finding(
+              true,
+              "table-collation",
+              table,
+              "Table %s has the collation %s".formatted(table, collation),
+              "Different names could count as one, or lose characters",
+              "run ALTER TABLE %s CONVERT TO CHARACTER SET utf8mb4 COLLATE %s"
+                  .formatted(table, collation())));
+    }
+    return List.of();
+  }
+
+  /** The application's own tables whose changes would outlast the rollback of their events. */
+  List<Finding> checkOtherTables(Sql sql) throws SQLException {
+    return sql.query(
+        "SELECT table_name, engine FROM information_schema.tables JOIN information_schema.engines USING (engine) WHERE table_schema = DATABASE() AND transactions = 'NO' ORDER BY 1 LIMIT 100",
+        row ->
+            new Finding(
+                false,
+                "table-engine",
+                row.getString(1),
+                "Table %s uses the engine %s".formatted(row.getString(1), row.getString(2)),
+                "Its changes stay when their transaction and its events roll back",
+                "convert it to InnoDB"));
+  }
+}

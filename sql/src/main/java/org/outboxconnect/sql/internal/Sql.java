@@ -1,0 +1,199 @@
+package org.outboxconnect.sql.internal;
+
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.SQLTransactionRollbackException;
+import java.sql.Types;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.ServiceLoader;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.sql.SqlDialect;
+import org.outboxconnect.sql.SqlFailure;
+import org.outboxconnect.storeadmin.Finding;
+
+/**
+ * Runs statements on a connection. A {@link Collection} parameter fills several placeholders. Its
+ * exceptions have the SQLSTATE of their {@link SqlFailure}, and quote no values.
+ */
+public record Sql(Connection connection, SqlDialect dialect) {
+
+  /** The rule of a {@link Finding} that a failover can resolve. */
+  public static final String READ_ONLY_RULE = "read-only-server";
+
+  /** What column {@code replay} holds for a discarded event, in place of a replay's headers. */
+  public static final String DISCARDED = "discarded";
+
+  /** The most values in one list, which is within the limits of all common databases. */
+  public static final int MAX_LIST = 1_000;
+
+  private static final List<SqlDialect> DIALECTS =
+      Stream.concat(
+              ServiceLoader.load(SqlDialect.class, Sql.class.getClassLoader()).stream()
+                  .map(ServiceLoader.Provider::get),
+              Stream.of(
+                  new MySqlDialect(false),
+                  new MySqlDialect(true),
+                  new H2Dialect(),
+                  new SqliteDialect()))
+          .toList();
+
+  /** Reads the current row of a result. */
+  @FunctionalInterface
+  public interface RowMapper<T> {
+    T map(ResultSet row) throws SQLException;
+  }
+
+  /** Empty if no dialect supports the database, as for PostgreSQL. It sends nothing. */
+  public static Optional<Sql> of(Connection connection) throws SQLException {
+    DatabaseMetaData database = connection.getMetaData();
+    if (database != null) {
+      for (SqlDialect dialect : DIALECTS) {
+        if (dialect.supports(database)) {
+          return Optional.of(new Sql(connection, dialect));
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Runs a query, and maps all its rows. */
+  public <T> List<T> query(String sql, RowMapper<T> mapper, @Nullable Object... parameters)
+      throws SQLException {
+    try (PreparedStatement statement = connection.prepareStatement(sql)) {
+      bind(statement, 1, Arrays.asList(parameters));
+      List<T> result = new ArrayList<>();
+      try (ResultSet rows = statement.executeQuery()) {
+        while (rows.next()) {
+          result.add(mapper.map(rows));
+        }
+      }
+      return result;
+    } catch (SQLException e) {
+      throw translate(e);
+    }
+  }
+
+  /** The first column of the first row; empty if it is NULL or there is no row. */
+  public Optional<Long> number(String sql, @Nullable Object... parameters) throws SQLException {
+    RowMapper<Optional<Long>> first =
+        row -> row.getObject(1) == null ? Optional.empty() : Optional.of(row.getLong(1));
+    return query(sql, first, parameters).stream().findFirst().flatMap(value -> value);
+  }
+
+  /** Returns the number of rows. MySQL's drivers can be set to count only those that changed. */
+  public int update(String sql, @Nullable Object... parameters) throws SQLException {
+    try (PreparedStatement statement = connection.prepareStatement(sql)) {
+      bind(statement, 1, Arrays.asList(parameters));
+      return statement.executeUpdate();
+    } catch (SQLException e) {
+      throw translate(e);
+    }
+  }
+
+  /**
+   * Returns false if a key exists; nothing is inserted then. INSERT IGNORE would hide other errors
+   * too.
+   */
+  public boolean insertIfAbsent(String sql, @Nullable Object... parameters) throws SQLException {
+    try {
+      update(sql, parameters);
+      return true;
+    } catch (SQLException e) {
+      if (SqlFailure.of(e) != SqlFailure.DUPLICATE_KEY) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  /** The database's time, in microseconds since 1970. */
+  public long now(Table anyTable) throws SQLException {
+    return number(
+            "SELECT %s, count(*) FROM %s WHERE 1 = 0".formatted(dialect.nowMicros(), anyTable))
+        .orElseThrow();
+  }
+
+  private int bind(PreparedStatement statement, int first, Collection<?> parameters)
+      throws SQLException {
+    int index = first;
+    for (Object parameter : parameters) {
+      if (parameter instanceof Collection<?> several) {
+        index = bind(statement, index, several);
+      } else if (parameter instanceof Number number) {
+        statement.setLong(index++, number.longValue());
+      } else if (parameter == null) {
+        statement.setNull(index++, Types.VARCHAR);
+      } else {
+        dialect.setText(statement, index++, parameter.toString());
+      }
+    }
+    return index;
+  }
+
+  /** The exception to throw in place of the driver's, which may quote a row. */
+  public SQLException translate(SQLException error) {
+    SqlFailure failure = dialect.classify(error);
+    String text =
+        switch (failure) {
+          case DUPLICATE_KEY -> "The key already exists";
+          case CONFLICT -> "The transaction has lost a deadlock or a conflict";
+          case LOCK_TIMEOUT -> "Another transaction has held a lock for too long";
+          case OTHER ->
+              "The database rejected a statement with error %s (SQLSTATE %s)"
+                  .formatted(error.getErrorCode(), error.getSQLState());
+          default ->
+              String.valueOf(error.getMessage())
+                  .lines()
+                  .findFirst()
+                  .orElse("")
+                  .replaceFirst("; SQL statement:$|\\.$", "");
+        };
+    String state = failure == SqlFailure.OTHER ? error.getSQLState() : failure.sqlState();
+    return failure == SqlFailure.CONFLICT // frameworks retry by the class
+        ? new SQLTransactionRollbackException(text, state, error.getErrorCode())
+        : new SQLException(text, state, error.getErrorCode());
+  }
+
+  /** Placeholders for a list. */
+  public static String marks(Collection<?> values) {
+    return String.join(", ", Collections.nCopies(values.size(), "?"));
+  }
+
+  /** Numbers for a list. */
+  public static String numbers(Collection<? extends Number> values) {
+    return values.stream().map(Object::toString).collect(Collectors.joining(", "));
+  }
+
+  /** Splits values into lists of at most this size. */
+  public static <T> List<List<T>> chunks(List<T> values, int size) {
+    List<List<T>> chunks = new ArrayList<>();
+    for (int from = 0; from < values.size(); from += size) {
+      chunks.add(values.subList(from, Math.min(values.size(), from + size)));
+    }
+    return chunks;
+  }
+
+  /** The time in a column. */
+  public static Instant instant(long micros) {
+    return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
+  }
+
+  /** A time for a column. Those beyond its range become its limits. */
+  public static long micros(Instant time) {
+    long limit = Long.MAX_VALUE / 1_000_000 - 1;
+    return Math.max(-limit, Math.min(limit, time.getEpochSecond())) * 1_000_000
+        + time.getNano() / 1_000;
+  }
+}

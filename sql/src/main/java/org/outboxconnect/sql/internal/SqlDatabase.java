@@ -1,0 +1,156 @@
+package org.outboxconnect.sql.internal;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
+import java.time.Duration;
+import java.util.Deque;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.TimeUnit;
+import javax.sql.DataSource;
+
+/**
+ * Runs short pieces of work in autocommit at READ COMMITTED, which takes no gap locks and sees no
+ * uncommitted rows. Nothing depends on a session, so pools and proxies work. Thread-safe.
+ */
+public final class SqlDatabase implements AutoCloseable {
+
+  private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  /** Statements on one connection. */
+  @FunctionalInterface
+  public interface Work<T> {
+    T on(Sql sql) throws SQLException;
+  }
+
+  private record Idle(Sql sql, long sinceNanos) {}
+
+  private final DataSource source;
+  private final int timeoutMillis;
+  private final Deque<Idle> idle = new ConcurrentLinkedDeque<>();
+
+  /**
+   * Keeps the connections of a {@link UrlDataSource} open. Any other is taken for a pool, and gets
+   * each connection back at once and unchanged.
+   *
+   * @param timeout how long to wait for one answer; zero for the data source's own setting
+   */
+  public SqlDatabase(DataSource source, Duration timeout) {
+    this.source = source;
+    this.timeoutMillis = (int) timeout.toMillis();
+  }
+
+  /** Where the connections come from. */
+  public DataSource dataSource() {
+    return source;
+  }
+
+  /** Runs the work. */
+  public <T> T call(Work<T> work) throws SQLException {
+    return source instanceof UrlDataSource ? onOwn(work) : onBorrowed(work);
+  }
+
+  private <T> T onOwn(Work<T> work) throws SQLException {
+    Idle last = idle.pollFirst();
+    for (;
+        last != null && System.nanoTime() - last.sinceNanos > IDLE_NANOS;
+        last = idle.pollFirst()) {
+      close(last.sql.connection()); // the server or a firewall may have dropped it
+    }
+    Connection connection = last == null ? source.getConnection() : last.sql.connection();
+    try {
+      Sql sql = last == null ? prepare(connection) : last.sql;
+      T result = work.on(sql);
+      idle.addFirst(new Idle(sql, System.nanoTime()));
+      return result;
+    } catch (SQLException | RuntimeException e) {
+      close(connection);
+      close(); // after a failover, the others lead to the former primary too
+      throw e;
+    }
+  }
+
+  private <T> T onBorrowed(Work<T> work) throws SQLException {
+    try (Connection connection = source.getConnection()) {
+      boolean autoCommit = connection.getAutoCommit();
+      int isolation = connection.getTransactionIsolation();
+      int timeout = networkTimeout(connection);
+      try {
+        return work.on(prepare(connection));
+      } finally {
+        if (!connection.isClosed()) {
+          setIsolation(connection, isolation);
+          setNetworkTimeout(connection, timeout);
+          connection.setAutoCommit(autoCommit);
+        }
+      }
+    }
+  }
+
+  private Sql prepare(Connection connection) throws SQLException {
+    Optional<Sql> sql = Sql.of(connection);
+    if (sql.isEmpty()) {
+      throw new SQLException(
+          "No dialect supports %s. [Hint: implement SqlDialect for it; see docs/guides/other-sql-databases.md]"
+              .formatted(connection.getMetaData().getDatabaseProductName()),
+          "0A000");
+    }
+    if (timeoutMillis > 0) {
+      setNetworkTimeout(connection, timeoutMillis);
+    }
+    connection.setAutoCommit(true);
+    if (connection
+        .getMetaData()
+        .supportsTransactionIsolationLevel(Connection.TRANSACTION_READ_COMMITTED)) {
+      setIsolation(connection, Connection.TRANSACTION_READ_COMMITTED);
+    }
+    return sql.get();
+  }
+
+  private static int networkTimeout(Connection connection) throws SQLException {
+    try {
+      return connection.getNetworkTimeout();
+    } catch (SQLFeatureNotSupportedException optional) {
+      return 0;
+    }
+  }
+
+  private static void setNetworkTimeout(Connection connection, int millis) throws SQLException {
+    try {
+      connection.setNetworkTimeout(Runnable::run, millis);
+    } catch (SQLFeatureNotSupportedException optional) {
+      // The driver's own timeout applies. A relay that hangs loses its lease either way.
+    }
+  }
+
+  private static void setIsolation(Connection connection, int level) throws SQLException {
+    if (connection.getTransactionIsolation() != level) {
+      connection.setTransactionIsolation(level);
+    }
+  }
+
+  /** Closes the connections that it keeps. It can still be used. */
+  @Override
+  public void close() {
+    for (Idle last; (last = idle.pollFirst()) != null; ) {
+      close(last.sql.connection());
+    }
+  }
+
+  private static void close(Connection connection) {
+    try {
+      connection.close();
+    } catch (SQLException alreadyLost) {
+      // A connection that is gone holds nothing.
+    }
+  }
+
+  /** Without secrets. */
+  @Override
+  public String toString() {
+    return source instanceof UrlDataSource
+        ? source.toString()
+        : "the database of " + source.getClass().getSimpleName();
+  }
+}

@@ -1,0 +1,72 @@
+package org.outboxconnect.sql.internal;
+
+import java.sql.DatabaseMetaData;
+import java.sql.SQLException;
+import org.outboxconnect.sql.SqlDialect;
+import org.outboxconnect.sql.SqlFailure;
+
+/** SQLite 3.43 or later. It has one writer at a time, and its driver reports no SQLSTATE. */
+record SqliteDialect() implements SqlDialect {
+
+  @Override
+  public boolean supports(DatabaseMetaData database) throws SQLException {
+    return "SQLite".equals(database.getDatabaseProductName());
+  }
+
+  @Override
+  public String nowMicros() {
+    return "CAST(unixepoch('subsec') * 1000000 AS INTEGER)";
+  }
+
+  /** It has no hash function. IDs differ most in their last characters. */
+  @Override
+  public String bucketOf(String column) {
+    return "(coalesce(unicode(substr(%1$s, -1)) + 10 * unicode(substr(%1$s, -2)), 0) & 63)"
+        .formatted(column);
+  }
+
+  @Override
+  public String longTextType() {
+    return "TEXT";
+  }
+
+  /** Without AUTOINCREMENT it would reuse the positions of deleted rows. */
+  @Override
+  public String positionType() {
+    return "INTEGER PRIMARY KEY AUTOINCREMENT";
+  }
+
+  @Override
+  public String limit(long rows) {
+    return "LIMIT " + rows;
+  }
+
+  /** A transaction that writes fails if another has written since it read. */
+  @Override
+  public String forUpdate() {
+    return "";
+  }
+
+  @Override
+  public SqlFailure classify(SQLException error) {
+    String message = String.valueOf(error.getMessage());
+    return switch (error.getErrorCode() & 0xff) {
+      case 5, 6 -> SqlFailure.LOCK_TIMEOUT;
+      case 8 -> SqlFailure.READ_ONLY;
+      case 10, 13, 14 -> SqlFailure.UNAVAILABLE;
+      case 18 -> SqlFailure.TOO_LARGE;
+      case 19 ->
+          message.contains("UNIQUE constraint failed")
+              ? SqlFailure.DUPLICATE_KEY
+              : SqlFailure.OTHER;
+      default -> {
+        if (message.contains("no such table")) {
+          yield SqlFailure.MISSING_TABLE;
+        } else if (message.matches("(?s).*(no such column|has no column).*")) {
+          yield SqlFailure.MISSING_COLUMN;
+        }
+        yield message.contains("already exists") ? SqlFailure.ALREADY_EXISTS : SqlFailure.of(error);
+      }
+    };
+  }
+}

@@ -1,0 +1,156 @@
+package org.outboxconnect.sql.internal;
+
+import static java.util.Objects.requireNonNull;
+
+import java.io.PrintWriter;
+import java.sql.Connection;
+import java.sql.Driver;
+import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Properties;
+import java.util.ServiceLoader;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.sql.SqlFailure;
+import org.outboxconnect.storeadmin.StoreUrl;
+
+/**
+ * Opens connections to a URL with the user's driver. DriverManager cannot see one in a plugin's
+ * folder.
+ */
+public final class UrlDataSource implements DataSource {
+
+  private static final Map<String, String> DRIVERS =
+      Map.of(
+          "jdbc:mysql",
+          "com.mysql:mysql-connector-j",
+          "jdbc:mariadb",
+          "org.mariadb.jdbc:mariadb-java-client",
+          "jdbc:h2",
+          "com.h2database:h2",
+          "jdbc:sqlite",
+          "org.xerial:sqlite-jdbc");
+
+  private final StoreUrl url;
+  private final Driver driver;
+
+  /**
+   * Does not connect yet.
+   *
+   * @throws IllegalArgumentException if there is no driver for the URL
+   */
+  public UrlDataSource(StoreUrl given) {
+    url =
+        given.url().startsWith("jdbc:")
+            ? given
+            : new StoreUrl("jdbc:" + given.url(), given.user(), given.password());
+    driver = findDriver(url);
+  }
+
+  /** Whether the URL's scheme can be that of an SQL store. */
+  public static boolean supports(String url) {
+    return StoreUrl.isStoreUrl(url) && url.strip().matches("(?s)(jdbc|mysql|mariadb):.*");
+  }
+
+  private static Driver findDriver(StoreUrl url) {
+    for (ClassLoader loader :
+        Arrays.asList(
+            UrlDataSource.class.getClassLoader(), Thread.currentThread().getContextClassLoader())) {
+      for (Driver driver : ServiceLoader.load(Driver.class, loader)) {
+        try {
+          if (driver.acceptsURL(url.url())) {
+            return driver;
+          }
+        } catch (SQLException cannotParse) {
+          // Another driver may accept it.
+        }
+      }
+    }
+    throw new IllegalArgumentException(
+        "There is no JDBC driver for %s: URLs. [Hint: add %s to the application's dependencies; for outboxctl and the monitor, put its jar into their folder lib; for Kafka Connect, into the plugin's folder, and restart the worker]"
+            .formatted(url.scheme(), DRIVERS.getOrDefault(url.scheme(), "the driver")));
+  }
+
+  @Override
+  public Connection getConnection() throws SQLException {
+    return getConnection(url.user(), url.password());
+  }
+
+  @Override
+  public Connection getConnection(@Nullable String user, @Nullable String password)
+      throws SQLException {
+    Properties properties = new Properties();
+    properties.compute("user", (key, none) -> user);
+    properties.compute("password", (key, none) -> password);
+    if (url.scheme()
+        .matches("jdbc:(mysql|mariadb)")) { // by default, a server that hangs blocks forever
+      properties.setProperty("connectTimeout", "10000");
+      properties.setProperty("socketTimeout", "10000");
+    }
+    try {
+      return requireNonNull(driver.connect(url.url(), properties));
+    } catch (SQLException | RuntimeException e) {
+      throw explain(e);
+    }
+  }
+
+  /** Some drivers repeat the URL, whose parameters can contain secrets. */
+  private SQLException explain(Exception failure) {
+    Throwable root = failure;
+    while (root.getCause() != null) {
+      root = root.getCause();
+    }
+    String reason =
+        String.valueOf(root.getMessage())
+            .replace(url.url(), url.toString())
+            .lines()
+            .findFirst()
+            .orElse("");
+    boolean isLogin =
+        !(failure instanceof SQLException sql)
+            || new MySqlDialect(false).classify(sql) == SqlFailure.LOGIN
+            || new H2Dialect().classify(sql) == SqlFailure.LOGIN;
+    return new SQLException(
+        reason.replaceFirst("\\.$", ""),
+        (isLogin ? SqlFailure.LOGIN : SqlFailure.UNAVAILABLE).sqlState());
+  }
+
+  @Override
+  public @Nullable PrintWriter getLogWriter() {
+    return null;
+  }
+
+  @Override
+  public void setLogWriter(@Nullable PrintWriter ignored) {}
+
+  @Override
+  public void setLoginTimeout(int ignored) {}
+
+  @Override
+  public int getLoginTimeout() {
+    return 0;
+  }
+
+  @Override
+  public java.util.logging.Logger getParentLogger() throws SQLFeatureNotSupportedException {
+    return driver.getParentLogger();
+  }
+
+  @Override
+  public <T> T unwrap(Class<T> type) throws SQLException {
+    throw new SQLException("This data source wraps no other");
+  }
+
+  @Override
+  public boolean isWrapperFor(Class<?> type) {
+    return false;
+  }
+
+  /** The address without secrets. */
+  @Override
+  public String toString() {
+    return url.toString();
+  }
+}

@@ -1,0 +1,115 @@
+package org.outboxconnect.sql.internal.admin;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.outboxconnect.sql.SqlFailure;
+import org.outboxconnect.sql.internal.Installation;
+import org.outboxconnect.sql.internal.SqlDatabase;
+import org.outboxconnect.sql.internal.Table;
+import org.outboxconnect.storeadmin.Finding;
+import org.outboxconnect.storeadmin.InboxAdmin;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.StoreAdmin;
+import org.outboxconnect.storeadmin.StoreAdminException;
+import org.outboxconnect.storeadmin.StoreAdminException.Kind;
+
+/** The outboxes and the inbox in the schema of a URL. */
+public record SqlAdmin(SqlDatabase database) implements StoreAdmin {
+
+  @Override
+  public List<String> outboxes() {
+    return call(Installation::outboxes);
+  }
+
+  @Override
+  public OutboxAdmin outbox(String name) {
+    try {
+      return new SqlOutboxAdmin(this, Table.outbox(name));
+    } catch (IllegalArgumentException invalid) {
+      throw new StoreAdminException(Kind.INPUT, String.valueOf(invalid.getMessage()));
+    }
+  }
+
+  @Override
+  public InboxAdmin inbox() {
+    return new SqlInboxAdmin(this, Table.inbox(null));
+  }
+
+  @Override
+  public List<Finding> check() {
+    List<Installation> installations = new ArrayList<>();
+    outboxes().forEach(name -> installations.add(new Installation(Table.outbox(name), false)));
+    if (inbox().isInstalled()) {
+      installations.add(new Installation(Table.inbox(null), true));
+    }
+    return call(
+        sql -> {
+          Map<String, Finding> findings = new LinkedHashMap<>();
+          List<Finding> all = new ArrayList<>(sql.dialect().check(sql.connection(), List.of()));
+          for (Installation installation : installations) {
+            all.addAll(installation.check(sql));
+            if (!installation.isCurrent(sql)) {
+              String name = installation.table().toString();
+              all.add(
+                  new Finding(
+                      true,
+                      "tables-missing",
+                      name,
+                      "Some tables of %s are missing or changed".formatted(name),
+                      "It cannot be used",
+                      "run outboxctl install "
+                          + (installation.isInbox() ? "--inbox-only" : "--outbox " + name)));
+            }
+          }
+          all.addAll(Installation.checkOtherTables(sql));
+          all.forEach(
+              finding -> findings.putIfAbsent(finding.rule() + " " + finding.subject(), finding));
+          return List.copyOf(findings.values());
+        });
+  }
+
+  <T> T call(SqlDatabase.Work<T> work) {
+    return translated(() -> database.call(work));
+  }
+
+  interface Operation<T> {
+    T run() throws SQLException;
+  }
+
+  <T> T translated(Operation<T> operation) {
+    try {
+      return operation.run();
+    } catch (SQLException e) {
+      SqlFailure failure = SqlFailure.of(e);
+      if (failure == SqlFailure.UNAVAILABLE || failure == SqlFailure.LOGIN) {
+        throw new StoreAdminException(
+            failure == SqlFailure.LOGIN ? Kind.LOGIN : Kind.UNREACHABLE,
+            "Cannot use %s: %s. [Hint: %s]"
+                .formatted(
+                    database,
+                    e.getMessage(),
+                    failure == SqlFailure.LOGIN
+                        ? "check the database's name in the URL, and the login in it or in OUTBOX_STORE_USER and OUTBOX_STORE_PASSWORD"
+                        : "check that the server runs, and its address in the URL"));
+      }
+      String hint =
+          switch (failure) {
+            case MISSING_TABLE, MISSING_COLUMN -> ". [Hint: run outboxctl install]";
+            case DENIED -> ". [Hint: grant the privileges in docs/guides/other-sql-databases.md]";
+            case READ_ONLY -> ". [Hint: connect to the primary]";
+            default -> ".";
+          };
+      String message = String.valueOf(e.getMessage());
+      throw new StoreAdminException(
+          Kind.REFUSED, message.contains("[Hint:") ? message : message + hint);
+    }
+  }
+
+  @Override
+  public void close() {
+    database.close();
+  }
+}

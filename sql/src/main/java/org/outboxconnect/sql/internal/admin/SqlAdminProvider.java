@@ -1,0 +1,29 @@
+package org.outboxconnect.sql.internal.admin;
+
+import java.time.Duration;
+import java.util.Optional;
+import org.outboxconnect.sql.internal.SqlDatabase;
+import org.outboxconnect.sql.internal.UrlDataSource;
+import org.outboxconnect.storeadmin.StoreAdmin;
+import org.outboxconnect.storeadmin.StoreAdminException;
+import org.outboxconnect.storeadmin.StoreAdminProvider;
+import org.outboxconnect.storeadmin.StoreUrl;
+
+/** Claims {@code mysql:}, {@code mariadb:} and JDBC URLs. */
+public final class SqlAdminProvider implements StoreAdminProvider {
+
+  /** Called by {@link java.util.ServiceLoader}. */
+  public SqlAdminProvider() {}
+
+  @Override
+  public Optional<StoreAdmin> forUrl(StoreUrl url, Duration timeout) {
+    try {
+      return UrlDataSource.supports(url.url())
+          ? Optional.of(new SqlAdmin(new SqlDatabase(new UrlDataSource(url), timeout)))
+          : Optional.empty();
+    } catch (IllegalArgumentException noDriver) {
+      throw new StoreAdminException(
+          StoreAdminException.Kind.INPUT, String.valueOf(noDriver.getMessage()));
+    }
+  }
+}

@@ -1,0 +1,145 @@
+package org.outboxconnect.sql.internal.admin;
+
+import static java.util.Objects.requireNonNullElse;
+
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.sql.internal.Sql;
+import org.outboxconnect.sql.internal.Table;
+import org.outboxconnect.storeadmin.DeadLetters;
+import org.outboxconnect.storeadmin.DeadLetters.Count;
+
+/** Selected rows of {@code inbox_parked}. */
+final class SqlDeadLetters implements DeadLetters {
+
+  /** The rows of a recreated topic move to negative offsets, and keep this many of their own. */
+  private static final long GENERATION = 1L << 48;
+
+  private static final Pattern POSITION = Pattern.compile("([^:]+):(\\d{1,9}):(\\d{1,15})");
+
+  private final SqlAdmin admin;
+  private final Table table;
+  private final String selected;
+  private final List<Object> parameters = new ArrayList<>();
+
+  SqlDeadLetters(
+      SqlAdmin admin, Table table, @Nullable String consumer, @Nullable List<String> ids) {
+    this.admin = admin;
+    this.table = table;
+    parameters.add(admin.call(sql -> sql.now(table)));
+    Stream.ofNullable(consumer).forEach(parameters::add);
+    selected =
+        " WHERE parked_at <= ?"
+            + (consumer == null ? "" : " AND consumer = ?")
+            + (ids == null
+                ? ""
+                : ids.stream()
+                    .map(this::condition)
+                    .collect(Collectors.joining(" OR ", " AND (", ")")));
+  }
+
+  /** A record without a valid message ID is known by its position. */
+  private String condition(String id) {
+    Matcher position = POSITION.matcher(id);
+    if (!position.matches()) {
+      parameters.add(id);
+      return "message_id = ?";
+    }
+    parameters.addAll(
+        List.of(
+            position.group(1),
+            Long.parseLong(position.group(2)),
+            Long.parseLong(position.group(3))));
+    return "(message_id IS NULL AND topic = ? AND partition_number = ? AND MOD(record_offset - ?, %s) = 0)"
+        .formatted(GENERATION);
+  }
+
+  @Override
+  public List<DeadLetter> list(long limit) {
+    return admin.call(
+        sql ->
+            sql.query(
+                "SELECT message_id, consumer, topic, partition_number, record_offset, message_key, reason, attempts, parked_at, error FROM %s%s ORDER BY parked_at, record_offset %s"
+                    .formatted(table, selected, sql.dialect().limit(limit)),
+                SqlDeadLetters::read,
+                parameters));
+  }
+
+  private static DeadLetter read(ResultSet row) throws SQLException {
+    String position =
+        "%s:%s:%s".formatted(row.getString(3), row.getInt(4), row.getLong(5) & (GENERATION - 1));
+    return new DeadLetter(
+        requireNonNullElse(row.getString(1), position),
+        row.getString(2),
+        position,
+        row.getString(6),
+        row.getString(7),
+        row.getInt(8),
+        Sql.instant(row.getLong(9)),
+        row.getString(10));
+  }
+
+  @Override
+  public List<Count> counts() {
+    return admin.call(
+        sql ->
+            sql.query(
+                "SELECT consumer, count(*) FROM %s%s GROUP BY consumer ORDER BY 1"
+                    .formatted(table, selected),
+                row -> new Count(row.getString(1), row.getLong(2)),
+                parameters));
+  }
+
+  @Override
+  public void requestRetry() {
+    change("UPDATE %s SET retry = 'requested'");
+  }
+
+  @Override
+  public void discard() {
+    change("DELETE FROM %s");
+  }
+
+  /** In one transaction, so that a consumer does not retry a later record before the change. */
+  private void change(String statement) {
+    admin.call(
+        sql -> {
+          sql.connection().setAutoCommit(false); // after a failure, the connection is closed
+          List<List<String>> keys =
+              sql.query(
+                  "SELECT DISTINCT consumer, key_hash, topic FROM %s%s AND key_hash IS NOT NULL"
+                      .formatted(table, selected),
+                  row -> List.of(row.getString(1), row.getString(2), row.getString(3)),
+                  parameters);
+          sql.update(statement.formatted(table) + selected, parameters);
+          for (List<String> key : keys) {
+            sql.update(
+                "UPDATE %s SET retry = 'requested' WHERE consumer = ? AND key_hash = ? AND topic = ? AND reason = 'waits'"
+                    .formatted(table),
+                key);
+          }
+          sql.connection().commit();
+          sql.connection().setAutoCommit(true);
+          return keys;
+        });
+  }
+
+  @Override
+  public long pending(List<String> consumers) {
+    return admin
+        .call(
+            sql ->
+                sql.number(
+                    "SELECT count(*) FROM %s WHERE retry IS NOT NULL AND consumer IN (%s)"
+                        .formatted(table, Sql.marks(consumers)),
+                    consumers))
+        .orElseThrow();
+  }
+}

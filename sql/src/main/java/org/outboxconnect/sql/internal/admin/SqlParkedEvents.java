@@ -1,0 +1,108 @@
+package org.outboxconnect.sql.internal.admin;
+
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.sql.internal.Sql;
+import org.outboxconnect.sql.internal.Table;
+import org.outboxconnect.storeadmin.ParkedEvents;
+import org.outboxconnect.storeadmin.ParkedEvents.Content;
+
+/** The rows of {@code <outbox>_parked} that wait for an operator. */
+record SqlParkedEvents(SqlAdmin admin, Table outbox) implements ParkedEvents {
+
+  /** The subquery makes the few parked rows drive the join, whatever the backlog is. */
+  static String from(Table outbox) {
+    return "FROM %s p WHERE p.state = 'parked' AND (SELECT count(*) FROM %s e WHERE e.id = p.event_id AND e.published_at IS NULL) > 0"
+        .formatted(outbox.with("parked"), outbox);
+  }
+
+  @Override
+  public List<Parked> list(@Nullable List<String> ids, long limit) {
+    return admin.call(
+        sql ->
+            sql.query(
+                "SELECT event_id, reason, attempts, first_at, last_at %s%s ORDER BY first_at, event_id %s"
+                    .formatted(
+                        from(outbox),
+                        ids == null ? "" : " AND event_id IN (" + Sql.marks(ids) + ")",
+                        sql.dialect().limit(limit)),
+                row ->
+                    new Parked(
+                        row.getString(1),
+                        outbox.toString(),
+                        row.getString(2),
+                        row.getInt(3),
+                        Sql.instant(row.getLong(4)),
+                        Sql.instant(row.getLong(5))),
+                ids == null ? List.of() : ids));
+  }
+
+  @Override
+  public Optional<Event> describe(String id) {
+    String later =
+        "SELECT count(*) FROM %s l WHERE l.published_at IS NULL AND l.position > e.position AND l.aggregate_type = e.aggregate_type AND l.aggregate_id = e.aggregate_id"
+            .formatted(outbox);
+    return admin
+        .call(
+            sql ->
+                sql.query(
+                    "SELECT aggregate_type, aggregate_id, event_type, created_at, %s, (%s) FROM %s e WHERE id = ?"
+                        .formatted(sql.dialect().bytesOf("payload"), later, outbox),
+                    row ->
+                        new Event(
+                            row.getString(1),
+                            row.getString(2),
+                            row.getString(3),
+                            Sql.instant(row.getLong(4)),
+                            row.getLong(5),
+                            row.getLong(6)),
+                    id))
+        .stream()
+        .findFirst();
+  }
+
+  @Override
+  public Optional<Content> content(String id) {
+    return admin
+        .call(
+            sql ->
+                sql.query(
+                    "SELECT headers, payload FROM %s WHERE id = ?".formatted(outbox),
+                    row -> new Content(row.getString(1), row.getString(2)),
+                    id))
+        .stream()
+        .findFirst();
+  }
+
+  @Override
+  public void release(List<String> ids) {
+    for (List<String> chunk : Sql.chunks(ids, Sql.MAX_LIST)) {
+      admin.call(
+          sql ->
+              sql.update(
+                  "UPDATE %s SET state = 'released' WHERE state = 'parked' AND event_id IN (%s)"
+                      .formatted(outbox.with("parked"), Sql.marks(chunk)),
+                  chunk));
+    }
+  }
+
+  /** The mark comes first: without its parked row, an unpublished event would be sent. */
+  @Override
+  public void discard(List<String> ids) {
+    Table parked = outbox.with("parked");
+    for (String id : ids) {
+      admin.call(
+          sql -> {
+            sql.update(
+                "UPDATE %s SET published_at = %s, replay = ? WHERE id = ? AND EXISTS (SELECT 1 FROM %s WHERE event_id = ? AND state = 'parked')"
+                    .formatted(outbox, sql.dialect().nowMicros(), parked),
+                Sql.DISCARDED,
+                id,
+                id);
+            return sql.update(
+                "DELETE FROM %s WHERE event_id = ? AND state = 'parked'".formatted(parked), id);
+          });
+    }
+  }
+}

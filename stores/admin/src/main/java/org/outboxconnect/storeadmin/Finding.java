@@ -1,0 +1,18 @@
+package org.outboxconnect.storeadmin;
+
+/**
+ * A risk in the configuration of a store.
+ *
+ * @param isError whether writers, relays and consumers refuse to work
+ * @param rule a stable name in lower case
+ * @param subject the table or setting
+ * @param problem a sentence without its full stop, as are the next two
+ */
+public record Finding(
+    boolean isError, String rule, String subject, String problem, String impact, String fix) {
+
+  /** The same as an error message. */
+  public String message() {
+    return "%s. %s. [Hint: %s]".formatted(problem, impact, fix);
+  }
+}

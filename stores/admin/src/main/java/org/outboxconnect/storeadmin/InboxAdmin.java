@@ -1,0 +1,28 @@
+package org.outboxconnect.storeadmin;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/** The inbox of a database. */
+public interface InboxAdmin extends Installable {
+
+  /** One entry for each consumer that has dead letters. */
+  List<Backlog> backlogs();
+
+  /** Selects dead letters by consumer and IDs, where null is all. */
+  DeadLetters deadLetters(@Nullable String consumer, @Nullable List<String> ids);
+
+  /** The topics of each consumer that has recorded its progress. */
+  Map<String, List<String>> topics();
+
+  /** For {@code InboxPruner}; empty if the store expires its inbox itself. */
+  Optional<DataSource> dataSource();
+
+  /** The dead letters of a consumer, and the age of the oldest. */
+  record Backlog(String consumer, long deadLetters, Instant oldest, Duration age) {}
+}

@@ -1,0 +1,43 @@
+package org.outboxconnect.storeadmin;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.ServiceLoader;
+
+/**
+ * The outboxes and the inbox of one database. One thread uses it and its parts, whose methods throw
+ * {@link StoreAdminException}. It reconnects after a failure.
+ */
+public interface StoreAdmin extends AutoCloseable {
+
+  /** Finds the store by the URL's scheme, and does not connect yet. */
+  static StoreAdmin of(StoreUrl url, Duration timeout) {
+    for (StoreAdminProvider provider :
+        ServiceLoader.load(StoreAdminProvider.class, StoreAdmin.class.getClassLoader())) {
+      Optional<StoreAdmin> admin = provider.forUrl(url, timeout);
+      if (admin.isPresent()) {
+        return admin.get();
+      }
+    }
+    throw new StoreAdminException(
+        StoreAdminException.Kind.INPUT,
+        "No store supports the URL scheme [%s]. [Hint: use postgres://, mysql://, mariadb:// or a JDBC URL]"
+            .formatted(url.scheme()));
+  }
+
+  /** The names of the installed outboxes. */
+  List<String> outboxes();
+
+  /** The outbox of this name, which need not be installed. */
+  OutboxAdmin outbox(String name);
+
+  /** The inbox, which need not be installed. */
+  InboxAdmin inbox();
+
+  /** What endangers the delivery through the installed outboxes and inbox. It changes nothing. */
+  List<Finding> check();
+
+  @Override
+  void close();
+}

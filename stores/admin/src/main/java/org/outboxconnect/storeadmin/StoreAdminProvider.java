@@ -1,0 +1,15 @@
+package org.outboxconnect.storeadmin;
+
+import java.time.Duration;
+import java.util.Optional;
+
+/** Creates the administration of a store. {@link java.util.ServiceLoader} finds the providers. */
+public interface StoreAdminProvider {
+
+  /**
+   * Does not connect yet. Empty if the scheme belongs to another store.
+   *
+   * @param timeout how long to wait for one answer of the store
+   */
+  Optional<StoreAdmin> forUrl(StoreUrl url, Duration timeout);
+}

@@ -1,0 +1,131 @@
+package org.outboxconnect.storeadmin;
+
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The address of a store, with the login separated from it. Only {@link #password} reveals the
+ * password.
+ *
+ * @param url without user and password
+ */
+public record StoreUrl(String url, @Nullable String user, @Nullable String password) {
+
+  private static final Pattern SCHEME = Pattern.compile("(?s)((?:jdbc:)?[a-z][a-z0-9+]{0,30}):.*");
+  private static final Pattern LOGIN =
+      Pattern.compile("(?s)([^/]*//)([^/?;:@]*)(?::([^/?;]*))?@(.*)");
+  private static final Pattern PARAMETER = Pattern.compile("(?i)([?&;])(user|password)=");
+
+  /** Whether the text is a URL whose scheme is not PostgreSQL's. */
+  public static boolean isStoreUrl(String text) {
+    Matcher scheme = SCHEME.matcher(text.strip());
+    return scheme.matches()
+        && !scheme.group(1).matches("(jdbc:)?postgres(ql)?|jdbc")
+        && (scheme.group(1).startsWith("jdbc:")
+            || text.strip().startsWith(scheme.group(1) + "://"));
+  }
+
+  /**
+   * Reads {@code scheme://user:password@host/database}, or the parameters {@code user} and {@code
+   * password} of a JDBC URL.
+   *
+   * @param user takes precedence over the URL's, as does the password
+   * @throws IllegalArgumentException if a part of the password could be taken for the address
+   */
+  public static StoreUrl parse(String text, @Nullable String user, @Nullable String password) {
+    Map<String, String> login = new HashMap<>();
+    String url = text.strip();
+    Matcher inFront = LOGIN.matcher(url);
+    if (inFront.matches()) {
+      login.put("user", decode(inFront.group(2).replace("+", "%2B")));
+      if (inFront.group(3) != null) {
+        login.put("password", decode(inFront.group(3).replace("+", "%2B")));
+      }
+      url = inFront.group(1) + inFront.group(4);
+    }
+    url = withoutLoginParameters(url, login);
+    // Oracle's URLs have an @ in front of the host.
+    if (!SCHEME.matcher(url).matches()
+        || url.replaceFirst(":@", ":").contains("@")
+        || url.matches("(?is)[^?;]*password=.*")) {
+      throw malformed();
+    }
+    return new StoreUrl(
+        url,
+        user == null ? login.get("user") : user,
+        password == null ? login.get("password") : password);
+  }
+
+  private static String withoutLoginParameters(String url, Map<String, String> login) {
+    Matcher name = PARAMETER.matcher(url);
+    if (!name.find()) {
+      return url;
+    }
+    boolean isQuery = !name.group(1).equals(";");
+    int next = url.indexOf(isQuery ? '&' : ';', name.end());
+    String value = url.substring(name.end(), next < 0 ? url.length() : next);
+    // Of the drivers with such parameters, only MySQL's decodes them.
+    boolean isEncoded = url.startsWith("jdbc:mysql:") || !url.startsWith("jdbc:");
+    login.put(name.group(2).toLowerCase(Locale.ROOT), isEncoded ? decode(value) : value);
+    return withoutLoginParameters(
+        url.substring(0, name.start()) + (next < 0 ? "" : name.group(1) + url.substring(next + 1)),
+        login);
+  }
+
+  private static String decode(String text) {
+    try {
+      return URLDecoder.decode(text, StandardCharsets.UTF_8);
+    } catch (IllegalArgumentException quotesTheText) {
+      throw malformed();
+    }
+  }
+
+  private static IllegalArgumentException malformed() {
+    return new IllegalArgumentException(
+        "The database URL is malformed. [Hint: use the form mysql://user:password@host:3306/database, and percent-encode @ / ? ; & % in the user and password]");
+  }
+
+  /**
+   * The same, with {@code OUTBOX_STORE_USER} and {@code OUTBOX_STORE_PASSWORD} for what it lacks.
+   */
+  public StoreUrl completedFrom(Map<String, String> environment) {
+    return new StoreUrl(
+        url,
+        user == null ? environment.get("OUTBOX_STORE_USER") : user,
+        password == null ? environment.get("OUTBOX_STORE_PASSWORD") : password);
+  }
+
+  /** Such as {@code mysql} or {@code jdbc:h2}. */
+  public String scheme() {
+    return SCHEME.matcher(url).replaceFirst("$1");
+  }
+
+  /** An equivalent URL that can be printed. It omits the parameters if one may be a secret. */
+  public String withoutPassword() {
+    String safe = url.matches("(?is).*[?;].*(passw|pwd|secret|token).*") ? toString() : url;
+    if (user == null) {
+      return safe;
+    }
+    String encoded = URLEncoder.encode(user, StandardCharsets.UTF_8).replace("+", "%20");
+    if (!safe.startsWith("jdbc:")) {
+      return safe.replaceFirst("//", "//" + encoded + "@");
+    }
+    return safe
+        + (safe.contains(";") || scheme().equals("jdbc:h2")
+            ? ";user=" + user
+            : (safe.contains("?") ? "&user=" : "?user=") + encoded);
+  }
+
+  /** The address without parameters. */
+  @Override
+  public String toString() {
+    return url.replaceFirst("(?s)[?;].*", "");
+  }
+}

@@ -1,0 +1,64 @@
+package org.outboxconnect.sqlstore.internal;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import org.outboxconnect.relay.store.Event;
+import org.outboxconnect.relay.store.Parked;
+import org.outboxconnect.sql.internal.Sql;
+import org.outboxconnect.sql.internal.Table;
+
+/** The relay's side of {@code <outbox>_parked}. */
+record ParkedRows(Table outbox, Lease lease) {
+
+  /** COALESCE keeps the planner from starting with all unpublished rows. */
+  List<Parked> load(Sql sql, Set<Integer> buckets) throws SQLException {
+    return sql.query(
+        "SELECT e.position, e.id, e.aggregate_type, e.aggregate_id, p.attempts, p.state FROM %s p JOIN %s e ON e.id = p.event_id WHERE COALESCE(e.published_at, 0) = 0 AND %s IN (%s)"
+            .formatted(
+                outbox.with("parked"),
+                outbox,
+                sql.dialect().bucketOf("e.aggregate_id"),
+                Sql.numbers(buckets)),
+        row ->
+            new Parked(
+                EventReader.event(row),
+                row.getInt(5),
+                Parked.State.valueOf(row.getString(6).toUpperCase(Locale.ROOT))));
+  }
+
+  /** Returns false if the lease has expired. */
+  boolean save(Sql sql, Parked parked, String reason) throws SQLException {
+    Table table = outbox.with("parked");
+    List<?> values =
+        List.of(
+            reason,
+            parked.attempts(),
+            parked.state().name().toLowerCase(Locale.ROOT),
+            parked.event().id());
+    return sql.update(
+                "UPDATE %s SET reason = ?, attempts = ?, state = ?, last_at = %s WHERE event_id = ? AND %s"
+                    .formatted(table, sql.dialect().nowMicros(), lease.isHeld()),
+                values)
+            > 0
+        || sql.update(
+                "INSERT INTO %s (reason, attempts, state, event_id) SELECT ?, ?, ?, ? FROM %s WHERE session_id = ?"
+                    .formatted(table, outbox.with("relay")),
+                values,
+                lease.id)
+            > 0;
+  }
+
+  int delete(Sql sql, List<Event> events) throws SQLException {
+    int deleted = 0;
+    for (List<String> ids : Sql.chunks(events.stream().map(Event::id).toList(), Sql.MAX_LIST)) {
+      deleted +=
+          sql.update(
+              "DELETE FROM %s WHERE event_id IN (%s)"
+                  .formatted(outbox.with("parked"), Sql.marks(ids)),
+              ids);
+    }
+    return deleted;
+  }
+}

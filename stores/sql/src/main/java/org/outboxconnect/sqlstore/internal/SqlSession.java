@@ -1,0 +1,236 @@
+package org.outboxconnect.sqlstore.internal;
+
+import java.sql.SQLException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import org.outboxconnect.relay.store.Event;
+import org.outboxconnect.relay.store.Parked;
+import org.outboxconnect.relay.store.StoreException;
+import org.outboxconnect.relay.store.StoreSession;
+import org.outboxconnect.sql.internal.Sql;
+import org.outboxconnect.sql.internal.SqlDatabase;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One lease, with the statements that a relay runs while it holds that. It keeps no connection. */
+final class SqlSession implements StoreSession {
+
+  private static final Logger LOG = LoggerFactory.getLogger(SqlSession.class);
+  private static final int RENEWALS_PER_TIMEOUT = 5;
+  private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private final SqlStore store;
+  private final Lease lease;
+  private final EventReader reader;
+  private final ParkedRows parked;
+  private final Set<Integer> owned = new HashSet<>();
+  private final ScheduledExecutorService renewals =
+      Executors.newSingleThreadScheduledExecutor(daemon("outbox-polling-lease"));
+  private volatile boolean hasExpired;
+  private boolean hasFailed;
+  private long nextCheckNanos = System.nanoTime() + CHECK_NANOS;
+
+  SqlSession(SqlStore store) throws StoreException {
+    this.store = store;
+    this.lease = new Lease(store.table, store.settings.sessionTimeout());
+    this.reader = new EventReader(store.table, store.settings);
+    this.parked = new ParkedRows(store.table, lease);
+    endAbandoned();
+    store.abandoned.add(lease.id); // the insert may succeed although its answer is lost
+    store.call(sql -> lease.begin(sql, store.instance));
+    store.abandoned.remove(lease.id);
+    long interval = store.settings.sessionTimeout().toMillis() / RENEWALS_PER_TIMEOUT;
+    var unused =
+        renewals.scheduleWithFixedDelay(this::renew, interval, interval, TimeUnit.MILLISECONDS);
+  }
+
+  private void endAbandoned() throws StoreException {
+    for (String session : List.copyOf(store.abandoned)) {
+      store.call(sql -> lease.end(sql, session));
+      store.abandoned.remove(session);
+    }
+  }
+
+  /** On its own thread, because Connect does not poll a task that is paused or blocked. */
+  private void renew() {
+    try {
+      if (!store.call(lease::renew)) {
+        hasExpired = true;
+      }
+    } catch (StoreException | RuntimeException e) {
+      LOG.debug("Cannot renew the lease; the next poll checks it: {}", e.getMessage());
+    }
+  }
+
+  private <T> T call(SqlDatabase.Work<T> work) throws StoreException {
+    if (hasExpired) {
+      throw expired();
+    }
+    hasFailed = true;
+    T result = store.call(work);
+    hasFailed = false;
+    return result;
+  }
+
+  private static StoreException expired() {
+    return new StoreException(
+        StoreException.Kind.TRANSIENT,
+        "The relay's lease has expired, so others may have taken its buckets. [Hint: if this repeats, look for long pauses or an exhausted connection pool, or raise session.timeout.ms]",
+        null);
+  }
+
+  @Override
+  public Share share() throws StoreException {
+    return call(lease::share).orElseThrow(SqlSession::expired);
+  }
+
+  @Override
+  public Set<Integer> acquire(Set<Integer> buckets) throws StoreException {
+    Set<Integer> acquired = new HashSet<>(call(sql -> lease.acquire(sql, buckets)));
+    acquired.retainAll(buckets);
+    owned.addAll(acquired);
+    return acquired;
+  }
+
+  @Override
+  public void release(Set<Integer> buckets) throws StoreException {
+    call(sql -> lease.release(sql, buckets));
+    owned.removeAll(buckets);
+  }
+
+  @Override
+  public Optional<Batch> read(Query query) throws StoreException {
+    if (System.nanoTime() - nextCheckNanos >= 0) {
+      store.check();
+      nextCheckNanos = System.nanoTime() + CHECK_NANOS;
+    }
+    return Optional.of(call(sql -> reader.read(sql, query)));
+  }
+
+  @Override
+  public void rescan() {
+    reader.rescan();
+  }
+
+  @Override
+  public boolean hasReached(Event event) {
+    return reader.hasReached(event);
+  }
+
+  /** These databases show a commit only once it is as durable as their settings make it. */
+  @Override
+  public void mark(List<Event> events, boolean confirm) throws StoreException {
+    if ((confirm || !events.isEmpty())
+        && !call(
+            sql -> {
+              update(sql, events);
+              return !confirm || lease.owns(sql, owned.size());
+            })) {
+      throw expired();
+    }
+  }
+
+  /** By the IDs too, because another event can have the position after a TRUNCATE. */
+  private int update(Sql sql, List<Event> events) throws SQLException {
+    int marked = 0;
+    for (List<Event> chunk : Sql.chunks(events, Sql.MAX_LIST)) {
+      List<String> ids = chunk.stream().map(Event::id).toList();
+      marked +=
+          sql.update(
+              "UPDATE %s SET published_at = %s WHERE %s AND id IN (%s)"
+                  .formatted(
+                      sql.dialect().usingIndex(store.table.toString(), null),
+                      sql.dialect().nowMicros(),
+                      EventReader.positionsOf(chunk),
+                      Sql.marks(ids)),
+              ids);
+    }
+    return marked;
+  }
+
+  /**
+   * Marking takes the database longer than all the rest, so a backlog is marked in two halves at
+   * once.
+   */
+  @Override
+  public Optional<Marks> openMarks() {
+    ExecutorService helper = Executors.newSingleThreadExecutor(daemon("outbox-polling-marker-2"));
+    return Optional.of(
+        new Marks() {
+          @Override
+          public int mark(List<Event> events) throws StoreException {
+            List<Event> sorted = events.stream().sorted(Event.ORDER).toList();
+            int half = sorted.size() / 2;
+            Future<Integer> first =
+                helper.submit(() -> store.call(sql -> update(sql, sorted.subList(0, half))));
+            int second = store.call(sql -> update(sql, sorted.subList(half, sorted.size())));
+            try {
+              return first.get() + second;
+            } catch (ExecutionException e) {
+              return second; // the session marks them again, and reports the failure
+            } catch (InterruptedException e) {
+              Thread.currentThread().interrupt();
+              return second;
+            }
+          }
+
+          @Override
+          public void close() {
+            helper.shutdown();
+          }
+        });
+  }
+
+  private static ThreadFactory daemon(String name) {
+    return work -> {
+      Thread thread = new Thread(work, name);
+      thread.setDaemon(true);
+      return thread;
+    };
+  }
+
+  @Override
+  public List<Parked> parked(Set<Integer> buckets) throws StoreException {
+    return buckets.isEmpty() ? List.of() : call(sql -> parked.load(sql, buckets));
+  }
+
+  @Override
+  public void park(Parked event, String reason) throws StoreException {
+    if (!call(sql -> parked.save(sql, event, reason))) {
+      throw expired();
+    }
+  }
+
+  @Override
+  public void unpark(List<Event> events) throws StoreException {
+    call(sql -> parked.delete(sql, events));
+  }
+
+  @Override
+  public boolean awaitCommit(long maxMillis) {
+    throw new IllegalStateException("The store refuses settings that listen");
+  }
+
+  /** After a failure it does not wait for the database once more. */
+  @Override
+  public void close() {
+    renewals.shutdown();
+    store.abandoned.add(lease.id);
+    try {
+      if (!hasFailed) {
+        endAbandoned();
+      }
+    } catch (StoreException e) {
+      LOG.debug("Cannot end the lease, which will expire: {}", e.getMessage());
+    }
+  }
+}

@@ -1,0 +1,181 @@
+package org.outboxconnect.sqlstore.internal;
+
+import static java.util.Objects.requireNonNull;
+
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import javax.sql.DataSource;
+import org.outboxconnect.relay.store.OutboxStore;
+import org.outboxconnect.relay.store.StoreException;
+import org.outboxconnect.relay.store.StoreSession;
+import org.outboxconnect.relay.store.StoreSettings;
+import org.outboxconnect.sql.SqlFailure;
+import org.outboxconnect.sql.internal.Installation;
+import org.outboxconnect.sql.internal.Sql;
+import org.outboxconnect.sql.internal.SqlDatabase;
+import org.outboxconnect.sql.internal.Table;
+import org.outboxconnect.storeadmin.Finding;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** An outbox table. Lease rows own its buckets, and {@code published_at} marks its events. */
+final class SqlStore implements OutboxStore {
+
+  private static final Logger LOG = LoggerFactory.getLogger(SqlStore.class);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  private record Errors(int count, String last) {}
+
+  final SqlDatabase database;
+  final Table table;
+  final String instance;
+  final StoreSettings settings;
+
+  /** Sessions that could not end their leases. The next one does, and need not wait for them. */
+  final Set<String> abandoned = ConcurrentHashMap.newKeySet();
+
+  private final Set<Finding> reported = ConcurrentHashMap.newKeySet();
+  private final AtomicReference<Errors> pending = new AtomicReference<>(new Errors(0, ""));
+
+  SqlStore(DataSource source, String instance, StoreSettings settings) {
+    if (settings.listens()) {
+      throw new IllegalArgumentException(
+          "notify.enabled needs PostgreSQL. [Hint: remove it, and lower poll.max.interval.ms for a shorter delay]");
+    }
+    this.database = new SqlDatabase(source, TIMEOUT);
+    this.table = Table.outbox(settings.table());
+    this.instance = instance;
+    this.settings = settings;
+  }
+
+  @Override
+  public StoreSession open() throws StoreException {
+    check();
+    return new SqlSession(this);
+  }
+
+  /** Throws if the outbox is unusable, and logs each lesser risk once. */
+  void check() throws StoreException {
+    Installation installation = new Installation(table, false);
+    if (!call(installation::hasAllTables)) {
+      throw new StoreException(
+          StoreException.Kind.UNUSABLE,
+          "The database has no outbox [%s], or only a part of it. [Hint: run outboxctl install or SqlMigrator.migrateOutbox, or correct the setting table]"
+              .formatted(table),
+          null);
+    }
+    for (Finding finding : call(installation::check)) {
+      if (finding.isError()) {
+        throw new StoreException(
+            finding.rule().equals(Sql.READ_ONLY_RULE)
+                ? StoreException.Kind.TRANSIENT
+                : StoreException.Kind.UNUSABLE,
+            finding.message(),
+            null);
+      } else if (reported.add(finding)) {
+        LOG.warn("{}", finding.message());
+      }
+    }
+  }
+
+  <T> T call(SqlDatabase.Work<T> work) throws StoreException {
+    try {
+      return database.call(work);
+    } catch (SQLException e) {
+      throw failureOf(e);
+    }
+  }
+
+  /** An unknown error counts as transient, because a retry cannot lose an event. */
+  static StoreException failureOf(SQLException error) {
+    String message = String.valueOf(error.getMessage());
+    return switch (SqlFailure.of(error)) {
+      case LOGIN ->
+          new StoreException(
+              StoreException.Kind.PERMANENT,
+              message + ". [Hint: check the user, the password and the database's name]",
+              null);
+      case DENIED ->
+          new StoreException(
+              StoreException.Kind.UNUSABLE,
+              message + ". [Hint: grant the privileges in docs/guides/other-sql-databases.md]",
+              null);
+      case MISSING_TABLE, MISSING_COLUMN ->
+          new StoreException(
+              StoreException.Kind.UNUSABLE, message + ". [Hint: run outboxctl install]", null);
+      default ->
+          "0A000".equals(error.getSQLState())
+              ? new StoreException(StoreException.Kind.PERMANENT, message, null)
+              : new StoreException(StoreException.Kind.TRANSIENT, message + ".", null);
+    };
+  }
+
+  @Override
+  public void countError(String cause) {
+    pending.updateAndGet(errors -> new Errors(errors.count + 1, cause));
+  }
+
+  @Override
+  public synchronized void writeErrors() {
+    Errors errors = requireNonNull(pending.get());
+    try {
+      if (errors.count > 0) {
+        updateState(
+            sql ->
+                "publish_errors = publish_errors + ?, last_error = ?, last_error_at = "
+                    + sql.dialect().nowMicros(),
+            List.of(errors.count, errors.last));
+        pending.updateAndGet(now -> new Errors(now.count - errors.count, now.last));
+      }
+    } catch (StoreException e) {
+      LOG.debug("Cannot store the publish errors yet: {}", e.getMessage());
+    }
+  }
+
+  @Override
+  public void post(String message) throws StoreException {
+    updateState(sql -> "host_message = ?", List.of(message));
+  }
+
+  @Override
+  public Optional<String> lastPost() throws StoreException {
+    return call(
+            sql ->
+                sql.query(
+                    "SELECT host_message FROM %s WHERE host_message IS NOT NULL"
+                        .formatted(table.with("state")),
+                    row -> row.getString(1)))
+        .stream()
+        .findFirst();
+  }
+
+  private void updateState(Function<Sql, String> assignments, List<?> parameters)
+      throws StoreException {
+    Table state = table.with("state");
+    call(
+        sql -> {
+          if (sql.number("SELECT id FROM " + state).isEmpty()) {
+            sql.insertIfAbsent(
+                "INSERT INTO %s (id, publish_errors) VALUES (1, 0)".formatted(state));
+          }
+          return sql.update(
+              "UPDATE %s SET %s".formatted(state, assignments.apply(sql)), parameters);
+        });
+  }
+
+  @Override
+  public void close() {
+    database.close();
+  }
+
+  @Override
+  public String toString() {
+    return "%s in %s".formatted(table, database);
+  }
+}

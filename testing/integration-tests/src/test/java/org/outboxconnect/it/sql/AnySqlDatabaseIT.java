@@ -1,0 +1,513 @@
+package org.outboxconnect.it.sql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.outboxconnect.client.DuplicateEventException;
+import org.outboxconnect.client.EndedTransactionException;
+import org.outboxconnect.client.Inbox;
+import org.outboxconnect.client.InboxOutcome;
+import org.outboxconnect.client.InvalidEventException;
+import org.outboxconnect.client.MissingSchemaException;
+import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.client.OutboxMode;
+import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.client.consumer.DeadLetters;
+import org.outboxconnect.client.consumer.InboxConsumer;
+import org.outboxconnect.client.consumer.InboxPruner;
+import org.outboxconnect.client.consumer.InboxSource;
+import org.outboxconnect.client.consumer.RedriveResult;
+import org.outboxconnect.it.cdc.TopicReader;
+import org.outboxconnect.relay.OutboxRelay;
+import org.outboxconnect.relay.internal.engine.Stores;
+import org.outboxconnect.relay.store.Event;
+import org.outboxconnect.relay.store.EventRow;
+import org.outboxconnect.relay.store.OutboxStore;
+import org.outboxconnect.relay.store.StoreSession;
+import org.outboxconnect.relay.store.StoreSettings;
+import org.outboxconnect.sql.SqlMigrator;
+import org.outboxconnect.sql.internal.Sql;
+import org.outboxconnect.stack.process.Wait;
+import org.outboxconnect.stack.sql.SqlProduct;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.ParkedEvents;
+
+/** What the writer, the inbox, the consumer and the migrations must do on every SQL database. */
+@Timeout(180)
+@DisplayNameGeneration(ReplaceUnderscores.class)
+@SuppressWarnings({"try", "UnusedVariable"}) // relays and consumers work in the background
+abstract class AnySqlDatabaseIT {
+
+  @AutoClose final TestDatabase database;
+
+  @AutoClose("shutdownNow")
+  final ExecutorService threads = Executors.newCachedThreadPool();
+
+  final OutboxWriter writer = OutboxWriter.builder().build();
+  final String type = "t" + UUID.randomUUID();
+  private final Set<String> poison = ConcurrentHashMap.newKeySet();
+
+  AnySqlDatabaseIT(SqlProduct product) {
+    database = new TestDatabase(product).installed();
+  }
+
+  OutboxEvent event(String aggregateId, String json) {
+    return OutboxEvent.of(type, aggregateId, "Happened", json);
+  }
+
+  TopicReader reader() {
+    return new TopicReader(TestDatabase.broker().bootstrapServers(), type + ".events");
+  }
+
+  @Test
+  void should_roll_back_the_change_when_a_failed_append_is_caught_and_committed() throws Exception {
+    OutboxEvent stored = event("a", "1");
+    database.write(stored);
+    try (Connection connection = database.begin("")) {
+      TestDatabase.effect(connection, "changed");
+      assertThatThrownBy(
+              () -> writer.appendAll(connection, List.of(event("a", "2"), stored, event("a", "3"))))
+          .isInstanceOfSatisfying(
+              DuplicateEventException.class, e -> assertThat(e.eventIndex()).hasValue(1))
+          .hasMessageContaining("rolled back; do not continue");
+      connection.commit();
+    }
+    assertThat(database.effects()).isEmpty();
+    assertThat(database.texts("SELECT payload FROM outbox")).containsExactly("1");
+  }
+
+  @Test
+  void should_commit_nothing_of_a_handler_that_catches_a_failed_append() throws Exception {
+    OutboxEvent stored = event("a", "1");
+    database.write(stored);
+    try (Connection connection = database.begin("")) {
+      assertThatThrownBy(
+              () ->
+                  Inbox.forConsumer("c")
+                      .apply(
+                          connection,
+                          UUID.randomUUID(),
+                          (guarded, id) -> {
+                            TestDatabase.effect(guarded, "before");
+                            assertThat(catchThrowable(() -> writer.append(guarded, stored)))
+                                .isNotNull();
+                            TestDatabase.effect(guarded, "after");
+                          }))
+          .isInstanceOf(EndedTransactionException.class);
+      connection.commit();
+    }
+    assertThat(database.effects()).isEmpty();
+    assertThat(database.texts("SELECT consumer FROM inbox")).isEmpty();
+  }
+
+  @Test
+  void should_refuse_what_needs_postgresql_or_does_not_exist() throws Exception {
+    try (Connection connection = database.begin("")) {
+      assertThatThrownBy(
+              () ->
+                  OutboxWriter.builder()
+                      .mode(OutboxMode.WAL_MESSAGE)
+                      .build()
+                      .append(connection, event("a", "1")))
+          .hasMessageContaining("needs PostgreSQL");
+      assertThatThrownBy(
+              () ->
+                  OutboxWriter.builder()
+                      .lockAggregates(true)
+                      .build()
+                      .append(connection, event("a", "1")))
+          .hasMessageContaining("needs PostgreSQL");
+      assertThatThrownBy(
+              () ->
+                  OutboxWriter.builder()
+                      .table("absent")
+                      .build()
+                      .append(connection, event("a", "1")))
+          .isInstanceOf(MissingSchemaException.class);
+      assertThatThrownBy(
+              () ->
+                  OutboxWriter.builder()
+                      .table("a; DROP TABLE b")
+                      .build()
+                      .append(connection, event("a", "1")))
+          .hasMessageContaining("not a valid table name");
+      assertThatThrownBy(() -> writer.append(connection, event("a", " ".repeat(900_000) + "1")))
+          .isInstanceOf(InvalidEventException.class);
+    }
+    assertThatThrownBy(() -> database.relay().setting("notify.enabled", "true").start())
+        .hasMessageContaining("needs PostgreSQL");
+    assertThatThrownBy(() -> database.relay().setting("table", "absent").start())
+        .hasMessageContaining("has no outbox [absent]");
+  }
+
+  @Test
+  void should_keep_similar_names_apart() throws Exception {
+    UUID id = UUID.randomUUID();
+    for (String consumer : List.of("e", "E", "é")) { // a consumer's name cannot end in a space
+      assertThat(Inbox.forConsumer(consumer).apply(database.pool, id, (connection, same) -> {}))
+          .isEqualTo(InboxOutcome.FIRST_TIME);
+    }
+    database.run("INSERT INTO inbox (consumer, message_id) VALUES ('e ', '%s')".formatted(id));
+    List<String> aggregates = List.of("e", "E", "é", "e ");
+    database.write(aggregates.stream().map(each -> event(each, "1")).toArray(OutboxEvent[]::new));
+    database.run("UPDATE outbox SET published_at = 1");
+    for (String aggregate : aggregates) {
+      assertThat(
+              database
+                  .admin
+                  .outbox("outbox")
+                  .replay(
+                      new OutboxAdmin.Selection(null, type, aggregate, null, null, null), id, null)
+                  .remaining())
+          .containsExactly(Map.entry(type, 1L));
+    }
+  }
+
+  @Test
+  void should_apply_once_when_three_consumers_race_and_the_first_rolls_back() throws Exception {
+    UUID id = UUID.randomUUID();
+    Inbox inbox = Inbox.forConsumer("c");
+    List<Future<InboxOutcome>> others = new ArrayList<>();
+    try (Connection first = database.begin("")) {
+      assertThat(inbox.record(first, id)).isEqualTo(InboxOutcome.FIRST_TIME);
+      for (int i = 0; i < 2; i++) {
+        others.add(
+            threads.submit(
+                () ->
+                    inbox.apply(
+                        database.pool,
+                        id,
+                        (connection, same) -> TestDatabase.effect(connection, "applied"))));
+      }
+      awaitBlocked(2);
+      first.rollback();
+    }
+    assertThat(List.of(others.get(0).get(), others.get(1).get()))
+        .containsExactlyInAnyOrder(InboxOutcome.FIRST_TIME, InboxOutcome.DUPLICATE);
+    assertThat(database.effects()).hasSize(1);
+    try (Connection connection = database.begin("")) {
+      UUID other = UUID.randomUUID();
+      assertThat(inbox.recordAll(connection, List.of(other, id, other)))
+          .containsExactly(InboxOutcome.FIRST_TIME, InboxOutcome.DUPLICATE, InboxOutcome.DUPLICATE);
+    }
+  }
+
+  /** Waits until this many connections of the pool wait for the test's transaction. */
+  void awaitBlocked(int connections) {
+    Wait.require(
+        "the rivals",
+        TestDatabase.PATIENCE,
+        () -> database.pool.getHikariPoolMXBean().getActiveConnections() == connections);
+  }
+
+  @Test
+  void should_refuse_an_inbox_without_its_key() throws SQLException {
+    database.run(
+        "DROP TABLE inbox",
+        "CREATE TABLE inbox (consumer VARCHAR(200), message_id VARCHAR(36))" + tableOptions());
+    assertThatThrownBy(
+            () ->
+                Inbox.forConsumer("c")
+                    .apply(database.pool, UUID.randomUUID(), (connection, id) -> {}))
+        .hasMessageContaining("does not detect exactly the duplicates");
+  }
+
+  @Test
+  void should_relay_exact_bytes_of_the_writer_and_of_a_plain_insert() throws Exception {
+    String large =
+        "{\"n\":12345678901234567890.123456789,  \"a\":\"\\\\'?" + "😀".repeat(224_000) + "\"}";
+    database.write(event("a", large));
+    database.run(
+        "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload) VALUES ('%s', '%s', 'a', 'Happened', '{\"b\":1.10}')"
+            .formatted(UUID.randomUUID(), type));
+    assertThatThrownBy(
+            () ->
+                database.run(
+                    "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload) VALUES ('42', 'a', 'a', 'A', '1')"))
+        .hasMessageFindingMatch("(?i)id_is_uuid");
+    assertThatThrownBy(
+            () ->
+                database.run(
+                    "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload) VALUES ('z%s', 'a', 'a', 'A', '1')"
+                        .formatted(UUID.randomUUID().toString().substring(1))))
+        .hasMessageFindingMatch("(?i)id_is_uuid|unhex");
+    try (OutboxRelay relay = database.relay().start();
+        TopicReader reader = reader()) {
+      assertThat(reader.await(2))
+          .extracting(TopicReader::value)
+          .containsExactly(large, "{\"b\":1.10}");
+    }
+  }
+
+  @Test
+  void should_relay_other_aggregates_from_behind_thousands_of_waiting_events() throws Exception {
+    database.run(
+        "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, headers) VALUES ('%s', '%s', 'a', 'A', '0', 'no JSON')"
+            .formatted(UUID.randomUUID(), type));
+    database.write(
+        IntStream.range(1, 3_000).mapToObj(n -> event("a", "" + n)).toArray(OutboxEvent[]::new));
+    database.write(event("b", "0"));
+    ParkedEvents parked = database.admin.outbox("outbox").parked();
+    try (OutboxRelay relay = database.relay().start();
+        TopicReader reader = reader()) {
+      assertThat(reader.awaitKey("b")).hasSize(1);
+      List<String> discarded = List.of(parked.list(null, 1).get(0).id());
+      parked.discard(discarded);
+      assertThat(replayable(null)).isEmpty();
+      assertThat(replayable(discarded)).containsValue(1L);
+      assertThat(
+              reader.await(3_000).stream()
+                  .filter(record -> TopicReader.key(record).equals("a"))
+                  .map(record -> Integer.valueOf(TopicReader.value(record))))
+          .hasSize(2_999)
+          .isSorted();
+    }
+  }
+
+  private Map<String, Long> replayable(List<String> ids) {
+    return database
+        .admin
+        .outbox("outbox")
+        .replay(
+            new OutboxAdmin.Selection(ids, null, null, "A", null, null), UUID.randomUUID(), null)
+        .remaining();
+  }
+
+  @Test
+  void should_not_skip_events_that_reuse_the_positions_of_known_ones() throws Exception {
+    database.write(
+        IntStream.range(0, 200).mapToObj(n -> event("old" + n, "0")).toArray(OutboxEvent[]::new));
+    OutboxStore store =
+        Stores.forDataSource(
+            database.pool,
+            "reader",
+            new StoreSettings("outbox", Duration.ofSeconds(25), false, false, 1_000_000));
+    Set<Integer> buckets = IntStream.range(0, 64).boxed().collect(Collectors.toSet());
+    try (StoreSession session = store.open()) {
+      List<Event> known = new ArrayList<>();
+      Callable<List<Event>> read =
+          () ->
+              session
+                  .read(new StoreSession.Query(buckets, List.of(), 500, known, Map.of(), List.of()))
+                  .orElseThrow()
+                  .rows()
+                  .stream()
+                  .map(EventRow::event)
+                  .toList();
+      known.addAll(read.call());
+      known.addAll(read.call());
+      assertThat(known).hasSize(200);
+      assertThat(read.call()).isEmpty();
+
+      database.run(
+          "DELETE FROM outbox",
+          "INSERT INTO outbox (position, id, aggregate_type, aggregate_id, event_type, payload) VALUES (50, '%s', 'a', 'new', 'A', '1')"
+              .formatted(UUID.randomUUID()));
+      session.mark(known, false);
+      assertThat(read.call()).extracting(Event::aggregateId).containsExactly("new");
+    }
+  }
+
+  @Test
+  void should_migrate_concurrently_resume_and_leave_a_foreign_table_alone() throws Exception {
+    CyclicBarrier together = new CyclicBarrier(4);
+    Callable<Integer> migrate =
+        () -> {
+          together.await();
+          return SqlMigrator.migrateOutbox(database.pool, "Billing");
+        };
+    for (Future<Integer> each : threads.invokeAll(Collections.nCopies(4, migrate))) {
+      each.get();
+    }
+    database.run(
+        "DROP TABLE Billing",
+        "DELETE FROM outbox_schema_version WHERE table_name = 'Billing'"); // as after a crash
+    assertThat(SqlMigrator.migrateOutbox(database.pool, "Billing")).isZero();
+    assertThat(SqlMigrator.migrateOutbox(database.pool, "Billing")).isOne();
+    assertThatThrownBy(() -> SqlMigrator.migrateOutbox(database.pool, "effect"))
+        .hasMessageContaining("Nothing was changed");
+    assertThatThrownBy(() -> SqlMigrator.migrateOutbox(database.pool, "billing"))
+        .hasMessageContaining("differs only in case");
+    assertThatThrownBy(() -> SqlMigrator.migrateOutbox(database.pool, "Inbox"))
+        .hasMessageContaining("cannot be named");
+    assertThat(database.admin.outboxes()).containsExactly("Billing", "outbox");
+    assertThat(database.admin.check()).isEmpty();
+  }
+
+  @Test
+  void should_dead_letter_hold_the_key_and_retry_on_request() throws Exception {
+    createTopics();
+    poison.add("a1");
+    try (AutoCloseable consumer = startConsumer()) {
+      send("a1", "a2", "b1");
+      awaitSettled(1, 2);
+      assertThat(database.admin.inbox().deadLetters(type, null).list(5))
+          .extracting(letter -> letter.reason() + " " + letter.attempts())
+          .containsExactly("failed 2", "waits 0");
+      assertThat(database.texts("SELECT topic FROM inbox_attempt")).isEmpty();
+
+      poison.clear();
+      database
+          .admin
+          .inbox()
+          .deadLetters(
+              null, database.texts("SELECT message_id FROM inbox_parked WHERE reason = 'failed'"))
+          .requestRetry();
+      awaitSettled(3, 0);
+    }
+    assertThat(database.effects()).containsExactly("b1", "a1", "a2");
+
+    database.run(
+        "UPDATE inbox SET received_at = 1 WHERE received_at < (SELECT m FROM (SELECT MAX(received_at) AS m FROM inbox) newest)");
+    InboxPruner pruner =
+        InboxPruner.builder()
+            .dataSource(database.pool)
+            .kafka(kafka())
+            .keep(Duration.ofDays(365))
+            .source(InboxSource.of(type, kafka(), type + ".events"))
+            .build();
+    assertThat(pruner.prune().deleted()).isEqualTo(2);
+  }
+
+  @Test
+  void should_redrive_the_dead_letters_of_a_recreated_topic_in_order() throws Exception {
+    createTopics();
+    poison.add("a1");
+    try (AutoCloseable consumer = startConsumer()) {
+      send("a1", "a2");
+      awaitSettled(0, 2);
+    }
+    try (Admin admin = Admin.create(kafka())) {
+      admin.deleteTopics(List.of(type + ".events")).all().get();
+      Wait.require(
+          "the new topic",
+          TestDatabase.PATIENCE,
+          () -> {
+            TestDatabase.broker().createTopic(type + ".events", 1);
+            return true;
+          });
+    }
+    try (AutoCloseable consumer = startConsumer()) {
+      send("b1", "a3");
+      awaitSettled(1, 3);
+    }
+    poison.clear();
+    assertThat(DeadLetters.redrive(consumer())).isEqualTo(new RedriveResult(3, 0, 0, 0));
+    assertThat(database.effects()).containsExactly("b1", "a1", "a2", "a3");
+  }
+
+  /** As when the server does not flush its commits, and loses those whose offsets Kafka has. */
+  @Test
+  void should_apply_again_what_the_database_has_lost() throws Exception {
+    createTopics();
+    try (AutoCloseable consumer = startConsumer()) {
+      send("a1", "a2");
+      awaitSettled(2, 0);
+    }
+    database.run(
+        "DELETE FROM effect",
+        "DELETE FROM inbox",
+        "UPDATE inbox_progress SET finished_to = 0, started_to = 0");
+    try (AutoCloseable consumer = startConsumer()) {
+      awaitSettled(2, 0);
+    }
+    assertThat(database.effects()).containsExactly("a1", "a2");
+  }
+
+  private String tableOptions() throws SQLException {
+    try (Connection connection = database.pool.getConnection()) {
+      return Sql.of(connection).orElseThrow().dialect().tableOptions();
+    }
+  }
+
+  private void createTopics() {
+    TestDatabase.broker().createTopic(type + ".events", 1);
+    TestDatabase.broker().createTopic(type + ".dead-letters", 1);
+  }
+
+  private Map<String, Object> kafka() {
+    return Map.of(
+        "bootstrap.servers",
+        TestDatabase.broker().bootstrapServers(),
+        "group.id",
+        type,
+        "auto.offset.reset",
+        "earliest",
+        "fetch.max.wait.ms",
+        50);
+  }
+
+  private InboxConsumer.Builder consumer() {
+    return InboxConsumer.builder()
+        .kafka(kafka())
+        .topics(type + ".events")
+        .dataSource(database.pool)
+        .attempts(2)
+        .backoff(Duration.ofMillis(5), Duration.ofMillis(50))
+        .handler(
+            (connection, message) -> {
+              String text = message.value().replace("\"", "");
+              TestDatabase.effect(connection, text);
+              if (poison.contains(text)) {
+                throw new IllegalStateException("poison");
+              }
+            });
+  }
+
+  private AutoCloseable startConsumer() {
+    InboxConsumer consumer = consumer().build();
+    Future<?> running = threads.submit(consumer::run);
+    return () -> {
+      consumer.close();
+      running.get();
+    };
+  }
+
+  /** The first letter of each text is its key. */
+  private void send(String... texts) throws SQLException {
+    database.write(
+        Stream.of(texts)
+            .map(text -> event(text.substring(0, 1), '"' + text + '"'))
+            .toArray(OutboxEvent[]::new));
+    try (OutboxRelay relay = database.relay().start()) {
+      Wait.require(
+          "the relay",
+          TestDatabase.PATIENCE,
+          () -> database.admin.outbox("outbox").status().waiting() == 0);
+    }
+  }
+
+  private void awaitSettled(int effects, int deadLetters) {
+    Wait.require(
+        "%d effects and %d dead letters".formatted(effects, deadLetters),
+        TestDatabase.PATIENCE,
+        () ->
+            database.effects().size() == effects
+                && database.admin.inbox().undelivered() == deadLetters);
+  }
+}

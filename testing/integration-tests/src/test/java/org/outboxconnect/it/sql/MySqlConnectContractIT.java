@@ -1,0 +1,34 @@
+package org.outboxconnect.it.sql;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.stack.EmbeddedStackExtension;
+import org.outboxconnect.stack.sql.SqlProduct;
+import org.outboxconnect.storecontract.OutboxUnderTest;
+import org.outboxconnect.storecontract.StoreContract;
+import org.outboxconnect.testing.RequiredTool;
+
+/**
+ * The store contract for MySQL under {@code PollingOutboxSource}, as {@code config render} prints
+ * it.
+ */
+@Tag("soak")
+@RequiredTool("mysqld")
+class MySqlConnectContractIT extends StoreContract {
+
+  @RegisterExtension
+  static final EmbeddedStackExtension SERVERS =
+      new EmbeddedStackExtension(
+          CdcRoad.defaults().withoutPostgres().pluginJar(SqlProduct.MYSQL.driverJar()));
+
+  @Override
+  protected String bootstrapServers() {
+    return SERVERS.stack().broker().bootstrapServers();
+  }
+
+  @Override
+  protected OutboxUnderTest newOutbox() {
+    return new SqlOutbox(SqlProduct.MYSQL, SERVERS.stack().connect().rest());
+  }
+}

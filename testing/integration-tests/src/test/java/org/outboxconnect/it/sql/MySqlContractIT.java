@@ -1,0 +1,21 @@
+package org.outboxconnect.it.sql;
+
+import org.outboxconnect.stack.sql.SqlProduct;
+import org.outboxconnect.storecontract.OutboxUnderTest;
+import org.outboxconnect.storecontract.StoreContract;
+import org.outboxconnect.testing.RequiredTool;
+
+/** The store contract for MySQL under {@code OutboxRelay}. */
+@RequiredTool("mysqld")
+class MySqlContractIT extends StoreContract {
+
+  @Override
+  protected String bootstrapServers() {
+    return TestDatabase.broker().bootstrapServers();
+  }
+
+  @Override
+  protected OutboxUnderTest newOutbox() {
+    return new SqlOutbox(SqlProduct.MYSQL, null);
+  }
+}

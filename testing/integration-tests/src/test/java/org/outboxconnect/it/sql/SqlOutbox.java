@@ -1,0 +1,236 @@
+package org.outboxconnect.it.sql;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import javax.sql.DataSource;
+import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.client.OutboxHousekeeping;
+import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.it.polling.PostgresOutbox;
+import org.outboxconnect.it.polling.Tools;
+import org.outboxconnect.relay.OutboxRelay;
+import org.outboxconnect.sql.internal.Sql;
+import org.outboxconnect.stack.connect.ConnectRest;
+import org.outboxconnect.stack.connect.ConnectorFile;
+import org.outboxconnect.stack.net.TcpProxy;
+import org.outboxconnect.stack.process.Wait;
+import org.outboxconnect.stack.sql.SqlDatabaseServer;
+import org.outboxconnect.stack.sql.SqlProduct;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.ParkedEvents;
+import org.outboxconnect.storecontract.OutboxUnderTest;
+import org.outboxconnect.storecontract.TestEvent;
+
+/** An outbox for the store contract, under either host. */
+@SuppressWarnings("try")
+final class SqlOutbox implements OutboxUnderTest {
+
+  private static final AtomicInteger NUMBER = new AtomicInteger();
+
+  private final TestDatabase database;
+  private final ConnectRest connect;
+  private final OutboxAdmin admin;
+  private final OutboxWriter writer = OutboxWriter.builder().build();
+  private final boolean isSqlite;
+
+  /** Without Connect, its relays are embedded. */
+  SqlOutbox(SqlProduct product, ConnectRest connect) {
+    this.database = new TestDatabase(product).installed();
+    this.connect = connect;
+    this.admin = database.admin.outbox("outbox");
+    this.isSqlite = product == SqlProduct.SQLITE;
+  }
+
+  /** SQLite has one writer at a time, so there a transaction writes only when it ends. */
+  @Override
+  public Transaction begin() throws SQLException {
+    Connection connection = database.pool.getConnection();
+    connection.setAutoCommit(false);
+    List<OutboxEvent> pending = new ArrayList<>();
+    return new Transaction() {
+      @Override
+      public void append(TestEvent event) throws SQLException {
+        pending.add(PostgresOutbox.eventOf(event));
+        if (!isSqlite) {
+          flush();
+        }
+      }
+
+      private void flush() throws SQLException {
+        writer.appendAll(connection, pending);
+        pending.clear();
+      }
+
+      @Override
+      public void commit() throws SQLException {
+        flush();
+        connection.commit();
+      }
+
+      @Override
+      public void close() throws SQLException {
+        flush();
+        connection.close();
+      }
+    };
+  }
+
+  @Override
+  public Relay startRelay(Map<String, String> settings) throws Exception {
+    return connect == null ? startEmbedded(settings) : startConnector(settings);
+  }
+
+  /** The relay borrows a connection for each operation, so a pool that hangs freezes it. */
+  private Relay startEmbedded(Map<String, String> settings) {
+    ReadWriteLock frozen = new ReentrantReadWriteLock();
+    DataSource gated =
+        new HikariDataSource() {
+          @Override
+          public Connection getConnection() throws SQLException {
+            frozen.readLock().lock();
+            try {
+              return database.pool.getConnection();
+            } finally {
+              frozen.readLock().unlock();
+            }
+          }
+        };
+    OutboxRelay.Builder builder = database.relay().dataSource(gated);
+    settings.forEach(builder::setting);
+    return relay(
+        builder.start(),
+        () -> {
+          frozen.writeLock().lockInterruptibly();
+          return frozen.writeLock()::unlock;
+        });
+  }
+
+  private Relay startConnector(Map<String, String> settings) throws Exception {
+    TcpProxy proxy = TcpProxy.to(SqlDatabaseServer.HOST, database.server.port());
+    String url = database.server.jdbcUrl(database.name, proxy.port());
+    ConnectorFile file =
+        ConnectorFile.parse(
+                Tools.run(
+                    0,
+                    Tools.OUTBOXCTL,
+                    "config render --db-user %s --url %s".formatted(SqlDatabaseServer.USER, url),
+                    database.server.product()))
+            .named("polling-" + NUMBER.incrementAndGet())
+            .with("tasks.max", "2")
+            .with("database.password", SqlDatabaseServer.PASSWORD);
+    for (Map.Entry<String, String> setting : settings.entrySet()) {
+      file = file.with(setting.getKey(), setting.getValue());
+    }
+    String name = file.name();
+    connect.create(file);
+    connect.awaitRunning(name);
+    return relay(
+        () -> {
+          try (proxy) {
+            connect.stop(name);
+            Wait.require(
+                "the tasks to stop",
+                TestDatabase.PATIENCE,
+                () -> connect.status(name).tasks().isEmpty());
+            connect.delete(name);
+          }
+        },
+        () -> {
+          proxy.stall();
+          return proxy::restore;
+        });
+  }
+
+  private static Relay relay(AutoCloseable stop, Callable<AutoCloseable> freeze) {
+    AtomicBoolean isClosed = new AtomicBoolean();
+    return new Relay() {
+      @Override
+      public AutoCloseable freeze() throws Exception {
+        return freeze.call();
+      }
+
+      @Override
+      public void close() throws Exception {
+        if (!isClosed.getAndSet(true)) {
+          stop.close();
+        }
+      }
+    };
+  }
+
+  @Override
+  public Status status() {
+    OutboxAdmin.Status status = admin.status();
+    return new Status(
+        status.waiting(),
+        status.parked(),
+        status.publishErrors(),
+        status.instances().size(),
+        status.instances().stream().mapToInt(OutboxAdmin.Instance::buckets).sum(),
+        status.oldestAge());
+  }
+
+  @Override
+  public int revokeOwnership() throws SQLException {
+    // A relay whose mark has failed may be between two leases.
+    Wait.until(Duration.ofSeconds(10), () -> status().owners() > 0);
+    try (Connection connection = database.pool.getConnection()) {
+      return Sql.of(connection).orElseThrow().update("DELETE FROM outbox_relay");
+    }
+  }
+
+  /** A lock would stop all of SQLite, and MySQL's relay would wait for it for 30 seconds. */
+  @Override
+  public AutoCloseable blockMarking() {
+    database.run(
+        isSqlite
+            ? "CREATE TRIGGER blocked BEFORE UPDATE ON outbox BEGIN SELECT RAISE(ABORT, 'blocked'); END"
+            : "ALTER TABLE outbox ADD CONSTRAINT blocked CHECK (published_at IS NULL)");
+    return () ->
+        database.run(
+            isSqlite ? "DROP TRIGGER blocked" : "ALTER TABLE outbox DROP CONSTRAINT blocked");
+  }
+
+  @Override
+  public void releaseParked() {
+    admin
+        .parked()
+        .release(admin.parked().list(null, 100).stream().map(ParkedEvents.Parked::id).toList());
+  }
+
+  @Override
+  public void discard(UUID eventId) {
+    admin.parked().discard(List.of(eventId.toString()));
+  }
+
+  @Override
+  public long cleanUp() throws SQLException {
+    return OutboxHousekeeping.of(database.pool).retention(Duration.ZERO).cleanUp();
+  }
+
+  @Override
+  public void replay(String aggregateType, String aggregateId) {
+    admin
+        .replay(
+            new OutboxAdmin.Selection(null, aggregateType, aggregateId, null, null, null),
+            UUID.randomUUID(),
+            null)
+        .advance(100);
+  }
+
+  @Override
+  public void close() {
+    database.close();
+  }
+}

@@ -1,0 +1,19 @@
+package org.outboxconnect.it.sql;
+
+import org.outboxconnect.stack.sql.SqlProduct;
+import org.outboxconnect.storecontract.OutboxUnderTest;
+import org.outboxconnect.storecontract.StoreContract;
+
+/** The store contract for SQLite under {@code OutboxRelay}. */
+class SqliteContractIT extends StoreContract {
+
+  @Override
+  protected String bootstrapServers() {
+    return TestDatabase.broker().bootstrapServers();
+  }
+
+  @Override
+  protected OutboxUnderTest newOutbox() {
+    return new SqlOutbox(SqlProduct.SQLITE, null);
+  }
+}
