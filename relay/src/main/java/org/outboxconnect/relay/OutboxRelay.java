@@ -77,7 +77,8 @@ public final class OutboxRelay implements AutoCloseable {
     }
 
     /**
-     * The relay's own JDBC URL, which takes precedence. Use it to bypass a transaction pooler.
+     * The relay's own JDBC URL, which takes precedence and can bypass a transaction pooler, or the
+     * URL of a document store.
      *
      * @param user null if the URL or the driver supplies it, as for the password
      */

@@ -8,13 +8,25 @@ import org.jspecify.annotations.Nullable;
  * @param payload JSON text, which is published unchanged unless the headers name another format
  * @param headers a JSON object
  * @param createdAt ISO-8601 with an offset; needed only if {@link StoreSettings#readsCreatedAt}
+ * @param invalidField a field that the store cannot read, which parks the event; null if none
  */
 public record EventRow(
     Event event,
     @Nullable String eventType,
     @Nullable String payload,
     @Nullable String headers,
-    @Nullable String createdAt) {
+    @Nullable String createdAt,
+    @Nullable String invalidField) {
+
+  /** For a store whose schema guarantees the types of the fields. */
+  public EventRow(
+      Event event,
+      @Nullable String eventType,
+      @Nullable String payload,
+      @Nullable String headers,
+      @Nullable String createdAt) {
+    this(event, eventType, payload, headers, createdAt, null);
+  }
 
   /** The length of all parts that can be long. */
   public long characters() {

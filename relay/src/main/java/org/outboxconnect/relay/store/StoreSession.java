@@ -68,6 +68,11 @@ public interface StoreSession extends AutoCloseable {
   /** Waits for a commit, and returns whether one came. Only if {@link StoreSettings#listens}. */
   boolean awaitCommit(long maxMillis) throws StoreException, InterruptedException;
 
+  /**
+   * Tells a store with a change feed what to call, from any thread, when events may have arrived.
+   */
+  default void onChange(Runnable wakeUp) {}
+
   /** Gives up all buckets. */
   @Override
   void close();

@@ -61,6 +61,7 @@ public final class Engine implements AutoCloseable {
     this.outages = new Outages(session, inFlight);
     this.marker = new Marker(settings, session, inFlight, held);
     this.messages = new Messages(settings, outcomes);
+    session.onChange(this::wakeUp);
     listener.onSessionOpened();
   }
 
@@ -236,6 +237,13 @@ public final class Engine implements AutoCloseable {
     List<Message> sendable = new ArrayList<>(rows.size());
     for (EventRow row : rows) {
       Event event = row.event();
+      if (row.invalidField() != null) {
+        sender.reportError(
+            "Event [%s] has an invalid field [%s], and was parked."
+                .formatted(event.id(), row.invalidField()));
+        held.hasInvalidField(event, row.invalidField());
+        continue;
+      }
       Violation violation = messages.violation(row);
       if (violation != null) {
         sender.reportError(

@@ -256,6 +256,14 @@ public final class HeldEvents {
     park(heldOrNew(event, 0, State.PARKED), violation.rule().toString(), violation.reason());
   }
 
+  /** The store cannot read the event. */
+  void hasInvalidField(Event event, String field) throws StoreException {
+    park(
+        heldOrNew(event, 0, State.PARKED),
+        "invalid-" + field,
+        "Its field [%s] is missing, or differs from the documented stored form".formatted(field));
+  }
+
   /** The reason is short, so that operators can choose by it; the log has the rest. */
   private void park(Held one, String reason, String details) throws StoreException {
     one.state = State.PARKED;

@@ -15,7 +15,7 @@ import org.outboxconnect.relay.store.StoreSettings;
 public final class Stores {
 
   private static final String HINT =
-      "depend on outbox-relay-postgresql for PostgreSQL, or on outbox-relay-sql for MySQL, MariaDB, H2 and SQLite";
+      "depend on outbox-relay-postgresql, outbox-relay-sql (MySQL, MariaDB, H2, SQLite), outbox-mongodb, outbox-dynamodb or outbox-firestore; in Connect, use the store's own archive";
 
   private Stores() {}
 
@@ -37,7 +37,7 @@ public final class Stores {
       }
     }
     throw new IllegalArgumentException(
-        "No store on the class path supports the relay's database. [Hint: use a JDBC URL, and %s]"
+        "No store on the class path supports the relay's database. [Hint: use a URL such as jdbc:postgresql://host/shop, and %s]"
             .formatted(HINT));
   }
 
