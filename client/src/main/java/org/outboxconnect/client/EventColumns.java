@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 
 /**
  * Checked events in the form in which the functions of the schema take them: one array a column.
@@ -118,6 +119,20 @@ final class EventColumns {
   /** The arguments of the write function. */
   List<String[]> arrays() {
     return List.of(ids, aggregateTypes, aggregateIds, eventTypes, payloads, headers);
+  }
+
+  List<OutboxWriter.Row> rows() {
+    return IntStream.range(0, ids.length)
+        .mapToObj(
+            i ->
+                new OutboxWriter.Row(
+                    ids[i],
+                    aggregateTypes[i],
+                    aggregateIds[i],
+                    eventTypes[i],
+                    payloads[i],
+                    headers[i]))
+        .toList();
   }
 
   /** The arguments of the statement that locks the aggregates. */

@@ -54,7 +54,9 @@ public final class OutboxWriter {
     serializer = builder.serializer;
     rules = new EventRules(builder.topicPattern);
     traceSource = builder.traceSource == null ? TraceSource.openTelemetry() : builder.traceSource;
-    payloads = new PayloadRules(builder.maxPayloadBytes, builder.topicPattern, builder.large, true);
+    payloads =
+        new PayloadRules(
+            builder.maxPayloadBytes, builder.topicPattern, builder.large, true, Integer.MAX_VALUE);
     statements =
         new WriteStatements(
             builder.table.function(builder.mode.functionSuffix()), builder.locksAggregates);
@@ -118,7 +120,7 @@ public final class OutboxWriter {
     }
     Optional<Sql> other = Sql.of(connection);
     if (other.isPresent()) {
-      elsewhere.execute(other.get(), columns(batch, payloads.forText()), what);
+      elsewhere.execute(other.get(), columns(batch, payloads.forText(Integer.MAX_VALUE)), what);
     } else {
       statements.execute(connection, columns(batch, payloads), what);
     }
@@ -155,6 +157,18 @@ public final class OutboxWriter {
         : statements.commands(columns(List.copyOf(events), payloads));
   }
 
+  /**
+   * Validates events and returns their stored form, for a store without SQL. This blocks while
+   * large payloads are uploaded.
+   *
+   * @param maxStoredBytes the store's limit for {@link Row#payload}. It applies in addition to
+   *     {@link Builder#maxPayloadBytes}
+   * @throws InvalidEventException if one of the events cannot be delivered
+   */
+  public List<Row> rows(List<OutboxEvent> events, int maxStoredBytes) {
+    return columns(List.copyOf(events), payloads.forText(maxStoredBytes)).rows();
+  }
+
   private EventColumns columns(List<OutboxEvent> events, PayloadRules limits) {
     return EventColumns.of(events, rules, limits, traceSource.current());
   }
@@ -166,6 +180,27 @@ public final class OutboxWriter {
    * @param parameters a text array for each parameter
    */
   public record Command(String sql, List<String[]> parameters) {}
+
+  /**
+   * A valid event with its trace context.
+   *
+   * @param payload JSON text, which for a binary payload is a Base64 string
+   * @param headers a JSON object
+   */
+  public record Row(
+      String id,
+      String aggregateType,
+      String aggregateId,
+      String eventType,
+      String payload,
+      String headers) {
+
+    /** Without content. */
+    @Override
+    public String toString() {
+      return "event [%s]".formatted(id);
+    }
+  }
 
   /** Settings of a writer. For one thread. */
   public static final class Builder {

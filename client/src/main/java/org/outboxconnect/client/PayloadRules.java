@@ -8,13 +8,18 @@ import org.jspecify.annotations.Nullable;
  * @param maxBytes the limit of a payload in the outbox
  * @param large null if there is no payload store
  * @param isJsonb whether the database reformats JSON, as PostgreSQL does
+ * @param maxStoredBytes the limit of a store on the payload's text, in which bytes are Base64
  */
 record PayloadRules(
-    int maxBytes, TopicPattern topics, @Nullable LargePayloads large, boolean isJsonb) {
+    int maxBytes,
+    TopicPattern topics,
+    @Nullable LargePayloads large,
+    boolean isJsonb,
+    int maxStoredBytes) {
 
   /** For a database that stores the text as it is. */
-  PayloadRules forText() {
-    return new PayloadRules(maxBytes, topics, large, false);
+  PayloadRules forText(int storeLimit) {
+    return new PayloadRules(maxBytes, topics, large, false, storeLimit);
   }
 
   /** Returns whether the payload must go to the store. */
@@ -37,13 +42,14 @@ record PayloadRules(
   }
 
   private boolean check(OutboxEvent event, long bytes, String unit) throws EventFault {
-    if (large != null && bytes > Math.min(large.thresholdBytes(), maxBytes)) {
+    long limit = Math.min(maxBytes, event.isJson() ? maxStoredBytes : maxStoredBytes / 4 * 3);
+    if (large != null && bytes > Math.min(large.thresholdBytes(), limit)) {
       large.checkSize(event.payload());
       return true;
     }
-    if (bytes > maxBytes) {
+    if (bytes > limit) {
       throw new EventFault(
-          "payload has %d bytes%s, more than the limit of %d".formatted(bytes, unit, maxBytes),
+          "payload has %d bytes%s, more than the limit of %d".formatted(bytes, unit, limit),
           "make the payload smaller, or set payloadStore(…) on the consumers and then on"
               + " the writer to send a reference instead; see docs/guides/payloads.md");
     }

@@ -32,9 +32,6 @@ public record Sql(Connection connection, SqlDialect dialect) {
   /** The rule of a {@link Finding} that a failover can resolve. */
   public static final String READ_ONLY_RULE = "read-only-server";
 
-  /** What column {@code replay} holds for a discarded event, in place of a replay's headers. */
-  public static final String DISCARDED = "discarded";
-
   /** The most values in one list, which is within the limits of all common databases. */
   public static final int MAX_LIST = 1_000;
 

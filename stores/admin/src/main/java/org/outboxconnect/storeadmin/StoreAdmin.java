@@ -22,7 +22,7 @@ public interface StoreAdmin extends AutoCloseable {
     }
     throw new StoreAdminException(
         StoreAdminException.Kind.INPUT,
-        "No store supports the URL scheme [%s]. [Hint: use postgres://, mysql://, mariadb:// or a JDBC URL]"
+        "No store supports the URL scheme [%s]. [Hint: use postgres://, mysql://, mariadb:// or a JDBC URL; for mongodb://, dynamodb:// and firestore://, copy the jars of the store's archive into the folder lib]"
             .formatted(url.scheme()));
   }
 
@@ -37,6 +37,11 @@ public interface StoreAdmin extends AutoCloseable {
 
   /** What endangers the delivery through the installed outboxes and inbox. It changes nothing. */
   List<Finding> check();
+
+  /** The findings that take a scan of all stored events. Only {@code doctor} asks for them. */
+  default List<Finding> inspect() {
+    return List.of();
+  }
 
   @Override
   void close();

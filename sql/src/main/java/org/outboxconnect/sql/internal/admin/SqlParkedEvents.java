@@ -7,6 +7,7 @@ import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 import org.outboxconnect.storeadmin.ParkedEvents;
 import org.outboxconnect.storeadmin.ParkedEvents.Content;
+import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /** The rows of {@code <outbox>_parked} that wait for an operator. */
 record SqlParkedEvents(SqlAdmin admin, Table outbox) implements ParkedEvents {
@@ -97,7 +98,7 @@ record SqlParkedEvents(SqlAdmin admin, Table outbox) implements ParkedEvents {
             sql.update(
                 "UPDATE %s SET published_at = %s, replay = ? WHERE id = ? AND EXISTS (SELECT 1 FROM %s WHERE event_id = ? AND state = 'parked')"
                     .formatted(outbox, sql.dialect().nowMicros(), parked),
-                Sql.DISCARDED,
+                ReplayHeaders.DISCARDED,
                 id,
                 id);
             return sql.update(

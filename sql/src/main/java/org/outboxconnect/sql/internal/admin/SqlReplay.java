@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /**
  * Makes published rows unpublished again, in the order of their positions. Column {@code replay}
@@ -35,10 +35,7 @@ final class SqlReplay implements OutboxAdmin.Replay {
       @Nullable String consumer) {
     this.admin = admin;
     this.outbox = outbox;
-    this.headers =
-        "{\"outboxReplayId\":\"%s\"%s}"
-            .formatted(
-                id, consumer == null ? "" : ",\"outboxReplayFor\":\"" + escape(consumer) + '"');
+    this.headers = ReplayHeaders.of(id, consumer);
     require(
         "position <= ?",
         admin.call(sql -> sql.number("SELECT MAX(position) FROM " + outbox)).orElse(0L));
@@ -46,22 +43,14 @@ final class SqlReplay implements OutboxAdmin.Replay {
     require(
         "id IN (" + Sql.marks(requireNonNullElse(selection.ids(), List.of())) + ")",
         selection.ids());
-    require("(replay IS NULL OR replay <> ?)", selection.ids() == null ? Sql.DISCARDED : null);
+    require(
+        "(replay IS NULL OR replay <> ?)",
+        selection.ids() == null ? ReplayHeaders.DISCARDED : null);
     require("aggregate_type = ?", selection.aggregateType());
     require("aggregate_id = ?", selection.aggregateId());
     require("event_type = ?", selection.eventType());
     require("created_at >= ?", selection.since() == null ? null : Sql.micros(selection.since()));
     require("created_at < ?", selection.until() == null ? null : Sql.micros(selection.until()));
-  }
-
-  private static String escape(String text) {
-    return text.chars()
-        .mapToObj(
-            c ->
-                c < ' ' || c == '"' || c == '\\'
-                    ? "\\u%04x".formatted(c)
-                    : String.valueOf((char) c))
-        .collect(Collectors.joining());
   }
 
   private void require(String sql, @Nullable Object parameter) {

@@ -21,6 +21,7 @@ import org.outboxconnect.relay.store.StoreSession.Query;
 import org.outboxconnect.relay.store.StoreSettings;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
+import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /**
  * Reads unpublished rows in the order of their positions. It keeps no cursor, because a lower
@@ -162,23 +163,8 @@ final class EventReader {
                 event,
                 row.getString(2),
                 row.getString(3),
-                merge(requireNonNullElse(row.getString(4), "{}"), row.getString(5)),
+                ReplayHeaders.merge(requireNonNullElse(row.getString(4), "{}"), row.getString(5)),
                 settings.readsCreatedAt() ? Sql.instant(row.getLong(6)).toString() : null));
-  }
-
-  /**
-   * Joins two JSON objects. Text that is no object stays as it is, and the engine parks its event.
-   */
-  private static String merge(String headers, @Nullable String replay) {
-    String own = replay == null ? "" : headers.strip();
-    if (replay == null
-        || replay.equals(Sql.DISCARDED)
-        || !own.startsWith("{")
-        || !own.endsWith("}")) {
-      return headers;
-    }
-    String members = own.substring(1, own.length() - 1);
-    return members.isBlank() ? replay : "{" + members + "," + replay.substring(1);
   }
 
   /** A condition for their positions. One range costs the database less than a list. */

@@ -1,7 +1,6 @@
 package org.outboxconnect.it.polling;
 
 import com.zaxxer.hikari.HikariDataSource;
-import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -10,7 +9,6 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxHousekeeping;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
@@ -115,7 +113,7 @@ public final class PostgresOutbox implements OutboxUnderTest {
     return new Transaction() {
       @Override
       public void append(TestEvent event) throws SQLException {
-        writer.append(connection, eventOf(event));
+        writer.append(connection, event.toOutboxEvent());
       }
 
       @Override
@@ -226,24 +224,5 @@ public final class PostgresOutbox implements OutboxUnderTest {
   @Override
   public void close() {
     pool.close();
-  }
-
-  /** The same event for the writer. */
-  public static OutboxEvent eventOf(TestEvent event) {
-    OutboxEvent.Builder builder =
-        OutboxEvent.builder()
-            .id(event.id())
-            .aggregateType(event.aggregateType())
-            .aggregateId(event.aggregateId())
-            .eventType(TestEvent.EVENT_TYPE)
-            .headers(event.headers());
-    if (event.value() == null) {
-      builder.tombstone();
-    } else if (event.isJson()) {
-      builder.payloadJson(new String(event.value(), StandardCharsets.UTF_8));
-    } else {
-      builder.payloadBytes(event.value(), TestEvent.CONTENT_TYPE);
-    }
-    return builder.build();
   }
 }

@@ -17,7 +17,6 @@ import javax.sql.DataSource;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxHousekeeping;
 import org.outboxconnect.client.OutboxWriter;
-import org.outboxconnect.it.polling.PostgresOutbox;
 import org.outboxconnect.it.polling.Tools;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.sql.internal.Sql;
@@ -61,7 +60,7 @@ final class SqlOutbox implements OutboxUnderTest {
     return new Transaction() {
       @Override
       public void append(TestEvent event) throws SQLException {
-        pending.add(PostgresOutbox.eventOf(event));
+        pending.add(event.toOutboxEvent());
         if (!isSqlite) {
           flush();
         }
