@@ -5,7 +5,13 @@
 set -u
 
 root=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")" && pwd -P) || exit 3
-readonly root script=demo.sh module=demo
+module=demo
+# Only these need the vendors' SDKs.
+if [[ " $* " =~ \ --store[=\ ](mongodb|dynamodb|firestore)\  ]]; then
+  module=testing/document-stores
+  export NO_GCE_CHECK=true
+fi
+readonly root script=demo.sh module
 # shellcheck source=scripts/launch.sh
 . "$root/scripts/launch.sh"
 

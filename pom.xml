@@ -32,15 +32,21 @@
     <module>schema</module>
     <module>client</module>
     <module>client-micrometer</module>
+    <module>stores/document</module>
+    <module>stores/mongodb</module>
+    <module>stores/dynamodb</module>
+    <module>stores/firestore</module>
     <module>integrations/s3-store</module>
     <module>integrations/spring-boot-starter</module>
     <module>smt-extensions</module>
     <module>connect-plugin</module>
+    <module>stores/archives</module>
     <module>integrations/test-kit</module>
     <module>database-url</module>
     <module>operations</module>
     <module>replication-slot-monitor</module>
     <module>demo</module>
+    <module>testing/document-stores</module>
     <module>testing/repository-tests</module>
     <module>testing/benchmarks</module>
     <module>testing/compatibility</module>
@@ -87,6 +93,8 @@
     <jackson3.version>3.1.8</jackson3.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <aws-sdk.version>2.59.7</aws-sdk.version>
+    <mongodb.version>5.15.0</mongodb.version>
+    <google-cloud.version>26.76.0</google-cloud.version>
     <slf4j.version>1.7.36</slf4j.version>
     <picocli.version>4.7.7</picocli.version>
     <progressbar.version>0.10.2</progressbar.version>
@@ -226,6 +234,31 @@
       <dependency>
         <groupId>org.outboxconnect</groupId>
         <artifactId>outbox-store-contract</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.outboxconnect</groupId>
+        <artifactId>outbox-relay-document</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.outboxconnect</groupId>
+        <artifactId>outbox-mongodb</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.outboxconnect</groupId>
+        <artifactId>outbox-dynamodb</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.outboxconnect</groupId>
+        <artifactId>outbox-firestore</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.outboxconnect</groupId>
+        <artifactId>outbox-document-stores</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -532,6 +565,22 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
           <version>3.11.0</version>
+          <executions>
+            <!-- A document store binds this and sdk-licenses to the package phase, for stores/archives. -->
+            <execution>
+              <id>sdk-for-archive</id>
+              <goals>
+                <goal>copy-dependencies</goal>
+              </goals>
+              <phase>none</phase>
+              <configuration>
+                <includeScope>runtime</includeScope>
+                <!-- The plugin or the worker supplies these. The monitor needs slf4j-api, so that stays. -->
+                <excludeGroupIds>org.outboxconnect,org.apache.kafka,com.github.luben,at.yawk.lz4,org.xerial.snappy,com.fasterxml.jackson.core</excludeGroupIds>
+                <outputDirectory>${project.build.directory}/archive</outputDirectory>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -617,6 +666,22 @@
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>license-maven-plugin</artifactId>
           <version>2.7.1</version>
+          <executions>
+            <execution>
+              <id>sdk-licenses</id>
+              <goals>
+                <goal>add-third-party</goal>
+              </goals>
+              <phase>none</phase>
+              <configuration>
+                <outputDirectory>${project.build.directory}/archive</outputDirectory>
+                <includedScopes>compile,runtime</includedScopes>
+                <failOnMissing>true</failOnMissing>
+                <fileTemplate>${outbox.root}/stores/archives/src/main/third-party.ftl</fileTemplate>
+                <excludedGroups>org\.outboxconnect|org\.apache\.kafka|com\.github\.luben|at\.yawk\.lz4|org\.xerial\.snappy|com\.fasterxml\.jackson\.core</excludedGroups>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>

@@ -38,7 +38,8 @@ find_java() {
 # a deleted file changes nothing else.
 has_newer_sources() {
   local newer
-  newer=$(cd "$root" && find pom.xml .mvn event-contract event-records relay sql stores/admin stores/postgresql stores/sql schema client smt-extensions connect-plugin "$module" \
+  newer=$(cd "$root" && find pom.xml .mvn event-contract event-records relay sql stores/admin stores/postgresql stores/sql schema client smt-extensions connect-plugin demo "$module" \
+    $([ "$module" = demo ] || echo stores) \
     testing/embedded-stack testing/test-support ${jar:+"${jar%/target/*}"} \
     -name target -prune -o -path '*/src/test' -prune \
     -o \( -type f -o -path '*/src/*' -o -path 'schema/*' \) -newer "$class_path_file" -print)

@@ -155,7 +155,7 @@ final class DatabaseSettings implements Endpoint {
             ConfigDef.Type.PASSWORD,
             null,
             Importance.MEDIUM,
-            "The JDBC URL of a database other than PostgreSQL, such as jdbc:mysql://host:3306/shop. It replaces all keys above except the user and the password. Put the driver into the plugin's folder.",
+            "The URL of a database other than PostgreSQL, such as jdbc:mysql://host:3306/shop or mongodb://host/shop. It replaces all keys above except the user and the password. Put a JDBC driver into the plugin's folder; each document store has an archive of its own.",
             GROUP,
             11,
             Width.LONG,

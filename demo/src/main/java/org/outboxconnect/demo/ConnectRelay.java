@@ -13,11 +13,11 @@ final class ConnectRelay implements Relay {
   private static final Duration LOOK = Duration.ofMillis(100);
 
   private final EmbeddedStack stack;
-  private final DemoDatabase database;
+  private final Shop database;
   private final ConnectRest rest;
   private final ConnectorFile connector;
 
-  ConnectRelay(EmbeddedStack stack, DemoDatabase database, RelayKind kind, OutboxMode mode) {
+  ConnectRelay(EmbeddedStack stack, Shop database, RelayKind kind, OutboxMode mode) {
     this.stack = stack;
     this.database = database;
     this.rest = stack.connect().rest();

@@ -4,11 +4,11 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.Map;
-import org.outboxconnect.stack.connect.ConnectorFile;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.outboxconnect.client.OutboxWriter;
 
-/** The shop's database: the outbox, the inbox, and the demo's own tables with what they prove. */
-abstract class DemoDatabase {
+/** The shop in an SQL database. */
+abstract class DemoDatabase extends Shop {
 
   static final String NAME = "shop";
   static final String CONNECTOR = "outbox_connector";
@@ -22,37 +22,34 @@ abstract class DemoDatabase {
 
   abstract Connection connectAsSuperuser() throws SQLException;
 
-  abstract String jdbcUrl();
-
-  /** The log position behind everything that has committed so far. */
-  abstract String logPosition();
-
-  /** Whether the relay has reported everything before this position as safely in Kafka. */
-  abstract boolean relayConfirmed(String logPosition);
-
-  /** Whether the relay has a session. */
-  abstract boolean relayConnected();
-
-  /** Includes transient rows. PostgreSQL reports them with a short delay. */
-  abstract long insertedRows();
-
-  /** The relay's login. */
-  String relayUser() {
-    return CONNECTOR;
+  @Override
+  Session<Change> openWriter(OutboxWriter outbox, OrderTransaction transaction)
+      throws SQLException {
+    Connection connection = connectAsService();
+    connection.setAutoCommit(false);
+    return closing(
+        connection, change -> transaction.run(outbox, connection, change.order(), change.event()));
   }
 
-  String relayPassword() {
-    return DemoStack.PASSWORD;
+  @Override
+  Session<ConsumerRecords<String, String>> openHandler(Deduplication deduplication)
+      throws SQLException {
+    Connection connection = connectAsConsumer();
+    return closing(connection, new Shipments(connection, deduplication)::apply);
   }
 
-  /** The keys that the relay needs in addition to its defaults. */
-  Map<String, String> relaySettings() {
-    return Map.of();
-  }
+  private static <T> Session<T> closing(Connection connection, Session<T> session) {
+    return new Session<>() {
+      @Override
+      public void run(T work) throws SQLException {
+        session.run(work);
+      }
 
-  /** Points the packaged connector at this database. */
-  ConnectorFile configure(ConnectorFile packaged) {
-    return packaged;
+      @Override
+      public void close() throws SQLException {
+        connection.close();
+      }
+    };
   }
 
   static void createTables(Connection owner) throws SQLException {
@@ -65,33 +62,36 @@ abstract class DemoDatabase {
     execute(owner, "CREATE INDEX shipments_event ON shipments (event_id)");
   }
 
+  @Override
   long written() {
     return query("SELECT count(*) FROM written");
   }
 
+  @Override
   long applied() {
     return query("SELECT count(DISTINCT event_id) FROM shipments");
   }
 
-  /** Written and not applied. */
+  @Override
   long lost() {
     return query(
         "SELECT count(*) FROM written w WHERE NOT EXISTS"
             + " (SELECT 1 FROM shipments s WHERE s.event_id = w.event_id)");
   }
 
-  /** Applied although the transaction that announced it did not commit. */
+  @Override
   long uncommitted() {
     return query(
         "SELECT count(DISTINCT event_id) FROM shipments s WHERE NOT EXISTS"
             + " (SELECT 1 FROM written w WHERE w.event_id = s.event_id)");
   }
 
+  @Override
   long duplicatesApplied() {
     return query("SELECT count(*) - count(DISTINCT event_id) FROM shipments");
   }
 
-  /** Effects whose version is below one applied before to the same order. */
+  @Override
   long outOfOrder() {
     return query(
         "SELECT count(*) FROM (SELECT version, max(version) OVER (PARTITION BY order_id"
@@ -99,6 +99,7 @@ abstract class DemoDatabase {
             + " FROM shipments) AS effects WHERE version < highest");
   }
 
+  @Override
   long outboxRows() {
     return query("SELECT count(*) FROM outbox");
   }

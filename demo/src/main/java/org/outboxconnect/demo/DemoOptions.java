@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.stack.sql.SqlProduct;
@@ -47,24 +48,22 @@ final class DemoOptions {
   private static final List<String> MODES = List.of("transient", "retained", "wal-message");
   private static final String POSTGRESQL = "postgresql";
   private static final List<String> STORES =
-      List.of(POSTGRESQL, "mysql", "mariadb", "h2", "sqlite");
+      List.of(POSTGRESQL, "mysql", "mariadb", "h2", "sqlite", "mongodb", "dynamodb", "firestore");
+  private static final List<String> EMULATED = List.of("dynamodb", "firestore");
   private static final List<String> RELAYS = List.of("cdc", "polling", "embedded");
 
   @Option(
       names = "--events",
       paramLabel = "N",
-      defaultValue = "10000",
-      description = "Events to write; default ${DEFAULT-VALUE}.")
-  private int events;
+      description = "Events to write; default 10000, or 300 on an emulator.")
+  private @Nullable Integer eventsOption;
 
   @Option(
       names = "--rate",
       paramLabel = "N",
-      defaultValue = "500",
       description =
-          "Events per second, written in an open loop after the first 100; default"
-              + " ${DEFAULT-VALUE}.")
-  private int rate;
+          "Events per second, written in an open loop after the first 100; default 500, or 5 on an emulator.")
+  private @Nullable Integer rateOption;
 
   @Option(
       names = "--mode",
@@ -85,7 +84,7 @@ final class DemoOptions {
       names = "--store",
       paramLabel = "STORE",
       description =
-          "The database: postgresql (the default), mysql, mariadb, h2 or sqlite. mysql needs mysqld on the PATH, and mariadb needs mariadbd.")
+          "The database: postgresql (the default), mysql, mariadb, h2, sqlite, mongodb, dynamodb or firestore. They need mysqld, mariadbd, mongod or the emulator moto_server on the PATH, or Google's Firestore emulator.")
   private String store = POSTGRESQL;
 
   @Option(names = "--no-kill", description = "Do not kill the worker.")
@@ -114,20 +113,20 @@ final class DemoOptions {
   }
 
   int events() {
-    return events;
+    return requireNonNullElse(eventsOption, EMULATED.contains(store) ? 300 : 10_000);
   }
 
   int earlyEvents() {
-    return Math.min(EARLY_EVENTS, events);
+    return Math.min(EARLY_EVENTS, events());
   }
 
   /** The events before the latency measurement, including the early ones. */
   int warmUpEvents() {
-    return Math.max(earlyEvents(), events - events / 5);
+    return Math.max(earlyEvents(), events() - events() / 5);
   }
 
   int rate() {
-    return rate;
+    return requireNonNullElse(rateOption, EMULATED.contains(store) ? 5 : 500);
   }
 
   /** How events are written; after {@link #check} only. */
@@ -151,9 +150,19 @@ final class DemoOptions {
     return requireNonNullElse(relayOption, store.equals(POSTGRESQL) ? "cdc" : "embedded");
   }
 
-  /** Null for PostgreSQL; after {@link #check} only. */
+  boolean isPostgres() {
+    return store.equals(POSTGRESQL);
+  }
+
+  /** Null unless it is another SQL database. */
   @Nullable SqlProduct store() {
-    return store.equals(POSTGRESQL) ? null : SqlProduct.valueOf(store.toUpperCase(Locale.ROOT));
+    return isPostgres() || documentStore().isPresent()
+        ? null
+        : SqlProduct.valueOf(store.toUpperCase(Locale.ROOT));
+  }
+
+  Optional<String> documentStore() {
+    return Optional.of(store).filter(name -> name.equals("mongodb") || EMULATED.contains(name));
   }
 
   boolean kill() {
@@ -170,7 +179,7 @@ final class DemoOptions {
 
   /** Far beyond any good run: it only ends a run that hangs. */
   Duration timeLimit() {
-    return Duration.ofMinutes(4).plusSeconds(3L * events / rate).plusMillis(events);
+    return Duration.ofMinutes(4).plusSeconds(3L * events() / rate()).plusMillis(events());
   }
 
   /**
@@ -179,11 +188,11 @@ final class DemoOptions {
    * @throws ParameterException with the values that work
    */
   void check(CommandSpec spec) {
-    requirePositive(spec, "--events", events);
-    requirePositive(spec, "--rate", rate);
+    requirePositive(spec, "--events", events());
+    requirePositive(spec, "--rate", rate());
     requireOneOf(spec, "--store", store, STORES);
     requireOneOf(spec, "--relay", relayName(), RELAYS);
-    if (store() != null && (relay() == RelayKind.CDC || keepRunning)) {
+    if (!isPostgres() && (relay() == RelayKind.CDC || keepRunning)) {
       throw usage(
           spec, "--relay cdc and --keep-running need PostgreSQL. [Hint: omit them or --store]");
     }
@@ -194,11 +203,11 @@ final class DemoOptions {
           "--relay %s reads rows, and --mode %s does not keep them. [Hint: --mode retained]"
               .formatted(relayName(), modeName()));
     }
-    if (kill() && events < FEWEST_EVENTS_WITH_KILL) {
+    if (kill() && events() < FEWEST_EVENTS_WITH_KILL) {
       throw usage(
           spec,
           "--events %d is too few to kill the worker mid-run, expected at least %d. [Hint: or add --no-kill]"
-              .formatted(events, FEWEST_EVENTS_WITH_KILL));
+              .formatted(events(), FEWEST_EVENTS_WITH_KILL));
     }
   }
 

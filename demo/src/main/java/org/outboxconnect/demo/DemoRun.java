@@ -43,18 +43,21 @@ final class DemoRun {
   ExitCode run() throws Exception {
     progress.phase(
         "starting "
-            + (options.store() == null ? "PostgreSQL" : "the database")
+            + (options.isPostgres() ? "PostgreSQL" : "the database")
             + (options.relay() == RelayKind.EMBEDDED ? " and Kafka" : ", Kafka and Connect"));
     try (ProgressLine line = ProgressLine.start(progress, err);
         SqlDatabaseServer store = DemoStack.start(options.store());
+        DocumentShop documents = DocumentShop.start(options);
         EmbeddedStack stack =
-            DemoStack.start(options.relay(), options.store(), options.connectVersion())) {
+            DemoStack.start(options, documents == null ? Map.of() : documents.relayEnvironment())) {
       progress.phase("applying the schema");
-      DemoDatabase database =
-          store == null
-              ? PostgresDemoDatabase.create(
-                  stack.postgres(), DemoStack.PASSWORD, options.relay(), options.mode())
-              : new StoreDemoDatabase(store);
+      Shop database =
+          documents != null
+              ? documents
+              : store == null
+                  ? PostgresDemoDatabase.create(
+                      stack.postgres(), DemoStack.PASSWORD, options.relay(), options.mode())
+                  : new StoreDemoDatabase(store);
       Result result = runKeepingLogsOnFailure(stack, database);
       line.stop();
       ExitCode exitCode = report(result, database);
@@ -65,7 +68,7 @@ final class DemoRun {
     }
   }
 
-  private Result runKeepingLogsOnFailure(EmbeddedStack stack, DemoDatabase database) {
+  private Result runKeepingLogsOnFailure(EmbeddedStack stack, Shop database) {
     try {
       return run(stack, database);
     } catch (RuntimeException failure) {
@@ -79,7 +82,7 @@ final class DemoRun {
     }
   }
 
-  private Result run(EmbeddedStack stack, DemoDatabase database) {
+  private Result run(EmbeddedStack stack, Shop database) {
     String bootstrapServers = stack.broker().bootstrapServers();
     int batch = Math.max(1, Math.min(LARGEST_BATCH, options.events() / BATCHES_AT_LEAST));
     Relay relay =
@@ -129,7 +132,7 @@ final class DemoRun {
   }
 
   /** Also returns if events are lost, as soon as the relay has nothing left to send. */
-  private void awaitNoBacklog(DemoDatabase database, OrderConsumer consumer, OrderTopic topic) {
+  private void awaitNoBacklog(Shop database, OrderConsumer consumer, OrderTopic topic) {
     progress.phase("waiting for the consumer to catch up");
     String position = database.logPosition();
     deadline.await(
@@ -154,7 +157,7 @@ final class DemoRun {
   }
 
   private Duration killTheWorker(
-      Relay relay, OrderConsumer consumer, OrderTopic topic, DemoDatabase database) {
+      Relay relay, OrderConsumer consumer, OrderTopic topic, Shop database) {
     if (!options.kill()) {
       return Duration.ZERO;
     }
@@ -167,7 +170,7 @@ final class DemoRun {
    * Waits until all is applied, or until the relay says that it has nothing left to send: what is
    * missing then is lost, and waiting longer would only hide it behind a time-out.
    */
-  private void awaitTheRelay(DemoDatabase database) {
+  private void awaitTheRelay(Shop database) {
     progress.requireHealthy();
     progress.phase("waiting for the rest");
     String end = database.logPosition();
@@ -177,14 +180,14 @@ final class DemoRun {
         () -> isAllApplied(database) || database.relayConfirmed(end));
   }
 
-  private boolean isNothingLeft(DemoDatabase database) {
+  private boolean isNothingLeft(Shop database) {
     return progress.committedEvents() == options.warmUpEvents()
         && isAllApplied(database)
         && database.relayConnected()
         && database.relayConfirmed(database.logPosition());
   }
 
-  private boolean isAllApplied(DemoDatabase database) {
+  private boolean isAllApplied(Shop database) {
     return progress.consumedEvents() >= progress.committedEvents() && database.lost() == 0;
   }
 
@@ -199,7 +202,7 @@ final class DemoRun {
     }
   }
 
-  private Result count(DemoDatabase database, Deliveries deliveries, Duration outage) {
+  private Result count(Shop database, Deliveries deliveries, Duration outage) {
     Histogram latencies = counters.latencies().histogram();
     return new Result(
         database.written(),
@@ -215,7 +218,7 @@ final class DemoRun {
         latencies.getValueAtPercentile(99) / 1000.0);
   }
 
-  private ExitCode report(Result result, DemoDatabase database) {
+  private ExitCode report(Result result, Shop database) {
     Verdict verdict = Verdict.of(options.mode(), result, database.uncommitted());
     verdict.broken().forEach(sentence -> err.println("GUARANTEE VIOLATED. " + sentence));
     err.println(counters.latencies().summary());

@@ -7,6 +7,8 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.OutboxMode;
@@ -28,25 +30,26 @@ final class DemoStack {
    * Starts PostgreSQL, a broker and a worker that has the assembled archive on its plugin path and
    * the packaged worker lines. The embedded relay needs no worker.
    *
-   * @param store another database, whose driver the worker gets in place of PostgreSQL
-   * @param connectVersion of the worker, for example {@code 4.4}
+   * @param environment of the worker
    * @throws DemoException if the archive is not built
    */
-  static EmbeddedStack start(RelayKind relay, @Nullable SqlProduct store, String connectVersion) {
+  static EmbeddedStack start(DemoOptions options, Map<String, String> environment) {
     EmbeddedStackBuilder builder =
         EmbeddedStack.builder()
-            .pluginArchive(archive())
-            .connectVersion(connectVersion)
+            .pluginArchive(archive(options.documentStore()))
+            .connectVersion(options.connectVersion())
             .workerProperties(file("connector-configs/worker.properties"))
             .environment("OUTBOX_DB_NAME", DemoDatabase.NAME)
             .environment("OUTBOX_DB_USER", DemoDatabase.CONNECTOR)
             .secret("db-password", PASSWORD)
             .keepLogsOfFailedStart(failureLogs());
-    if (store != null) {
-      builder.withoutPostgres().pluginJar(store.driverJar());
+    environment.forEach(builder::environment);
+    if (!options.isPostgres()) {
+      builder.withoutPostgres();
     }
+    Optional.ofNullable(options.store()).ifPresent(store -> builder.pluginJar(store.driverJar()));
     try {
-      return (relay == RelayKind.EMBEDDED ? builder.withoutConnect() : builder).start();
+      return (options.relay() == RelayKind.EMBEDDED ? builder.withoutConnect() : builder).start();
     } catch (StackException failure) {
       throw new DemoException(failure.getMessage() + placeOfLogs(), failure);
     }
@@ -79,8 +82,12 @@ final class DemoStack {
         System.getProperty("java.io.tmpdir"), "outbox-demo-logs-" + ProcessHandle.current().pid());
   }
 
-  private static Path archive() {
-    String built = "connect-plugin/target/outbox-connect-%s.zip".formatted(version());
+  private static Path archive(Optional<String> documentStore) {
+    String built =
+        documentStore
+                .map(store -> "stores/archives/target/outbox-connect-" + store)
+                .orElse("connect-plugin/target/outbox-connect")
+            + "-%s.zip".formatted(version());
     return file(System.getProperty("outbox.demo.archive", built));
   }
 

@@ -20,22 +20,23 @@ final class EmbeddedRelay implements Relay {
   private static final Duration POLL = Duration.ofMillis(100);
 
   private final EmbeddedStack stack;
-  private final DemoDatabase database;
+  private final Shop database;
   private @Nullable ChildProcess process;
 
-  EmbeddedRelay(EmbeddedStack stack, DemoDatabase database) {
+  EmbeddedRelay(EmbeddedStack stack, Shop database) {
     this.stack = stack;
     this.database = database;
   }
 
   /**
-   * The child's program. It takes the JDBC URL, user and password, the brokers, and keys with their
-   * values.
+   * The child's program. It takes the URL, a user and password that may be empty, the brokers, and
+   * keys with their values.
    */
   public static void main(String[] arguments) throws InterruptedException {
+    boolean hasLogin = !arguments[1].isEmpty();
     OutboxRelay.Builder builder =
         OutboxRelay.builder()
-            .url(arguments[0], arguments[1], arguments[2])
+            .url(arguments[0], hasLogin ? arguments[1] : null, hasLogin ? arguments[2] : null)
             .kafka(Map.of("bootstrap.servers", arguments[3]));
     for (int key = 4; key < arguments.length; key += 2) {
       builder.setting(arguments[key], arguments[key + 1]);
@@ -58,13 +59,10 @@ final class EmbeddedRelay implements Relay {
 
   @Override
   public void restart() {
+    List<String> login = database.relayLogin().isEmpty() ? List.of("", "") : database.relayLogin();
     List<String> arguments =
         new ArrayList<>(
-            List.of(
-                database.jdbcUrl(),
-                database.relayUser(),
-                database.relayPassword(),
-                stack.broker().bootstrapServers()));
+            List.of(database.url(), login.get(0), login.get(1), stack.broker().bootstrapServers()));
     database.relaySettings().forEach((key, value) -> arguments.addAll(List.of(key, value)));
     List<String> command =
         JavaCommand.of(System.getProperty("java.class.path"), EmbeddedRelay.class.getName())
@@ -75,7 +73,7 @@ final class EmbeddedRelay implements Relay {
         ChildProcess.start(
             "relay",
             command,
-            Map.of(),
+            database.relayEnvironment(),
             Path.of("").toAbsolutePath(),
             stack.workFolder().log("relay"));
   }

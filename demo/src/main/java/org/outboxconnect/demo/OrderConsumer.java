@@ -1,6 +1,5 @@
 package org.outboxconnect.demo;
 
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -26,7 +25,7 @@ final class OrderConsumer implements AutoCloseable {
 
   private static final Duration POLL = Duration.ofMillis(200);
 
-  private final DemoDatabase database;
+  private final Shop database;
   private final Deduplication deduplication;
   private final Progress progress;
   private final Latencies latencies;
@@ -41,11 +40,7 @@ final class OrderConsumer implements AutoCloseable {
    * @param batch most records of one poll, and so of one transaction
    */
   OrderConsumer(
-      DemoDatabase database,
-      DemoParts parts,
-      Counters counters,
-      String bootstrapServers,
-      int batch) {
+      Shop database, DemoParts parts, Counters counters, String bootstrapServers, int batch) {
     this.database = database;
     this.deduplication = parts.deduplication();
     this.progress = counters.progress();
@@ -76,8 +71,8 @@ final class OrderConsumer implements AutoCloseable {
 
   private void run() {
     try (consumer;
-        Connection connection = database.connectAsConsumer()) {
-      Shipments shipments = new Shipments(connection, deduplication);
+        Shop.Session<ConsumerRecords<String, String>> shipments =
+            database.openHandler(deduplication)) {
       consumer.subscribe(List.of(OrderTopic.NAME));
       while (!closing) {
         ConsumerRecords<String, String> records = consumer.poll(POLL);
@@ -96,7 +91,9 @@ final class OrderConsumer implements AutoCloseable {
   }
 
   private void consume(
-      ConsumerRecords<String, String> records, long polledNanos, Shipments shipments)
+      ConsumerRecords<String, String> records,
+      long polledNanos,
+      Shop.Session<ConsumerRecords<String, String>> shipments)
       throws SQLException {
     int newEvents = 0;
     for (ConsumerRecord<String, String> record : records) {
@@ -104,7 +101,7 @@ final class OrderConsumer implements AutoCloseable {
         newEvents++;
       }
     }
-    shipments.apply(records);
+    shipments.run(records);
     // Only now: a crash in between repeats the batch, and the inbox absorbs it.
     consumer.commitSync();
     records

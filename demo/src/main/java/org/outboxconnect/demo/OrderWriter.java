@@ -1,6 +1,5 @@
 package org.outboxconnect.demo;
 
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -23,14 +22,14 @@ final class OrderWriter implements AutoCloseable {
   /** Enough to keep commits that wait for the disk from holding up the rate. */
   static final int THREADS = 8;
 
-  private final DemoDatabase database;
+  private final Shop database;
   private final OutboxWriter outbox;
   private final OrderTransaction transaction;
   private final Progress progress;
   private final Latencies latencies;
   private final ExecutorService threads;
 
-  OrderWriter(DemoDatabase database, OutboxWriter outbox, DemoParts parts, Counters counters) {
+  OrderWriter(Shop database, OutboxWriter outbox, DemoParts parts, Counters counters) {
     this.database = database;
     this.outbox = outbox;
     this.transaction = parts.transaction();
@@ -56,21 +55,20 @@ final class OrderWriter implements AutoCloseable {
   }
 
   private void write(int thread, int from, int to, long startNanos, Duration interval) {
-    try (Connection connection = database.connectAsService()) {
-      connection.setAutoCommit(false);
+    try (Shop.Session<Shop.Change> session = database.openWriter(outbox, transaction)) {
       for (int number = firstOf(thread, from); number < to; number += THREADS) {
         parkUntil(startNanos + (number - from) * interval.toNanos());
-        write(connection, Order.ofEvent(number));
+        write(session, Order.ofEvent(number));
       }
     } catch (SQLException | RuntimeException failure) {
       progress.failed(failure);
     }
   }
 
-  private void write(Connection connection, Order order) throws SQLException {
+  private void write(Shop.Session<Shop.Change> session, Order order) throws SQLException {
     OutboxEvent event =
         OutboxEvent.of(Order.AGGREGATE_TYPE, order.id(), order.eventType(), order.payload());
-    transaction.run(outbox, connection, order, event);
+    session.run(new Shop.Change(order, event));
     latencies.committed(event.id(), System.nanoTime());
     progress.committed();
   }

@@ -4,8 +4,10 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Map;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.postgres.PostgresServer;
 
 /**
@@ -92,7 +94,22 @@ final class PostgresDemoDatabase extends DemoDatabase {
   }
 
   @Override
-  String jdbcUrl() {
+  List<String> relayLogin() {
+    return List.of(CONNECTOR, DemoStack.PASSWORD);
+  }
+
+  @Override
+  Map<String, String> relaySettings() {
+    return Map.of();
+  }
+
+  @Override
+  ConnectorFile configure(ConnectorFile packaged) {
+    return packaged;
+  }
+
+  @Override
+  String url() {
     return server.jdbcUrl(NAME);
   }
 

@@ -2,11 +2,10 @@ package org.outboxconnect.demo;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Map;
+import java.util.List;
 import javax.sql.DataSource;
 import org.outboxconnect.sql.SqlMigrator;
 import org.outboxconnect.sql.internal.UrlDataSource;
-import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.sql.SqlDatabaseServer;
 import org.outboxconnect.storeadmin.StoreUrl;
 
@@ -18,7 +17,8 @@ final class StoreDemoDatabase extends DemoDatabase {
   StoreDemoDatabase(SqlDatabaseServer server) throws SQLException {
     this.server = server;
     server.createDatabase(NAME);
-    DataSource source = new UrlDataSource(new StoreUrl(jdbcUrl(), relayUser(), relayPassword()));
+    DataSource source =
+        new UrlDataSource(new StoreUrl(url(), SqlDatabaseServer.USER, SqlDatabaseServer.PASSWORD));
     SqlMigrator.migrateOutbox(source, "outbox");
     SqlMigrator.migrateInbox(source, null);
     try (Connection owner = connectAsSuperuser()) {
@@ -42,13 +42,8 @@ final class StoreDemoDatabase extends DemoDatabase {
   }
 
   @Override
-  String jdbcUrl() {
+  String url() {
     return server.jdbcUrl(NAME);
-  }
-
-  @Override
-  String logPosition() {
-    return "";
   }
 
   @Override
@@ -62,39 +57,7 @@ final class StoreDemoDatabase extends DemoDatabase {
   }
 
   @Override
-  long insertedRows() {
-    return outboxRows();
-  }
-
-  @Override
-  String relayUser() {
-    return SqlDatabaseServer.USER;
-  }
-
-  @Override
-  String relayPassword() {
-    return SqlDatabaseServer.PASSWORD;
-  }
-
-  /** A killed relay keeps its buckets for this long. */
-  @Override
-  Map<String, String> relaySettings() {
-    return Map.of("session.timeout.ms", "10000");
-  }
-
-  @Override
-  ConnectorFile configure(ConnectorFile packaged) {
-    ConnectorFile connector =
-        packaged
-            .without("database.hostname")
-            .without("database.port")
-            .without("database.dbname")
-            .with("database.url", jdbcUrl())
-            .with("database.user", relayUser())
-            .with("database.password", relayPassword());
-    for (Map.Entry<String, String> setting : relaySettings().entrySet()) {
-      connector = connector.with(setting.getKey(), setting.getValue());
-    }
-    return connector;
+  List<String> relayLogin() {
+    return List.of(SqlDatabaseServer.USER, SqlDatabaseServer.PASSWORD);
   }
 }

@@ -20,6 +20,7 @@ import org.outboxconnect.bench.pairing.ResultsFile;
 import org.outboxconnect.bench.pipeline.Contender;
 import org.outboxconnect.bench.pipeline.DrainProfile;
 import org.outboxconnect.bench.pipeline.PipelineBenchmark;
+import org.outboxconnect.bench.polling.MongoBenchmark;
 import org.outboxconnect.bench.polling.MySqlBenchmark;
 import org.outboxconnect.bench.polling.PollingBenchmark;
 import org.outboxconnect.bench.smt.SmtBenchmark;
@@ -108,7 +109,7 @@ final class BenchCommand implements Callable<Integer> {
       names = "--store",
       paramLabel = "STORE",
       description =
-          "polling: mysql measures the embedded relay against a batch loop and after a million published rows, and the writer against a plain INSERT. It needs mysqld on the PATH.")
+          "polling: mysql measures the embedded relay against a batch loop and after a million published rows, and the writer against a plain INSERT. mongodb measures it against a batch loop, and its latency. They need mysqld or mongod on the PATH.")
   private @Nullable String store;
 
   @Option(
@@ -233,9 +234,9 @@ final class BenchCommand implements Callable<Integer> {
   }
 
   private void requireValidCombination() {
-    if (store != null && !(store.equals("mysql") && name.equals("polling"))) {
+    if (store != null && !(List.of("mysql", "mongodb").contains(store) && name.equals("polling"))) {
       throw new ParameterException(
-          spec.commandLine(), "Expected polling --store mysql, or no --store");
+          spec.commandLine(), "Expected polling --store mysql or mongodb, or no --store");
     }
     if (updateDocs && (quick || eventsOption != null)) {
       throw new ParameterException(
@@ -275,6 +276,7 @@ final class BenchCommand implements Callable<Integer> {
       case "inbox" -> new InboxBenchmark(events, progress);
       case "polling" -> new PollingBenchmark(root, events, progress);
       case "polling_mysql" -> new MySqlBenchmark(events);
+      case "polling_mongodb" -> new MongoBenchmark(events);
       case "embedded" -> new EmbeddedBenchmark(root, events, progress);
       case "outboxctl" -> new OutboxctlBenchmark(root, events, progress);
       case "smt" -> new SmtBenchmark(root, events, quick ? 3 : ITERATIONS, progress);

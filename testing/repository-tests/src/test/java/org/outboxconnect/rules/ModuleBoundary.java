@@ -22,6 +22,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
   private static final String POSTGRESQL_STORE = "org.outboxconnect.postgresql..";
   private static final String SQL = "org.outboxconnect.sql..";
   private static final String STORE_ADMIN = "org.outboxconnect.storeadmin..";
+  private static final String DOCUMENT = "org.outboxconnect.document..";
   private static final String JACKSON = "com.fasterxml.jackson..";
   private static final String EVERYTHING = "*..";
 
@@ -40,6 +41,9 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.postgresql..",
               "org.apache.commons.compress..", // with xz: unpacks PostgreSQL's binaries
               "org.tukaani.xz..",
+              "com.mongodb..",
+              "org.bson..",
+              "com.sun.net.httpserver..",
               JACKSON,
               "org.junit.jupiter.api.."),
           of("event-contract", CONTRACT),
@@ -67,6 +71,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
           of(
               "stores/contract",
               "org.outboxconnect.storecontract..",
+              "org.outboxconnect.client",
               "org.apache.kafka..",
               "org.junit.jupiter.api..",
               "org.assertj..",
@@ -80,6 +85,16 @@ record ModuleBoundary(String module, String own, List<String> known) {
               SQL,
               STORE_ADMIN,
               "org.slf4j.."),
+          of(
+              "stores/document",
+              DOCUMENT,
+              "org.outboxconnect.client",
+              "org.outboxconnect.relay.store",
+              STORE_ADMIN,
+              "org.slf4j.."),
+          documentStore("mongodb", "com.mongodb..", "org.bson.."),
+          documentStore("dynamodb", "software.amazon.awssdk.."),
+          documentStore("firestore", "com.google..", "io.grpc"),
           of("schema", "org.outboxconnect.schema..", "org.outboxconnect.sql"),
           // All but jackson-core is optional: the classes that need it stand apart.
           of(
@@ -110,6 +125,8 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.outboxconnect.spring..",
               "org.outboxconnect.client..",
               "org.outboxconnect.micrometer..",
+              "org.outboxconnect.mongodb",
+              "com.mongodb..",
               "org.outboxconnect.relay",
               "org.outboxconnect.schema..",
               "org.springframework..",
@@ -206,10 +223,21 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.apache.kafka.clients..",
               "org.apache.kafka.common.."),
           of("demo", "org.outboxconnect.demo..", EVERYTHING),
+          of("testing/document-stores", "org.outboxconnect.documentdemo..", EVERYTHING),
           of("testing/benchmarks", "org.outboxconnect.bench..", EVERYTHING));
 
   private static ModuleBoundary of(String module, String own, String... known) {
     return new ModuleBoundary(module, own, List.of(known));
+  }
+
+  private static ModuleBoundary documentStore(String name, String... sdk) {
+    Stream<String> ours =
+        Stream.of(
+            DOCUMENT, "org.outboxconnect.client", "org.outboxconnect.relay.store", STORE_ADMIN);
+    return new ModuleBoundary(
+        "stores/" + name,
+        "org.outboxconnect.%s..".formatted(name),
+        Stream.concat(ours, Stream.of(sdk)).toList());
   }
 
   static ModuleBoundary of(String module) {

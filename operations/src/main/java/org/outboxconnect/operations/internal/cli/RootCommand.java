@@ -18,7 +18,7 @@ public abstract class RootCommand {
       order = 100,
       description =
           "The database, as postgres://user@host:5432/database or a JDBC URL. PG* variables and"
-              + " ~/.pgpass supply what it omits. Other databases take mysql://, mariadb:// or a JDBC URL, with OUTBOX_STORE_USER and OUTBOX_STORE_PASSWORD.")
+              + " ~/.pgpass supply what it omits. Other databases take mysql://, mariadb://, mongodb://, dynamodb://, firestore:// or a JDBC URL, with OUTBOX_STORE_USER and OUTBOX_STORE_PASSWORD.")
   @Nullable String url;
 
   @Option(

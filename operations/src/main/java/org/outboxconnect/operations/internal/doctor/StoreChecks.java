@@ -2,6 +2,7 @@ package org.outboxconnect.operations.internal.doctor;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.outboxconnect.operations.internal.cli.Times;
 import org.outboxconnect.storeadmin.Finding;
 import org.outboxconnect.storeadmin.OutboxAdmin;
@@ -15,7 +16,8 @@ final class StoreChecks {
   private StoreChecks() {}
 
   static void run(StoreAdmin store, Report report) {
-    for (Finding finding : store.check()) {
+    for (Finding finding :
+        Stream.concat(store.check().stream(), store.inspect().stream()).toList()) {
       if (finding.isError()) {
         report.error(
             finding.rule(), finding.subject(), finding.problem(), finding.impact(), finding.fix());

@@ -90,7 +90,7 @@ public final class InstallCommand extends Subcommand {
       names = "--print-sql",
       order = 46,
       description =
-          "Print the database steps as a script for psql, without a password, and change nothing.")
+          "Print the database steps as a script for psql or the store's own client, without a password, and change nothing.")
   private boolean printSql;
 
   @Option(

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.server.Database;
@@ -22,6 +23,10 @@ public final class ConnectorOptions {
 
   /** The key that replaces the address for a database other than PostgreSQL. */
   static final String URL = "database.url";
+
+  /** The URLs of stores without SQL. */
+  private static final Pattern LOGIN_IS_OPTIONAL =
+      Pattern.compile("(?!mysql:|mariadb:)[\\w+]+://.*");
 
   /** The placeholder in a topic pattern. */
   public static final String AGGREGATE_TYPE = "${aggregate_type}";
@@ -253,6 +258,11 @@ public final class ConnectorOptions {
       config.putAll(defaults);
       if (defaults.containsKey(URL)) {
         config.keySet().removeAll(List.of("database.hostname", "database.port", "database.dbname"));
+      }
+      if (!defaults.containsKey("database.user")
+          && user == null
+          && LOGIN_IS_OPTIONAL.matcher(defaults.getOrDefault(URL, "")).matches()) {
+        config.keySet().removeAll(List.of("database.user", PASSWORD));
       }
       config.putAll(databaseSettings());
       if (platform.tls) {

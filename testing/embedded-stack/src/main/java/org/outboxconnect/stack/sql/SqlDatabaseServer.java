@@ -1,6 +1,5 @@
 package org.outboxconnect.stack.sql;
 
-import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -17,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.stack.process.ChildProcess;
 import org.outboxconnect.stack.process.FreePorts;
 import org.outboxconnect.stack.process.JavaCommand;
+import org.outboxconnect.stack.process.Programs;
 import org.outboxconnect.stack.process.StackException;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
@@ -105,22 +105,9 @@ public final class SqlDatabaseServer implements AutoCloseable {
     }
   }
 
-  /** MariaDB installs a link named mysqld, which does not count as MySQL. */
   private static Path program(String name) {
-    for (String directory :
-        System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1)) {
-      try {
-        Path file = Path.of(directory, name).toRealPath();
-        if (Files.isExecutable(file) && !(name.equals("mysqld") && file.endsWith("mariadbd"))) {
-          return file;
-        }
-      } catch (IOException notHere) {
-        // The next directory may have it.
-      }
-    }
-    throw new StackException(
-        "%s is not on the PATH. [Hint: install MySQL's or MariaDB's server; Debian and Ubuntu put it into /usr/sbin]"
-            .formatted(name));
+    return Programs.onPath(
+        name, "install MySQL's or MariaDB's server; Debian and Ubuntu put it into /usr/sbin");
   }
 
   /** Starts it again after {@link #kill} or {@link #stop}, with the same data and port. */

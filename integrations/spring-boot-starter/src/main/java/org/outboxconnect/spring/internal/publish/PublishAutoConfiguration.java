@@ -114,12 +114,12 @@ public final class PublishAutoConfiguration {
     return new UnknownProperties(context);
   }
 
-  private static Events events(OutboxWriter writer, BeanFactory beans) {
+  static Events events(OutboxWriter writer, BeanFactory beans) {
     return new Events(
         writer, () -> beans.getBeanProvider(EventHeaders.class).orderedStream().toList());
   }
 
-  private static Consumer<OutboxEvent> onCommit(BeanFactory beans) {
+  static Consumer<OutboxEvent> onCommit(BeanFactory beans) {
     Optional<ManagedRelay> relay =
         Optional.ofNullable(beans.getBeanProvider(ManagedRelay.class).getIfAvailable());
     return counter(beans).andThen(event -> relay.ifPresent(ManagedRelay::wakeUp));

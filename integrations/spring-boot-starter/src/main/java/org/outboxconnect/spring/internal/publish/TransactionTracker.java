@@ -3,6 +3,7 @@ package org.outboxconnect.spring.internal.publish;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -79,11 +80,15 @@ final class TransactionTracker implements BeanPostProcessor {
 
   /** The running transaction that holds a connection of this DataSource. */
   static Tracked require(DataSource dataSource) {
-    Object connection = TransactionSynchronizationManager.getResource(dataSource);
+    return of(dataSource).orElseThrow(Events::noTransaction);
+  }
+
+  /** The running transaction that holds a resource of this factory. */
+  static Optional<Tracked> of(Object factory) {
+    Object resource = TransactionSynchronizationManager.getResource(factory);
     return tracked()
-        .filter(each -> connection != null && !each.ended && each.resources.contains(connection))
-        .findFirst()
-        .orElseThrow(Events::noTransaction);
+        .filter(each -> resource != null && !each.ended && each.resources.contains(resource))
+        .findFirst();
   }
 
   private static Stream<Tracked> tracked() {

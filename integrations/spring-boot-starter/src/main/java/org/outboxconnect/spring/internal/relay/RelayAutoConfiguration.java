@@ -66,7 +66,7 @@ public final class RelayAutoConfiguration {
       OutboxRelay.Builder builder, RelayProperties properties, ApplicationContext context) {
     String url = properties.getUrl();
     DataSource dataSource = context.getBeanProvider(DataSource.class).getIfUnique();
-    if (url != null && properties.getUsername() != null) {
+    if (url != null && (properties.getUsername() != null || url.startsWith("mongodb"))) {
       builder.url(url, properties.getUsername(), properties.getPassword());
     } else if (url != null) {
       Environment environment = context.getEnvironment();

@@ -1,0 +1,55 @@
+package org.outboxconnect.spring.internal.publish;
+
+import com.mongodb.client.MongoClient;
+import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.mongodb.MongoOutbox;
+import org.outboxconnect.spring.Outbox;
+import org.outboxconnect.spring.internal.OutboxProperties;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
+import org.springframework.data.mongodb.MongoDatabaseFactory;
+
+/**
+ * Creates {@link Outbox} for Spring Data MongoDB if the application has {@code outbox-mongodb},
+ * which takes precedence over a DataSource.
+ */
+@AutoConfiguration(before = PublishAutoConfiguration.class)
+@ConditionalOnClass(
+    name = {
+      "org.outboxconnect.mongodb.MongoOutbox",
+      "org.springframework.data.mongodb.MongoDatabaseFactory"
+    })
+public final class MongoPublishAutoConfiguration {
+
+  @Bean
+  @ConditionalOnMissingBean
+  @Lazy(false) // before the relay starts
+  Outbox mongoOutbox(
+      MongoClient client,
+      MongoDatabaseFactory databases,
+      OutboxWriter writer,
+      OutboxProperties properties,
+      Environment environment,
+      BeanFactory beans) {
+    if (environment.getProperty("outbox.relay.enabled", Boolean.class, false)
+        && !environment.getProperty("outbox.relay.url", "").startsWith("mongodb")) {
+      throw new IllegalStateException(
+          "outbox.relay.enabled is true, but outbox.relay.url does not name the MongoDB database of the outbox. [Hint: set it to the application's MongoDB URI, including the database]");
+    }
+    SpringDataMongoOutbox outbox =
+        new SpringDataMongoOutbox(
+            databases,
+            database -> MongoOutbox.of(client, database, properties.getTable(), writer),
+            PublishAutoConfiguration.events(writer, beans),
+            PublishAutoConfiguration.onCommit(beans));
+    if (properties.getMigrations().isEnabled() && properties.getMigrations().isOutbox()) {
+      outbox.current().install();
+    }
+    return outbox;
+  }
+}

@@ -1,0 +1,81 @@
+package org.outboxconnect.spring.internal.publish;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
+import com.mongodb.MongoException;
+import com.mongodb.client.ClientSession;
+import java.lang.reflect.Method;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.mongodb.MongoOutbox;
+import org.outboxconnect.spring.Outbox;
+import org.springframework.data.mongodb.MongoDatabaseFactory;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ReflectionUtils;
+
+/** Writes events in the session of Spring Data MongoDB's current transaction. */
+final class SpringDataMongoOutbox implements Outbox {
+
+  private final MongoDatabaseFactory databases;
+  private final Function<String, MongoOutbox> create;
+  private final Events converter;
+  private final Consumer<OutboxEvent> committed;
+
+  /** By database, because a factory can choose one for each tenant. */
+  private final Map<String, MongoOutbox> outboxes = new ConcurrentHashMap<>();
+
+  SpringDataMongoOutbox(
+      MongoDatabaseFactory databases,
+      Function<String, MongoOutbox> create,
+      Events converter,
+      Consumer<OutboxEvent> committed) {
+    this.databases = databases;
+    this.create = create;
+    this.converter = converter;
+    this.committed = committed;
+  }
+
+  MongoOutbox current() {
+    return outboxes.computeIfAbsent(databases.getMongoDatabase().getName(), create);
+  }
+
+  @Override
+  public List<UUID> publishAll(Collection<?> events) {
+    TransactionTracker.Tracked transaction =
+        TransactionTracker.of(databases)
+            .orElseThrow(
+                () ->
+                    new IllegalTransactionStateException(
+                        "Cannot publish: no MongoDB transaction is active. [Hint: define a MongoTransactionManager bean, and publish inside the @Transactional method that changes your data, called through its Spring bean]"));
+    List<OutboxEvent> batch = converter.of(events);
+    try {
+      current().appendAll(session(), batch);
+    } catch (MongoException e) {
+      transaction.setRollbackOnly();
+      throw requireNonNullElse(
+          databases.getExceptionTranslator().translateExceptionIfPossible(e), e);
+    }
+    transaction.onCommit(() -> batch.forEach(committed));
+    return Events.ids(batch);
+  }
+
+  /** Spring Data's public API binds the session to its own proxies, and does not return it. */
+  private ClientSession session() {
+    Object holder = requireNonNull(TransactionSynchronizationManager.getResource(databases));
+    Method getter = ReflectionUtils.findMethod(holder.getClass(), "getSession");
+    if (getter == null) {
+      throw new IllegalStateException(
+          "Cannot publish: this version of Spring Data MongoDB is not supported. [Hint: call MongoOutbox with a session of your own]");
+    }
+    ReflectionUtils.makeAccessible(getter);
+    return (ClientSession) requireNonNull(ReflectionUtils.invokeMethod(getter, holder));
+  }
+}

@@ -1,0 +1,74 @@
+package org.outboxconnect.spring.internal.publish;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.List;
+import org.bson.Document;
+import org.junit.jupiter.api.Test;
+import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.spring.Outbox;
+import org.outboxconnect.stack.document.MongoServer;
+import org.outboxconnect.testing.RequiredTool;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.autoconfigure.data.mongo.MongoDataAutoConfiguration;
+import org.springframework.boot.autoconfigure.mongo.MongoAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.data.mongodb.MongoDatabaseFactory;
+import org.springframework.data.mongodb.MongoTransactionManager;
+import org.springframework.data.mongodb.core.MongoTemplate;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.support.TransactionTemplate;
+
+@RequiredTool("mongod")
+class MongoPublishIT {
+
+  // Not all: this module has parts of two Spring Boot versions on its class path.
+  @ImportAutoConfiguration({
+    MongoAutoConfiguration.class,
+    MongoDataAutoConfiguration.class,
+    MongoPublishAutoConfiguration.class,
+    PublishAutoConfiguration.class
+  })
+  static class App {
+    @Bean
+    MongoTransactionManager transactionManager(MongoDatabaseFactory databases) {
+      return new MongoTransactionManager(databases);
+    }
+  }
+
+  @Test
+  void should_publish_only_with_the_commit_of_a_spring_data_transaction() {
+    try (MongoServer server = MongoServer.start(1);
+        ConfigurableApplicationContext app =
+            new SpringApplicationBuilder(App.class)
+                .properties("spring.data.mongodb.uri=" + server.url("shop"))
+                .run()) {
+      Outbox outbox = app.getBean(Outbox.class);
+      MongoTemplate mongo = app.getBean(MongoTemplate.class);
+      TransactionTemplate transactions =
+          new TransactionTemplate(app.getBean(MongoTransactionManager.class));
+
+      for (String order : List.of("committed", "rolled-back")) {
+        transactions.executeWithoutResult(
+            transaction -> {
+              mongo.insert(new Document("_id", order), "orders");
+              outbox.publish(OutboxEvent.of("order", order, "OrderPlaced", "{}"));
+              if (order.equals("rolled-back")) {
+                transaction.setRollbackOnly();
+              }
+            });
+      }
+
+      assertThatThrownBy(
+              () -> outbox.publish(OutboxEvent.of("order", "outside", "OrderPlaced", "{}")))
+          .isInstanceOf(IllegalTransactionStateException.class);
+      assertThat(mongo.getCollection("outbox").distinct("aggregate_id", String.class))
+          .containsExactly("committed");
+      assertThat(mongo.getCollection("orders").distinct("_id", String.class))
+          .containsExactly("committed");
+    }
+  }
+}

@@ -1,0 +1,56 @@
+package org.outboxconnect.document.internal;
+
+import java.time.Duration;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.outboxconnect.storeadmin.StoreUrl;
+
+/**
+ * The URL of a document store.
+ *
+ * @param url without the parameter {@code retentionDays}
+ * @param retention how long published events are kept
+ */
+public record Address(StoreUrl url, Duration retention) {
+
+  private static final Pattern RETENTION = Pattern.compile("(?i)(?<=[?&])retentionDays=([^&]*)&?");
+  private static final int DEFAULT_DAYS = 7;
+
+  static Address of(StoreUrl given) {
+    Matcher days = RETENTION.matcher(given.url());
+    if (!days.find()) {
+      return new Address(given, Duration.ofDays(DEFAULT_DAYS));
+    } else if (!days.group(1).matches("\\d{1,4}")) {
+      throw new IllegalArgumentException(
+          "The URL's retentionDays is invalid. [Hint: use a whole number from 0 to 9999]");
+    }
+    Duration retention = Duration.ofDays(Integer.parseInt(days.group(1)));
+    return new Address(
+        new StoreUrl(
+            days.replaceFirst("").replaceFirst("[?&]$", ""), given.user(), given.password()),
+        retention);
+  }
+
+  /**
+   * Matches the URL of a store whose SDK finds the credentials.
+   *
+   * @throws IllegalArgumentException if it has another form, or a login
+   */
+  public Matcher requireForm(Pattern form, String example) {
+    Matcher parts = form.matcher(url.url());
+    if (!parts.matches()) {
+      throw new IllegalArgumentException(
+          "The store's URL is malformed. [Hint: use the form %s]".formatted(example));
+    } else if (url.user() != null || url.password() != null) {
+      throw new IllegalArgumentException(
+          "This store takes no user or password. [Hint: remove them; the vendor's SDK finds its credentials in the usual places]");
+    }
+    return parts;
+  }
+
+  /** Without secrets. */
+  @Override
+  public String toString() {
+    return url.toString();
+  }
+}

@@ -1,0 +1,138 @@
+package org.outboxconnect.document.internal;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.storeadmin.Finding;
+import org.outboxconnect.storeadmin.InboxAdmin;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.StoreAdmin;
+import org.outboxconnect.storeadmin.StoreAdminException;
+
+/** The outboxes and the inbox of a document store. */
+final class DocumentAdmin implements StoreAdmin {
+
+  final Address address;
+  private final DocumentProvider provider;
+  private final Supplier<Database> clients;
+  private @Nullable Database database;
+
+  DocumentAdmin(DocumentProvider provider, Address address, Supplier<Database> clients) {
+    this.provider = provider;
+    this.address = address;
+    this.clients = clients;
+  }
+
+  <T> T call(Function<Database, T> work) {
+    try {
+      if (database == null) {
+        database = clients.get();
+      }
+      return work.apply(database);
+    } catch (StoreAdminException e) {
+      throw e;
+    } catch (RuntimeException e) {
+      throw provider.failureOf(e).forTools(address, e);
+    }
+  }
+
+  /** A collection of the application may have such a name too, but not our record. */
+  @Override
+  public List<String> outboxes() {
+    return call(
+        store ->
+            store.outboxCandidates().stream()
+                .filter(name -> store.outbox(name).state().isPresent())
+                .toList());
+  }
+
+  @Override
+  public OutboxAdmin outbox(String name) {
+    try {
+      return new DocumentOutboxAdmin(this, StoredForm.requireName(name));
+    } catch (IllegalArgumentException invalid) {
+      throw new StoreAdminException(
+          StoreAdminException.Kind.INPUT, String.valueOf(invalid.getMessage()));
+    }
+  }
+
+  @Override
+  public InboxAdmin inbox() {
+    return new DocumentInbox(this);
+  }
+
+  @Override
+  public List<Finding> check() {
+    List<Finding> findings = new ArrayList<>(call(Database::check));
+    for (String name : outboxes()) {
+      if (!call(store -> store.outbox(name).isComplete())) {
+        findings.add(
+            new Finding(
+                true,
+                "tables-missing",
+                name,
+                "An index, the expiry or the change feed of %s is missing".formatted(name),
+                "Its events may be delayed, or never expire",
+                "run outboxctl install --outbox " + name));
+      }
+      for (SharedState.Member relay :
+          DocumentOutboxAdmin.running(call(store -> SharedState.read(store.outbox(name))))) {
+        if (!relay.feedProblem.isEmpty()) {
+          findings.add(
+              new Finding(
+                  false,
+                  "change-feed",
+                  name,
+                  "The change feed of relay %s has failed: %s"
+                      .formatted(relay.instance, relay.feedProblem),
+                  "Events arrive only at the poll interval",
+                  "check the feed and the relay's privileges; it reconnects by itself"));
+        }
+      }
+    }
+    return findings;
+  }
+
+  @Override
+  public List<Finding> inspect() {
+    List<Finding> findings = new ArrayList<>();
+    for (String name : outboxes()) {
+      List<Item> unindexed =
+          call(
+              store -> {
+                try (Stream<Item> all =
+                    store.outbox(name).scan(DocumentOutboxAdmin.EVERYTHING).stream()) {
+                  return all.filter(DocumentAdmin::isUnindexed).limit(1_000).toList();
+                }
+              });
+      if (!unindexed.isEmpty()) {
+        findings.add(
+            new Finding(
+                true,
+                "unindexed-events",
+                name,
+                "At least %d unpublished event(s) lack a valid pending, sequence or created_at, among them %s"
+                    .formatted(unindexed.size(), unindexed.get(0).event()),
+                "The relay may never see them",
+                "correct them and their writer; docs/guides/document-stores.md has the stored form"));
+      }
+    }
+    return findings;
+  }
+
+  private static boolean isUnindexed(Item item) {
+    return item.publishedAt() == null
+        && (!item.isPending() || item.event().position() < 1 || item.createdAt() == null);
+  }
+
+  @Override
+  public void close() {
+    if (database != null) {
+      database.close();
+      database = null;
+    }
+  }
+}

@@ -1,0 +1,47 @@
+package org.outboxconnect.document.internal;
+
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.outboxconnect.storeadmin.Installable;
+
+/** Installs and removes a {@link Definition}. */
+abstract class DocumentInstallable implements Installable {
+
+  final DocumentAdmin admin;
+
+  DocumentInstallable(DocumentAdmin admin) {
+    this.admin = admin;
+  }
+
+  abstract Definition definition(Database database);
+
+  @Override
+  public Optional<Change> installation() {
+    return admin.call(
+        database ->
+            Optional.of(definition(database))
+                .filter(part -> !part.isComplete())
+                .map(part -> change("Create ", part, Definition::create)));
+  }
+
+  @Override
+  public Optional<Change> removal() {
+    return admin.call(
+        database ->
+            Optional.of(definition(database))
+                .filter(Definition::exists)
+                .map(part -> change("Remove ", part, Definition::drop)));
+  }
+
+  private Change change(String verb, Definition part, Consumer<Definition> action) {
+    return new Change(
+        verb + part.summary(),
+        part.script(),
+        () ->
+            admin.call(
+                database -> {
+                  action.accept(definition(database));
+                  return true;
+                }));
+  }
+}

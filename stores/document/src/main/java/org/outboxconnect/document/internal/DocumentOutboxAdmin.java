@@ -1,0 +1,156 @@
+package org.outboxconnect.document.internal;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.ParkedEvents;
+import org.outboxconnect.storeadmin.ReplayHeaders;
+
+/** One outbox. Ages compare this machine's clock with the writers' and relays'. */
+final class DocumentOutboxAdmin extends DocumentInstallable implements OutboxAdmin {
+
+  static final Selection EVERYTHING = new Selection(null, null, null, null, null, null);
+
+  /** Each one can cost a read. */
+  static final int MAX_COUNTED = 10_000;
+
+  private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(1);
+  private static final int DELETED_AT_ONCE = 200;
+
+  private final String name;
+
+  DocumentOutboxAdmin(DocumentAdmin admin, String name) {
+    super(admin);
+    this.name = name;
+  }
+
+  <T> T call(Function<EventCollection, T> work) {
+    return admin.call(database -> work.apply(database.outbox(name)));
+  }
+
+  @Override
+  Definition definition(Database database) {
+    return database.outbox(name);
+  }
+
+  @Override
+  public String name() {
+    return name;
+  }
+
+  @Override
+  public boolean isInstalled() {
+    return call(outbox -> outbox.state().isPresent());
+  }
+
+  /** It scans, because an index can lag and omits invalid events. */
+  @Override
+  public long undelivered() {
+    return call(
+        outbox -> {
+          if (!outbox.exists()) {
+            return 0L;
+          }
+          try (Stream<Item> all = outbox.scan(EVERYTHING).stream()) {
+            return all.filter(item -> item.isPending() || item.publishedAt() == null).count();
+          }
+        });
+  }
+
+  List<Item> backlog() {
+    return call(
+        outbox -> {
+          try (Stream<Item> waiting = outbox.backlog().stream()) {
+            return waiting.limit(MAX_COUNTED).toList();
+          }
+        });
+  }
+
+  @Override
+  public Status status() {
+    SharedState state = call(SharedState::read);
+    List<Item> waiting = backlog();
+    List<ParkedEvents.Parked> parked =
+        state.entriesVersion == 0 ? List.of() : parked().list(null, Long.MAX_VALUE);
+    Set<String> parkedIds =
+        parked.stream().map(ParkedEvents.Parked::id).collect(Collectors.toSet());
+    return new Status(
+        waiting.size(),
+        oldestAge(waiting.stream()),
+        oldestAge(waiting.stream().filter(item -> !parkedIds.contains(item.event().id()))),
+        parked.size(),
+        parked.isEmpty() ? null : parked.get(0),
+        state.publishErrors,
+        state.lastError,
+        state.publishErrors == 0 ? null : age(state.lastErrorAt),
+        running(state).stream()
+            .map(relay -> new Instance(relay.instance, relay.buckets.size()))
+            .toList());
+  }
+
+  /** Only another relay removes one that has died, so its last renewal has to tell. */
+  static List<SharedState.Member> running(SharedState state) {
+    return state.members.values().stream()
+        .filter(
+            relay ->
+                !relay.buckets.isEmpty()
+                    && age(relay.renewedAt)
+                            .compareTo(CLOCK_TOLERANCE.plusMillis(relay.timeoutMillis))
+                        < 0)
+        .sorted(Comparator.comparing(relay -> relay.instance))
+        .toList();
+  }
+
+  private static Duration oldestAge(Stream<Item> items) {
+    return items
+        .filter(item -> item.replay() == null)
+        .flatMap(item -> Stream.ofNullable(item.createdAt()))
+        .min(Comparator.naturalOrder())
+        .map(DocumentOutboxAdmin::age)
+        .orElse(Duration.ZERO);
+  }
+
+  private static Duration age(Instant time) {
+    Duration age = Duration.between(time, Instant.now());
+    return age.isNegative() ? Duration.ZERO : age;
+  }
+
+  @Override
+  public ParkedEvents parked() {
+    return new DocumentParkedEvents(this);
+  }
+
+  @Override
+  public long cleanUp(Duration retention) {
+    Instant limit = Instant.now().minus(retention);
+    return call(
+        outbox -> {
+          long deleted = 0;
+          try (Cursor all = outbox.scan(EVERYTHING)) {
+            for (List<Item> page; (page = all.nextPage()) != null; ) {
+              List<Item> expired =
+                  page.stream()
+                      .filter(
+                          item -> item.publishedAt() != null && !item.publishedAt().isAfter(limit))
+                      .toList();
+              deleted +=
+                  Items.chunks(expired, DELETED_AT_ONCE).stream().mapToInt(outbox::delete).sum();
+            }
+          }
+          return deleted;
+        });
+  }
+
+  @Override
+  public Replay replay(Selection selection, UUID id, @Nullable String consumer) {
+    return new DocumentReplay(this, selection, ReplayHeaders.of(id, consumer));
+  }
+}

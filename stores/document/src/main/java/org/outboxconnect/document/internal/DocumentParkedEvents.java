@@ -1,0 +1,110 @@
+package org.outboxconnect.document.internal;
+
+import static java.util.Objects.requireNonNullElse;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.storeadmin.ParkedEvents;
+
+/** The parked entries of an outbox that wait for an operator. */
+record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
+
+  private static Map<ParkedEntry, Item> select(
+      EventCollection outbox, @Nullable Collection<String> ids) {
+    Map<ParkedEntry, Item> parked = ParkedEntry.load(outbox, ParkedEntry::needsOperator);
+    if (ids != null) {
+      Set<String> wanted = Set.copyOf(ids);
+      parked.values().removeIf(item -> !wanted.contains(item.event().id()));
+    }
+    return parked;
+  }
+
+  @Override
+  public List<Parked> list(@Nullable List<String> ids, long limit) {
+    List<Parked> parked = new ArrayList<>();
+    admin
+        .call(outbox -> select(outbox, ids))
+        .forEach(
+            (entry, item) ->
+                parked.add(
+                    new Parked(
+                        item.event().id(),
+                        admin.name(),
+                        entry.reason(),
+                        entry.attempts(),
+                        entry.firstAt(),
+                        entry.lastAt())));
+    return parked.stream().limit(limit).toList();
+  }
+
+  private Optional<Item> find(String id) {
+    return admin.call(
+        outbox ->
+            select(outbox, List.of(id)).values().stream()
+                .flatMap(item -> outbox.fetch(List.of(item.key()), true).stream())
+                .findFirst());
+  }
+
+  @Override
+  public Optional<Event> describe(String id) {
+    return find(id)
+        .map(
+            item ->
+                new Event(
+                    requireNonNullElse(item.event().aggregateType(), ""),
+                    requireNonNullElse(item.event().aggregateId(), ""),
+                    requireNonNullElse(item.eventType(), ""),
+                    requireNonNullElse(item.createdAt(), Instant.EPOCH),
+                    requireNonNullElse(item.payload(), "").getBytes(StandardCharsets.UTF_8).length,
+                    admin.backlog().stream()
+                        .filter(
+                            other ->
+                                other.event().aggregate().equals(item.event().aggregate())
+                                    && other.event().position() > item.event().position())
+                        .count()));
+  }
+
+  @Override
+  public Optional<Content> content(String id) {
+    return find(id).map(item -> new Content(item.headers(), item.payload()));
+  }
+
+  /** The entries are read again for each swap, which fails if one has changed since. */
+  @Override
+  public void release(List<String> ids) {
+    for (List<String> chunk : Items.chunks(ids, SharedState.MAX_ENTRY_CHANGES)) {
+      admin.call(
+          outbox ->
+              SharedState.update(
+                  outbox,
+                  state ->
+                      select(outbox, chunk)
+                          .keySet()
+                          .forEach(entry -> state.put(entry.released()))));
+    }
+  }
+
+  /** The mark comes first: without its entry, an unpublished event would be sent. */
+  @Override
+  public void discard(List<String> ids) {
+    Instant now = Instant.now();
+    for (List<Item> chunk :
+        Items.chunks(
+            List.copyOf(admin.call(outbox -> select(outbox, ids)).values()),
+            SharedState.MAX_ENTRY_CHANGES)) {
+      admin.call(
+          outbox -> {
+            outbox.mark(chunk, now, now.plus(admin.admin.address.retention()), true);
+            return SharedState.update(
+                outbox, state -> chunk.forEach(item -> state.removeEntry(item.key())));
+          });
+    }
+  }
+}

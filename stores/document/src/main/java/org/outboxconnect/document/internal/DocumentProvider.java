@@ -1,0 +1,71 @@
+package org.outboxconnect.document.internal;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.relay.store.OutboxStore;
+import org.outboxconnect.relay.store.StoreProvider;
+import org.outboxconnect.relay.store.StoreSettings;
+import org.outboxconnect.storeadmin.StoreAdmin;
+import org.outboxconnect.storeadmin.StoreAdminException;
+import org.outboxconnect.storeadmin.StoreAdminProvider;
+import org.outboxconnect.storeadmin.StoreUrl;
+
+/** Connects a store to the relay and the tools. */
+public abstract class DocumentProvider implements StoreProvider, StoreAdminProvider {
+
+  private static final Duration RELAY_TIMEOUT = Duration.ofSeconds(20);
+
+  private final Set<String> schemes;
+
+  /** For the URLs of these schemes. */
+  protected DocumentProvider(String... schemes) {
+    this.schemes = Set.of(schemes);
+  }
+
+  /**
+   * Parses the address, and returns what creates clients for it.
+   *
+   * @param timeout for one operation
+   * @throws IllegalArgumentException if the address is invalid
+   */
+  protected abstract Supplier<Database> clients(Address address, Duration timeout);
+
+  /** Classifies an exception of the SDK. */
+  protected abstract Failure classify(RuntimeException failure);
+
+  final Failure failureOf(RuntimeException failure) {
+    return failure instanceof Failure.Known known ? known.failure : classify(failure);
+  }
+
+  @Override
+  public final Optional<OutboxStore> forUrl(
+      String url,
+      @Nullable String user,
+      @Nullable String password,
+      String instance,
+      StoreSettings settings) {
+    if (!schemes.contains(url.strip().split("://", 2)[0])) {
+      return Optional.empty();
+    }
+    Address address = Address.of(StoreUrl.parse(url, user, password));
+    return Optional.of(
+        new DocumentStore(this, address, clients(address, RELAY_TIMEOUT), instance, settings));
+  }
+
+  @Override
+  public final Optional<StoreAdmin> forUrl(StoreUrl url, Duration timeout) {
+    if (!schemes.contains(url.scheme())) {
+      return Optional.empty();
+    }
+    try {
+      Address address = Address.of(url);
+      return Optional.of(new DocumentAdmin(this, address, clients(address, timeout)));
+    } catch (IllegalArgumentException invalid) {
+      throw new StoreAdminException(
+          StoreAdminException.Kind.INPUT, String.valueOf(invalid.getMessage()));
+    }
+  }
+}

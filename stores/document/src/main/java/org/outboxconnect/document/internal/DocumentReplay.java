@@ -1,0 +1,96 @@
+package org.outboxconnect.document.internal;
+
+import static java.util.Objects.requireNonNullElse;
+
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.relay.store.Event;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.StoreAdminException;
+
+/**
+ * Makes published events pending again, those of each aggregate in order. A discarded event is
+ * replayed only if it is selected by its ID.
+ */
+final class DocumentReplay implements OutboxAdmin.Replay {
+
+  /** They are sorted in memory, because published events have no index. */
+  private static final int MAX_EVENTS = 200_000;
+
+  private final DocumentOutboxAdmin admin;
+  private final String headers;
+  private List<Item> remaining;
+
+  DocumentReplay(DocumentOutboxAdmin admin, OutboxAdmin.Selection selection, String headers) {
+    this.admin = admin;
+    this.headers = headers;
+    Set<String> ids = selection.ids() == null ? null : Set.copyOf(selection.ids());
+    this.remaining =
+        admin.call(
+            outbox -> {
+              try (Stream<Item> all = outbox.scan(selection).stream()) {
+                return all.filter(
+                        item ->
+                            !item.isPending()
+                                && item.publishedAt() != null
+                                && !headers.equals(item.replay()))
+                    .filter(
+                        item -> ids == null ? item.isDelivered() : ids.contains(item.event().id()))
+                    .filter(item -> matches(item, selection))
+                    .limit(MAX_EVENTS + 1)
+                    .sorted(Comparator.comparing(Item::event, Event.ORDER))
+                    .toList();
+              }
+            });
+    if (remaining.size() > MAX_EVENTS) {
+      throw new StoreAdminException(
+          StoreAdminException.Kind.REFUSED,
+          "The replay has more than %d events. [Hint: divide it with --since and --until]"
+              .formatted(MAX_EVENTS));
+    }
+  }
+
+  private static boolean matches(Item item, OutboxAdmin.Selection selection) {
+    Instant time = requireNonNullElse(item.createdAt(), Instant.EPOCH);
+    return allows(selection.aggregateType(), item.event().aggregateType())
+        && allows(selection.aggregateId(), item.event().aggregateId())
+        && allows(selection.eventType(), item.eventType())
+        && (selection.since() == null || !time.isBefore(selection.since()))
+        && (selection.until() == null || time.isBefore(selection.until()));
+  }
+
+  private static boolean allows(@Nullable String wanted, @Nullable String actual) {
+    return wanted == null || wanted.equals(actual);
+  }
+
+  @Override
+  public Map<String, Long> remaining() {
+    return remaining.stream()
+        .collect(
+            Collectors.groupingBy(
+                item -> String.valueOf(item.event().aggregateType()),
+                TreeMap::new,
+                Collectors.counting()));
+  }
+
+  @Override
+  public int advance(int limit) {
+    List<Item> next = remaining.subList(0, Math.min(limit, remaining.size()));
+    int replayed = next.isEmpty() ? 0 : admin.call(outbox -> outbox.replay(next, headers));
+    if (replayed < next.size()) {
+      throw new StoreAdminException(
+          StoreAdminException.Kind.REFUSED,
+          "%d selected events have expired or were replayed meanwhile. [Hint: repeat the command to replay the rest]"
+              .formatted(next.size() - replayed));
+    }
+    remaining = remaining.subList(next.size(), remaining.size());
+    return replayed;
+  }
+}

@@ -1,0 +1,248 @@
+package org.outboxconnect.document.internal;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.relay.store.Event;
+import org.outboxconnect.relay.store.Parked;
+import org.outboxconnect.relay.store.StoreException;
+import org.outboxconnect.relay.store.StoreSession;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One lease, with its own client and change feed. */
+final class DocumentSession implements StoreSession {
+
+  private static final Logger LOG = LoggerFactory.getLogger(DocumentSession.class);
+  private static final int RENEWALS_PER_TIMEOUT = 5;
+
+  /** A former owner can publish a parked event without changing its entry. */
+  private static final long RECHECK_PARKED_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  private record ParkedView(long version, Set<Integer> buckets, long nanos, List<Parked> events) {}
+
+  private final DocumentStore store;
+  private final Database database;
+  private final EventCollection outbox;
+  private final Lease lease;
+  private final Feed feed;
+  private final EventReader reader;
+  private final Map<String, Instant> firstParked = new HashMap<>();
+  private final ScheduledExecutorService renewals =
+      Executors.newSingleThreadScheduledExecutor(daemon("outbox-polling-lease"));
+  private @Nullable ParkedView parked;
+  private List<Item> parkedItems = List.of();
+  private boolean hasFailed;
+
+  /** Takes over the client. */
+  DocumentSession(DocumentStore store, Database database) {
+    this.store = store;
+    this.database = database;
+    this.outbox = database.outbox(store.name);
+    this.lease =
+        new Lease(
+            UUID.randomUUID().toString(),
+            outbox,
+            store.settings.sessionTimeout(),
+            System::nanoTime);
+    this.feed = new Feed(outbox);
+    this.reader = new EventReader(outbox, store.settings, feed, database.isMetered());
+    Set<String> abandoned = Set.copyOf(store.abandoned);
+    store.abandoned.add(lease.id); // it may join although the answer is lost
+    lease.begin(store.instance, abandoned);
+    store.abandoned.removeAll(abandoned);
+    store.abandoned.remove(lease.id);
+    long interval = store.settings.sessionTimeout().toMillis() / RENEWALS_PER_TIMEOUT;
+    var unused =
+        renewals.scheduleWithFixedDelay(this::renew, interval, interval, TimeUnit.MILLISECONDS);
+  }
+
+  static ThreadFactory daemon(String name) {
+    return work -> {
+      Thread thread = new Thread(work, name);
+      thread.setDaemon(true);
+      return thread;
+    };
+  }
+
+  /** On its own thread, because Connect does not poll a task that is paused or blocked. */
+  private void renew() {
+    try {
+      lease.renew(feed.problem());
+    } catch (RuntimeException e) {
+      LOG.debug("Cannot renew the lease; the next poll checks it: {}", e.getMessage());
+    }
+  }
+
+  private <T> T call(Supplier<T> work) throws StoreException {
+    if (lease.hasExpired()) {
+      throw Failure.OTHER.forRelay(Lease.expired());
+    }
+    hasFailed = true;
+    T result = store.translated(work);
+    hasFailed = false;
+    return result;
+  }
+
+  private void run(Runnable work) throws StoreException {
+    call(
+        () -> {
+          work.run();
+          return true;
+        });
+  }
+
+  @Override
+  public void onChange(Runnable wakeUp) {
+    feed.start(wakeUp);
+  }
+
+  @Override
+  public Share share() throws StoreException {
+    return call(lease::share);
+  }
+
+  @Override
+  public Set<Integer> acquire(Set<Integer> buckets) throws StoreException {
+    return call(() -> lease.acquire(buckets));
+  }
+
+  @Override
+  public void release(Set<Integer> buckets) throws StoreException {
+    run(() -> lease.release(buckets));
+  }
+
+  @Override
+  public Optional<Batch> read(Query query) throws StoreException {
+    return Optional.of(call(() -> reader.read(query)));
+  }
+
+  @Override
+  public void rescan() {
+    reader.rescan();
+  }
+
+  @Override
+  public boolean hasReached(Event event) {
+    return reader.hasReached(event);
+  }
+
+  @Override
+  public void mark(List<Event> events, boolean confirm) throws StoreException {
+    run(
+        () -> {
+          mark(events);
+          if (confirm) {
+            lease.confirm(feed.problem());
+          }
+        });
+  }
+
+  private int mark(List<Event> events) {
+    if (!events.isEmpty()) {
+      Instant now = Instant.now();
+      outbox.mark(reader.itemsOf(events), now, now.plus(store.address.retention()), false);
+    }
+    return events.size();
+  }
+
+  @Override
+  public Optional<Marks> openMarks() {
+    return Optional.of(
+        new Marks() {
+          @Override
+          public int mark(List<Event> events) throws StoreException {
+            return store.translated(() -> DocumentSession.this.mark(events));
+          }
+
+          @Override
+          public void close() {}
+        });
+  }
+
+  @Override
+  public List<Parked> parked(Set<Integer> buckets) throws StoreException {
+    return buckets.isEmpty() ? List.of() : call(() -> loadParked(buckets));
+  }
+
+  private List<Parked> loadParked(Set<Integer> buckets) {
+    long version = SharedState.read(outbox).entriesVersion;
+    ParkedView view = parked;
+    if (view == null
+        || view.version != version
+        || !view.buckets.equals(buckets)
+        || System.nanoTime() - view.nanos > RECHECK_PARKED_NANOS) {
+      Map<ParkedEntry, Item> loaded =
+          ParkedEntry.load(outbox, entry -> buckets.contains(entry.bucket()));
+      List<Parked> events = new ArrayList<>();
+      firstParked.clear();
+      loaded.forEach(
+          (entry, item) -> {
+            firstParked.put(entry.key(), entry.firstAt());
+            events.add(new Parked(item.event(), entry.attempts(), entry.state()));
+          });
+      parkedItems = List.copyOf(loaded.values());
+      view = new ParkedView(version, Set.copyOf(buckets), System.nanoTime(), events);
+      parked = view;
+    }
+    parkedItems.forEach(reader::remember);
+    return view.events;
+  }
+
+  @Override
+  public void park(Parked event, String reason) throws StoreException {
+    Item item = reader.itemsOf(List.of(event.event())).get(0);
+    Instant now = Instant.now();
+    ParkedEntry entry =
+        new ParkedEntry(
+            item.key(),
+            item.bucket(),
+            event.state(),
+            event.attempts(),
+            reason,
+            firstParked.computeIfAbsent(item.key(), key -> now),
+            now);
+    call(() -> lease.update((state, own) -> state.put(entry)));
+  }
+
+  @Override
+  public void unpark(List<Event> events) throws StoreException {
+    for (List<Item> chunk : Items.chunks(reader.itemsOf(events), SharedState.MAX_ENTRY_CHANGES)) {
+      call(
+          () -> lease.update((state, own) -> chunk.forEach(item -> state.removeEntry(item.key()))));
+    }
+  }
+
+  @Override
+  public boolean awaitCommit(long maxMillis) {
+    throw new IllegalStateException("The store refuses settings that listen");
+  }
+
+  /** After a failure it does not wait for the store once more. */
+  @Override
+  public void close() {
+    renewals.shutdown();
+    feed.close();
+    store.abandoned.add(lease.id);
+    try (database) {
+      if (!hasFailed) {
+        reader.close();
+        lease.end();
+        store.abandoned.remove(lease.id);
+      }
+    } catch (RuntimeException e) {
+      LOG.debug("Cannot end the lease, which will expire: {}", e.getMessage());
+    }
+  }
+}

@@ -1,0 +1,143 @@
+package org.outboxconnect.document.internal;
+
+import static java.util.Objects.requireNonNull;
+
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.relay.store.OutboxStore;
+import org.outboxconnect.relay.store.StoreException;
+import org.outboxconnect.relay.store.StoreSession;
+import org.outboxconnect.relay.store.StoreSettings;
+import org.outboxconnect.storeadmin.Finding;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** An outbox in a document store. */
+final class DocumentStore implements OutboxStore {
+
+  private static final Logger LOG = LoggerFactory.getLogger(DocumentStore.class);
+
+  private record Errors(int count, String last) {}
+
+  final Address address;
+  final String name;
+  final String instance;
+  final StoreSettings settings;
+
+  /** Sessions that could not end their leases. The next one does, and need not wait for them. */
+  final Set<String> abandoned = ConcurrentHashMap.newKeySet();
+
+  private final DocumentProvider provider;
+  private final Supplier<Database> clients;
+  private final AtomicReference<Errors> pending = new AtomicReference<>(new Errors(0, ""));
+
+  /** For what happens outside a session. */
+  private final AtomicReference<@Nullable Database> shared = new AtomicReference<>();
+
+  DocumentStore(
+      DocumentProvider provider,
+      Address address,
+      Supplier<Database> clients,
+      String instance,
+      StoreSettings settings) {
+    if (settings.listens()) {
+      throw new IllegalArgumentException(
+          "notify.enabled needs PostgreSQL. [Hint: remove it; this store's change feed wakes the relay]");
+    }
+    this.provider = provider;
+    this.address = address;
+    this.clients = clients;
+    this.name = StoredForm.requireName(settings.table());
+    this.instance = instance;
+    this.settings = settings;
+  }
+
+  @Override
+  public StoreSession open() throws StoreException {
+    Database database = translated(clients);
+    try {
+      return translated(
+          () -> {
+            for (Finding finding : database.check()) {
+              if (finding.isError()) {
+                throw new Failure.Known(Failure.MISSING, finding.message());
+              }
+            }
+            return new DocumentSession(this, database);
+          });
+    } catch (StoreException e) {
+      database.close();
+      throw e;
+    }
+  }
+
+  <T> T translated(Supplier<T> work) throws StoreException {
+    try {
+      return work.get();
+    } catch (RuntimeException e) {
+      throw provider.failureOf(e).forRelay(e);
+    }
+  }
+
+  private synchronized EventCollection outbox() {
+    Database database = shared.get();
+    if (database == null) {
+      database = clients.get();
+      shared.set(database);
+    }
+    return database.outbox(name);
+  }
+
+  @Override
+  public void countError(String cause) {
+    pending.updateAndGet(errors -> new Errors(errors.count + 1, cause));
+  }
+
+  @Override
+  public synchronized void writeErrors() {
+    Errors errors = requireNonNull(pending.get());
+    try {
+      if (errors.count > 0) {
+        SharedState.update(
+            outbox(),
+            state -> {
+              state.publishErrors += errors.count;
+              state.lastError = errors.last;
+              state.lastErrorAt = Instant.now();
+            });
+        pending.updateAndGet(now -> new Errors(now.count - errors.count, now.last));
+      }
+    } catch (RuntimeException e) {
+      LOG.debug("Cannot store the publish errors yet: {}", e.getMessage());
+    }
+  }
+
+  @Override
+  public void post(String message) throws StoreException {
+    translated(() -> SharedState.update(outbox(), state -> state.hostMessage = message));
+  }
+
+  @Override
+  public Optional<String> lastPost() throws StoreException {
+    return Optional.of(translated(() -> SharedState.read(outbox()).hostMessage))
+        .filter(message -> !message.isEmpty());
+  }
+
+  @Override
+  public void close() {
+    Database database = shared.getAndSet(null);
+    if (database != null) {
+      database.close();
+    }
+  }
+
+  @Override
+  public String toString() {
+    return "%s in %s".formatted(name, address);
+  }
+}

@@ -1,0 +1,180 @@
+package org.outboxconnect.document.internal;
+
+import static java.util.Objects.requireNonNull;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.relay.store.Event;
+import org.outboxconnect.relay.store.EventRow;
+import org.outboxconnect.relay.store.StoreSession;
+import org.outboxconnect.relay.store.StoreSettings;
+
+/**
+ * Reads the unpublished events in passes. A pass is one {@link EventCollection#pending} cursor,
+ * which can span many reads, so a backlog is listed once. The content of each batch is fetched
+ * separately, which also drops what has been published meanwhile.
+ */
+final class EventReader implements AutoCloseable {
+
+  /** Stores keep a snapshot for at least a minute. */
+  private static final long MAX_PASS_NANOS = TimeUnit.SECONDS.toNanos(45);
+
+  private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long IDLE_WITHOUT_FEED_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final EventCollection outbox;
+  private final StoreSettings settings;
+  private final Feed feed;
+  private final boolean isMetered;
+
+  /** The events that the engine knows, without content. The marking thread reads it too. */
+  private final Map<Event, Item> items = new ConcurrentHashMap<>();
+
+  /** Those of them that a pass has returned since the last rescan. */
+  private final Set<Event> reached = new HashSet<>();
+
+  private final Deque<Item> page = new ArrayDeque<>();
+  private Predicate<Item> wanted = item -> true;
+  private @Nullable Cursor pass;
+  private long passStartNanos = System.nanoTime();
+  private boolean expectsEvents = true;
+
+  EventReader(EventCollection outbox, StoreSettings settings, Feed feed, boolean isMetered) {
+    this.outbox = outbox;
+    this.settings = settings;
+    this.feed = feed;
+    this.isMetered = isMetered;
+  }
+
+  StoreSession.Batch read(StoreSession.Query query) {
+    Set<Event> known = new HashSet<>(query.known());
+    items.keySet().retainAll(known);
+    reached.retainAll(known);
+    List<EventRow> retries = content(limited(itemsOf(query.retries())));
+    if (System.nanoTime() - passStartNanos > MAX_PASS_NANOS && pass != null) {
+      close();
+      expectsEvents = true;
+    }
+    boolean isContinued = pass != null;
+    if (query.limit() == 0 || !(isContinued || isDue())) {
+      return new StoreSession.Batch(retries, List.of(), true);
+    }
+    wanted =
+        item ->
+            !reached.contains(item.event())
+                && (known.contains(item.event()) || !mustWait(item.event(), query));
+    if (!isContinued) {
+      passStartNanos = System.nanoTime();
+      expectsEvents = false;
+      pass = outbox.pending(query.buckets(), item -> wanted.test(item));
+    }
+    List<Item> batch = take(query.limit(), known);
+    expectsEvents |= !batch.isEmpty();
+    // A continued pass has not seen what was committed after its start.
+    return new StoreSession.Batch(retries, content(batch), pass == null && !isContinued);
+  }
+
+  /** Where reads cost money, an idle relay skips most polls. */
+  private boolean isDue() {
+    return feed.takeNews()
+        || !isMetered
+        || expectsEvents
+        || System.nanoTime() - passStartNanos
+            >= (feed.isWorking() ? IDLE_NANOS : IDLE_WITHOUT_FEED_NANOS);
+  }
+
+  private static boolean mustWait(Event event, StoreSession.Query query) {
+    return query.suspendedTypes().contains(event.aggregateType())
+        || (!query.waiting().isEmpty()
+            && event.position() >= query.waiting().getOrDefault(event.aggregate(), Long.MAX_VALUE));
+  }
+
+  private List<Item> take(int limit, Set<Event> known) {
+    List<Item> batch = new ArrayList<>();
+    long bytes = 0;
+    for (Item item;
+        batch.size() < limit && bytes < settings.maxBatchBytes() && (item = next()) != null; ) {
+      if (wanted.test(item) && reached.add(item.event()) && !known.contains(item.event())) {
+        remember(item);
+        batch.add(item);
+        bytes += item.size();
+      }
+    }
+    return batch;
+  }
+
+  private @Nullable Item next() {
+    while (page.isEmpty() && pass != null) {
+      List<Item> next = pass.nextPage();
+      if (next == null) {
+        close();
+      } else {
+        page.addAll(next);
+      }
+    }
+    return page.poll();
+  }
+
+  private List<Item> limited(List<Item> all) {
+    int count = 0;
+    for (long bytes = 0; count < all.size() && bytes < settings.maxBatchBytes(); count++) {
+      bytes += all.get(count).size();
+    }
+    return all.subList(0, count);
+  }
+
+  private List<EventRow> content(List<Item> batch) {
+    Map<String, Item> found =
+        Items.pendingByKey(outbox, batch.stream().map(Item::key).toList(), true);
+    List<EventRow> rows = new ArrayList<>(batch.size());
+    for (Item listed : batch) {
+      Item item = found.get(listed.key());
+      if (item != null && item.event().equals(listed.event())) {
+        rows.add(item.toRow(settings.readsCreatedAt()));
+      } else if (item != null) { // replaced meanwhile, so the rest may be out of order
+        rescan();
+        break;
+      }
+    }
+    return rows;
+  }
+
+  void remember(Item item) {
+    items.put(item.event(), item);
+  }
+
+  /** Thread-safe. */
+  List<Item> itemsOf(List<Event> events) {
+    return events.stream().map(event -> requireNonNull(items.get(event), event::toString)).toList();
+  }
+
+  void rescan() {
+    close();
+    reached.clear();
+    expectsEvents = true;
+  }
+
+  boolean hasReached(Event event) {
+    return reached.contains(event);
+  }
+
+  /** Ends the pass. */
+  @Override
+  public void close() {
+    Cursor ended = pass;
+    pass = null;
+    page.clear();
+    if (ended != null) {
+      ended.close();
+    }
+  }
+}

@@ -1,0 +1,92 @@
+package org.outboxconnect.document.internal;
+
+import static java.util.Objects.requireNonNullElse;
+
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Follows the store's change feed on a thread of its own. The feed only says when to read, so its
+ * failure delays events and loses none.
+ */
+final class Feed implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Feed.class);
+  private static final long RETRY_SECONDS = 10;
+
+  private final Thread thread = DocumentSession.daemon("outbox-polling-feed").newThread(this::run);
+  private final EventCollection outbox;
+  private final AtomicBoolean hasNews = new AtomicBoolean();
+  private volatile Runnable wakeUp = () -> {};
+  private volatile boolean isWorking;
+  private volatile boolean isClosed;
+  private volatile String problem = "";
+
+  Feed(EventCollection outbox) {
+    this.outbox = outbox;
+  }
+
+  void start(Runnable listener) {
+    wakeUp = listener;
+    thread.start();
+  }
+
+  private void run() {
+    try {
+      while (!isClosed) {
+        try {
+          outbox.watch(this::signal);
+        } catch (RuntimeException e) {
+          fail(e);
+        }
+        TimeUnit.SECONDS.sleep(RETRY_SECONDS);
+      }
+    } catch (InterruptedException closed) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void signal() {
+    if (!problem.isEmpty()) {
+      LOG.info("The change feed works again");
+      problem = "";
+    }
+    isWorking = true;
+    hasNews.set(true);
+    wakeUp.run();
+  }
+
+  private void fail(RuntimeException failure) {
+    isWorking = false;
+    String message = requireNonNullElse(failure.getMessage(), failure.toString());
+    if (problem.isEmpty() && !isClosed) {
+      LOG.warn(
+          "The change feed has failed, so events arrive only at the poll interval. Retrying every {} s: {}",
+          RETRY_SECONDS,
+          message);
+    }
+    problem = message;
+  }
+
+  boolean isWorking() {
+    return isWorking;
+  }
+
+  /** Whether it has signalled since the last call. */
+  boolean takeNews() {
+    return hasNews.getAndSet(false);
+  }
+
+  /** Empty unless it has failed. */
+  String problem() {
+    return problem;
+  }
+
+  @Override
+  public void close() {
+    isClosed = true;
+    thread.interrupt();
+  }
+}

@@ -1,0 +1,155 @@
+package org.outboxconnect.document.internal;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.relay.store.Event;
+import org.outboxconnect.relay.store.EventRow;
+import org.outboxconnect.relay.store.StoreSession;
+import org.outboxconnect.storeadmin.ReplayHeaders;
+
+/**
+ * A stored event. Other languages write them too, so any field may be missing or of another type.
+ *
+ * @param key what its collection finds it by
+ * @param bucket {@link #NOT_PENDING} unless it waits for the relay
+ * @param size an estimate of its content's length
+ * @param invalidField null if all fields that were read are valid
+ */
+public record Item(
+    String key,
+    Event event,
+    int bucket,
+    long size,
+    @Nullable String eventType,
+    @Nullable Instant createdAt,
+    @Nullable Instant publishedAt,
+    @Nullable String replay,
+    @Nullable String payload,
+    @Nullable String headers,
+    @Nullable String invalidField) {
+
+  private static final int NOT_PENDING = -1;
+  private static final long UNKNOWN_SIZE = 100_000;
+  private static final Pattern UUID_TEXT =
+      Pattern.compile("[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}");
+
+  /** The values of an item: a String, a Number, an Instant, any other object, or null. */
+  public interface Fields {
+    /** Null if it is missing or was not read. */
+    @Nullable Object get(String name);
+  }
+
+  /**
+   * An item without a valid ID gets one that derives from its key, so that operators can name it.
+   */
+  public static Item of(String key, Fields fields) {
+    String id = text(fields, StoredForm.ID);
+    boolean hasId = id != null && UUID_TEXT.matcher(id).matches();
+    Event event =
+        new Event(
+            whole(fields, StoredForm.SEQUENCE, 0),
+            hasId ? requireNonNull(id).toLowerCase(Locale.ROOT) : nameOf(key),
+            text(fields, StoredForm.AGGREGATE_TYPE),
+            text(fields, StoredForm.AGGREGATE_ID));
+    long bucket = whole(fields, StoredForm.PENDING, NOT_PENDING);
+    return new Item(
+        key,
+        event,
+        bucket < StoreSession.BUCKETS ? (int) bucket : NOT_PENDING,
+        whole(fields, StoredForm.SIZE, UNKNOWN_SIZE),
+        text(fields, StoredForm.EVENT_TYPE),
+        time(fields, StoredForm.CREATED_AT),
+        time(fields, StoredForm.PUBLISHED_AT),
+        text(fields, StoredForm.REPLAY),
+        text(fields, StoredForm.PAYLOAD),
+        text(fields, StoredForm.HEADERS),
+        hasId ? invalidField(event, bucket, fields) : StoredForm.ID);
+  }
+
+  private static @Nullable String invalidField(Event event, long bucket, Fields fields) {
+    for (String name :
+        List.of(
+            StoredForm.AGGREGATE_TYPE,
+            StoredForm.AGGREGATE_ID,
+            StoredForm.EVENT_TYPE,
+            StoredForm.PAYLOAD,
+            StoredForm.HEADERS)) {
+      Object value = fields.get(name);
+      if (value != null && !(value instanceof String)) { // the engine reports missing ones
+        return name;
+      }
+    }
+    if (event.position() < 1) {
+      return StoredForm.SEQUENCE;
+    } else if (time(fields, StoredForm.CREATED_AT) == null) {
+      return StoredForm.CREATED_AT;
+    }
+    // In another bucket, another relay would send it, out of order.
+    String aggregateId = event.aggregateId();
+    return aggregateId == null
+            || bucket == NOT_PENDING
+            || bucket == StoredForm.bucketOf(aggregateId)
+        ? null
+        : StoredForm.PENDING;
+  }
+
+  private static @Nullable String text(Fields fields, String name) {
+    return fields.get(name) instanceof String text ? text : null;
+  }
+
+  private static @Nullable Instant time(Fields fields, String name) {
+    return fields.get(name) instanceof Instant time ? time : null;
+  }
+
+  /** JavaScript writes whole numbers as doubles. */
+  private static long whole(Fields fields, String name, long otherwise) {
+    return fields.get(name) instanceof Number number
+            && number.doubleValue() >= 0
+            && number.doubleValue() % 1 == 0
+        ? number.longValue()
+        : otherwise;
+  }
+
+  static String nameOf(String key) {
+    return UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8)).toString();
+  }
+
+  /** Whether it waits for the relay. */
+  public boolean isPending() {
+    return bucket != NOT_PENDING;
+  }
+
+  /** Whether it was marked because Kafka had acknowledged it. */
+  public boolean isDelivered() {
+    return !isPending() && publishedAt != null && !ReplayHeaders.DISCARDED.equals(replay);
+  }
+
+  /** The bucket that a replay puts it into. */
+  public int homeBucket() {
+    return StoredForm.bucketOf(String.valueOf(event.aggregateId()));
+  }
+
+  EventRow toRow(boolean withTime) {
+    return new EventRow(
+        event,
+        eventType,
+        payload,
+        ReplayHeaders.merge(requireNonNullElse(headers, "{}"), replay),
+        withTime && createdAt != null ? createdAt.toString() : null,
+        invalidField);
+  }
+
+  /** Without content. */
+  @Override
+  public String toString() {
+    return event.toString();
+  }
+}

@@ -1,0 +1,161 @@
+package org.outboxconnect.document.internal;
+
+import static java.util.Objects.requireNonNull;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+import org.outboxconnect.relay.store.StoreSession;
+
+/**
+ * A session's membership in the {@link SharedState}. Thread-safe.
+ *
+ * <p>It compares no clocks. A member counts its renewals, and another removes it after seeing the
+ * same count for a whole timeout, measured by its own monotonic timer. So a member keeps its
+ * buckets for at least a timeout from the start of its last renewal.
+ */
+final class Lease {
+
+  private record Sighting(long renewals, long sinceNanos) {}
+
+  final String id;
+  private final EventCollection outbox;
+  private final Duration timeout;
+  private final LongSupplier nanoTime;
+  private final Map<String, Sighting> others = new HashMap<>();
+  private volatile long renewedNanos;
+  private volatile StoreSession.Share share = new StoreSession.Share(0, 1);
+  private volatile boolean hasExpired;
+  private volatile boolean isBalanced;
+
+  Lease(String id, EventCollection outbox, Duration timeout, LongSupplier nanoTime) {
+    this.id = id;
+    this.outbox = outbox;
+    this.timeout = timeout;
+    this.nanoTime = nanoTime;
+  }
+
+  /** Joins without a bucket, and ends earlier sessions of the same relay. */
+  void begin(String instance, Set<String> abandoned) {
+    renewedNanos = nanoTime.getAsLong();
+    SharedState.update(
+        outbox,
+        state -> {
+          state.members.keySet().removeAll(abandoned);
+          SharedState.Member member = new SharedState.Member(instance, timeout.toMillis());
+          member.renewedAt = Instant.now();
+          state.members.put(id, member);
+        });
+  }
+
+  /** Changes the state on the condition that the session has not expired. */
+  synchronized SharedState update(BiConsumer<SharedState, SharedState.Member> change) {
+    SharedState stored =
+        SharedState.update(
+            outbox,
+            state -> {
+              SharedState.Member own = state.members.get(id);
+              if (own == null) {
+                hasExpired = true;
+                throw expired();
+              }
+              state
+                  .members
+                  .entrySet()
+                  .removeIf(
+                      other ->
+                          !other.getKey().equals(id) && isSilent(other.getKey(), other.getValue()));
+              others.keySet().retainAll(state.members.keySet());
+              change.accept(state, own);
+            });
+    List<String> balanced =
+        stored.members.entrySet().stream()
+            .filter(member -> member.getValue().isBalanced)
+            .map(Map.Entry::getKey)
+            .toList();
+    if (balanced.contains(id)) {
+      share = new StoreSession.Share(balanced.indexOf(id), balanced.size());
+    }
+    return stored;
+  }
+
+  /** The swap fails if it has renewed since this state was read. */
+  private boolean isSilent(String session, SharedState.Member member) {
+    long now = nanoTime.getAsLong();
+    Sighting first =
+        others.merge(
+            session,
+            new Sighting(member.renewals, now),
+            (old, latest) -> old.renewals == latest.renewals ? old : latest);
+    return now - first.sinceNanos >= TimeUnit.MILLISECONDS.toNanos(member.timeoutMillis);
+  }
+
+  synchronized void renew(String feedProblem) {
+    long start = nanoTime.getAsLong();
+    update(
+        (state, own) -> {
+          own.renewals++;
+          own.renewedAt = Instant.now();
+          own.feedProblem = feedProblem;
+        });
+    renewedNanos = start;
+  }
+
+  /**
+   * Proves that the session still owns its buckets. It makes a request only if renewals are
+   * overdue.
+   */
+  void confirm(String feedProblem) {
+    if (hasExpired || nanoTime.getAsLong() - renewedNanos >= timeout.toNanos()) {
+      renew(feedProblem);
+    }
+  }
+
+  /** As of the last renewal, which spares a read each second. */
+  StoreSession.Share share() {
+    if (!isBalanced) {
+      update((state, own) -> own.isBalanced = true);
+      isBalanced = true;
+    }
+    return share;
+  }
+
+  /** Takes those of the buckets that have no owner, and returns those of them that it has. */
+  Set<Integer> acquire(Set<Integer> wanted) {
+    SharedState stored =
+        update(
+            (state, own) -> {
+              Set<Integer> free = new HashSet<>(wanted);
+              state.members.values().forEach(member -> free.removeAll(member.buckets));
+              own.buckets.addAll(free);
+            });
+    Set<Integer> owned = new HashSet<>(requireNonNull(stored.members.get(id)).buckets);
+    owned.retainAll(wanted);
+    return owned;
+  }
+
+  void release(Set<Integer> buckets) {
+    update((state, own) -> own.buckets.removeAll(buckets));
+  }
+
+  void end() {
+    SharedState.update(outbox, state -> state.members.remove(id));
+  }
+
+  boolean hasExpired() {
+    return hasExpired;
+  }
+
+  static Failure.Known expired() {
+    return new Failure.Known(
+        Failure.OTHER,
+        "The relay's lease has expired, so others may have taken its buckets. [Hint: if this repeats, look for long pauses, or raise session.timeout.ms]");
+  }
+}

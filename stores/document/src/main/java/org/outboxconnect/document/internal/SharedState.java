@@ -1,0 +1,158 @@
+package org.outboxconnect.document.internal;
+
+import java.time.Instant;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+
+/**
+ * What the relays and operators of an outbox share. It is one record that changes only by
+ * compare-and-swap, together with any parked entries, so each change depends on all that it has
+ * read. An instance is a copy for one thread.
+ */
+final class SharedState {
+
+  /** In one swap. DynamoDB allows 100 actions. */
+  static final int MAX_ENTRY_CHANGES = 50;
+
+  private static final long FORMAT = 1;
+  private static final int MAX_ATTEMPTS = 30;
+  private static final int MAX_TEXT = 1_000;
+
+  /** A relay's session. It owns its buckets for as long as it is listed. */
+  static final class Member {
+    final String instance;
+    final long timeoutMillis;
+    final Set<Integer> buckets = new TreeSet<>();
+    boolean isBalanced;
+    long renewals;
+
+    /** By the relay's clock, for the status only. */
+    Instant renewedAt = Instant.EPOCH;
+
+    /** Empty unless its change feed has failed. */
+    String feedProblem = "";
+
+    Member(String instance, long timeoutMillis) {
+      this.instance = instance;
+      this.timeoutMillis = timeoutMillis;
+    }
+  }
+
+  /** By session ID. */
+  final NavigableMap<String, Member> members = new TreeMap<>();
+
+  /** Changes with every parked entry, so that relays need not read the entries otherwise. */
+  long entriesVersion;
+
+  long publishErrors;
+  String lastError = "";
+  Instant lastErrorAt = Instant.EPOCH;
+  String hostMessage = "";
+  private final long version;
+  private final Map<String, String> changedEntries = new HashMap<>();
+
+  private SharedState(EventCollection.Versioned stored) {
+    version = stored.version();
+    Iterator<Line> lines = stored.text().lines().map(Line::new).iterator();
+    if (!lines.hasNext()) {
+      return;
+    }
+    Line first = lines.next();
+    if (first.number() != FORMAT) {
+      throw new Failure.Known(
+          Failure.MISSING,
+          "A newer version has written the outbox's state. [Hint: upgrade this program]");
+    }
+    entriesVersion = first.number();
+    publishErrors = first.number();
+    lastError = first.text();
+    lastErrorAt = first.time();
+    hostMessage = first.text();
+    lines.forEachRemaining(this::addMember);
+  }
+
+  private void addMember(Line line) {
+    String session = line.text();
+    Member member = new Member(line.text(), line.number());
+    BitSet.valueOf(new long[] {line.number()}).stream().forEach(member.buckets::add);
+    member.isBalanced = Boolean.parseBoolean(line.text());
+    member.renewals = line.number();
+    member.renewedAt = line.time();
+    member.feedProblem = line.text();
+    members.put(session, member);
+  }
+
+  private String encode() {
+    StringJoiner lines = new StringJoiner("\n");
+    lines.add(
+        Line.of(
+            FORMAT, entriesVersion, publishErrors, shortened(lastError), lastErrorAt, hostMessage));
+    members.forEach(
+        (session, member) ->
+            lines.add(
+                Line.of(
+                    session,
+                    member.instance,
+                    member.timeoutMillis,
+                    member.buckets.stream().mapToLong(bucket -> 1L << bucket).sum(),
+                    member.isBalanced,
+                    member.renewals,
+                    member.renewedAt,
+                    shortened(member.feedProblem))));
+    return lines.toString();
+  }
+
+  private static String shortened(String text) {
+    return text.substring(0, Math.min(text.length(), MAX_TEXT));
+  }
+
+  static SharedState read(EventCollection outbox) {
+    return new SharedState(
+        outbox
+            .state()
+            .orElseThrow(() -> new Failure.Known(Failure.MISSING, "The outbox is not installed")));
+  }
+
+  /**
+   * Applies a change to the current state, again after each conflict, and returns what is stored.
+   */
+  static SharedState update(EventCollection outbox, Consumer<SharedState> change) {
+    for (int attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
+      SharedState state = read(outbox);
+      String before = state.encode();
+      change.accept(state);
+      String after = state.encode();
+      if (after.equals(before)
+          || outbox.swap(
+              new EventCollection.Versioned(state.version + 1, after), state.changedEntries)) {
+        return state;
+      }
+      LockSupport.parkNanos(
+          TimeUnit.MILLISECONDS.toNanos(ThreadLocalRandom.current().nextInt(10 * attempt)));
+    }
+    throw new Failure.Known(
+        Failure.OTHER,
+        "The outbox's state keeps changing. [Hint: run fewer relays for this outbox]");
+  }
+
+  void put(ParkedEntry entry) {
+    changedEntries.put(Item.nameOf(entry.key()), entry.encode());
+    entriesVersion++;
+  }
+
+  void removeEntry(String key) {
+    changedEntries.put(Item.nameOf(key), "");
+    entriesVersion++;
+  }
+}

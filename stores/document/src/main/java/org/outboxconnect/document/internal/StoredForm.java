@@ -1,0 +1,143 @@
+package org.outboxconnect.document.internal;
+
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import java.util.zip.CRC32;
+import org.outboxconnect.client.Inbox;
+import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.relay.store.Event;
+import org.outboxconnect.relay.store.StoreSession;
+
+/**
+ * The names and values that writers, relays and tools agree on. See docs/guides/document-stores.md.
+ */
+public final class StoredForm {
+
+  public static final String ID = "id";
+  public static final String AGGREGATE_TYPE = "aggregate_type";
+  public static final String AGGREGATE_ID = "aggregate_id";
+  public static final String SEQUENCE = "sequence";
+  public static final String EVENT_TYPE = "event_type";
+  public static final String PAYLOAD = "payload";
+  public static final String HEADERS = "headers";
+  public static final String SIZE = "size";
+  public static final String CREATED_AT = "created_at";
+
+  /** The bucket. Only unpublished events have it, which keeps their index small. */
+  public static final String PENDING = "pending";
+
+  public static final String PUBLISHED_AT = "published_at";
+  public static final String EXPIRES_AT = "expires_at";
+  public static final String REPLAY = "replay";
+
+  /** Of a counter: the highest sequence number of its aggregate. */
+  public static final String LAST = "last";
+
+  /** The fields of an event without its content and its ID. */
+  public static final List<String> SUMMARY =
+      List.of(
+          AGGREGATE_TYPE,
+          AGGREGATE_ID,
+          SEQUENCE,
+          EVENT_TYPE,
+          SIZE,
+          CREATED_AT,
+          PENDING,
+          PUBLISHED_AT,
+          REPLAY);
+
+  public static final String INBOX = "inbox";
+  public static final String COUNTERS_SUFFIX = "_counters";
+  public static final String STATE_SUFFIX = "_state";
+
+  /**
+   * The key of the record that {@link SharedState} is stored in, and that marks an installation.
+   */
+  public static final String STATE_KEY = "state";
+
+  public static final Set<Integer> ALL_BUCKETS =
+      IntStream.range(0, StoreSession.BUCKETS).boxed().collect(Collectors.toUnmodifiableSet());
+
+  private StoredForm() {}
+
+  /** The CRC-32 of the ID in UTF-8, modulo the number of buckets. */
+  public static int bucketOf(String aggregateId) {
+    CRC32 checksum = new CRC32();
+    checksum.update(aggregateId.getBytes(StandardCharsets.UTF_8));
+    return (int) (checksum.getValue() % StoreSession.BUCKETS);
+  }
+
+  /** The events by {@link Event#aggregate}, each list in the given order. */
+  public static Map<String, List<OutboxWriter.Row>> byAggregate(List<OutboxWriter.Row> rows) {
+    return rows.stream()
+        .collect(
+            Collectors.groupingBy(
+                row -> row.aggregateType() + " " + row.aggregateId(),
+                TreeMap::new,
+                Collectors.toList()));
+  }
+
+  /** The fields of a new event, except its ID and its time. */
+  public static Map<String, Object> fieldsOf(OutboxWriter.Row row, long sequence) {
+    Map<String, Object> fields = new LinkedHashMap<>();
+    fields.put(AGGREGATE_TYPE, row.aggregateType());
+    fields.put(AGGREGATE_ID, row.aggregateId());
+    fields.put(SEQUENCE, sequence);
+    fields.put(EVENT_TYPE, row.eventType());
+    fields.put(PAYLOAD, row.payload());
+    fields.put(HEADERS, row.headers());
+    fields.put(SIZE, row.payload().length() + row.headers().length());
+    fields.put(PENDING, bucketOf(row.aggregateId()));
+    return fields;
+  }
+
+  /**
+   * Returns the name of an outbox without SQL's quotes.
+   *
+   * @throws IllegalArgumentException if it is invalid or reserved
+   */
+  public static String requireName(String given) {
+    String name = given.replaceFirst("^\"(.*)\"$", "$1");
+    if (!name.matches("[A-Za-z][\\w-]{2,99}")
+        || name.equals(INBOX)
+        || name.endsWith(COUNTERS_SUFFIX)
+        || name.endsWith(STATE_SUFFIX)) {
+      throw new IllegalArgumentException(
+          "The outbox name is invalid. [Hint: use 3 to 100 letters, digits, _ and -, beginning with a letter; inbox and the endings _counters and _state are reserved]");
+    }
+    return name;
+  }
+
+  /** The outboxes among the names of collections. */
+  public static List<String> outboxesAmong(Stream<String> collections) {
+    return collections
+        .filter(name -> name.matches("[A-Za-z][\\w-]{2,99}" + STATE_SUFFIX))
+        .map(name -> name.substring(0, name.length() - STATE_SUFFIX.length()))
+        .sorted()
+        .toList();
+  }
+
+  /**
+   * The start of the inbox keys of a consumer.
+   *
+   * @throws IllegalArgumentException if the name or the retention is invalid
+   */
+  public static String inboxPrefix(String consumer, Duration retention) {
+    Inbox.forConsumer(consumer);
+    if (retention.compareTo(Duration.ofHours(1)) < 0 || retention.toDays() > 36_500) {
+      throw new IllegalArgumentException(
+          "The inbox's retention is %s, expected an hour to 100 years. [Hint: choose more than the topics' retention.ms]"
+              .formatted(retention));
+    }
+    return URLEncoder.encode(consumer, StandardCharsets.UTF_8) + ":";
+  }
+}

@@ -1,0 +1,82 @@
+package org.outboxconnect.dynamodb;
+
+import static java.util.Objects.requireNonNull;
+import static org.outboxconnect.dynamodb.internal.Attributes.number;
+import static software.amazon.awssdk.services.dynamodb.model.AttributeValue.fromS;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.outboxconnect.client.InboxOutcome;
+import org.outboxconnect.document.internal.StoredForm;
+import org.outboxconnect.dynamodb.internal.Attributes;
+import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
+import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
+import software.amazon.awssdk.services.dynamodb.model.TransactWriteItemsRequest;
+import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
+
+/** Remembers in the handler's transaction which events a consumer has applied. Thread-safe. */
+public final class DynamoDbInbox {
+
+  private final String table;
+  private final String prefix;
+  private final Duration retention;
+
+  private DynamoDbInbox(String table, String consumer, Duration retention) {
+    this.table = table;
+    this.prefix = StoredForm.inboxPrefix(consumer, retention);
+    this.retention = retention;
+  }
+
+  /**
+   * For one consumer, and a table such as {@code shop.inbox}.
+   *
+   * @param retention how long an ID is remembered; longer than Kafka can redeliver its event
+   */
+  public static DynamoDbInbox of(String table, String consumer, Duration retention) {
+    return new DynamoDbInbox(table, consumer, retention);
+  }
+
+  /**
+   * Runs the handler's transaction, unless the event has been applied before.
+   *
+   * @param send runs the request: {@code client::transactWriteItems}, or {@link
+   *     DynamoDbOutbox#write} to publish events too
+   * @throws TransactionCanceledException if it is cancelled for another cause, such as a condition
+   *     of the handler. Its first reasons are those of the handler's actions
+   */
+  public InboxOutcome apply(
+      UUID id, TransactWriteItemsRequest request, Consumer<TransactWriteItemsRequest> send) {
+    List<TransactWriteItem> actions = new ArrayList<>(request.transactItems());
+    int own = actions.size();
+    Map<String, AttributeValue> item =
+        Map.of(
+            StoredForm.ID,
+            fromS(prefix + requireNonNull(id, "id")),
+            StoredForm.EXPIRES_AT,
+            number(Instant.now().plus(retention).getEpochSecond()));
+    actions.add(
+        TransactWriteItem.builder()
+            .put(
+                put ->
+                    put.tableName(table).item(item).conditionExpression("attribute_not_exists(id)"))
+            .build());
+    TransactionLimits.require(actions);
+    try {
+      send.accept(request.toBuilder().transactItems(actions).build());
+      return InboxOutcome.FIRST_TIME;
+    } catch (TransactionCanceledException e) {
+      // For a duplicate, the handler's conditions may fail too, because its first run has had its
+      // effect.
+      if (e.cancellationReasons().size() > own
+          && Attributes.CONDITION_FAILED.equals(e.cancellationReasons().get(own).code())) {
+        return InboxOutcome.DUPLICATE;
+      }
+      throw e;
+    }
+  }
+}

@@ -1,0 +1,220 @@
+package org.outboxconnect.dynamodb;
+
+import static org.outboxconnect.dynamodb.internal.Attributes.number;
+import static software.amazon.awssdk.services.dynamodb.model.AttributeValue.fromS;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.document.internal.StoredForm;
+import org.outboxconnect.dynamodb.internal.Attributes;
+import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
+import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
+import software.amazon.awssdk.services.dynamodb.model.CancellationReason;
+import software.amazon.awssdk.services.dynamodb.model.GetItemResponse;
+import software.amazon.awssdk.services.dynamodb.model.Put;
+import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
+import software.amazon.awssdk.services.dynamodb.model.TransactWriteItemsRequest;
+import software.amazon.awssdk.services.dynamodb.model.TransactWriteItemsResponse;
+import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
+
+/**
+ * Adds events to the caller's {@code TransactWriteItems}: they are published if, and only if, it
+ * succeeds. Thread-safe.
+ *
+ * <p>It adds one action for each event, and one for the counter of each aggregate. Of two
+ * transactions that append to the same aggregate, one is cancelled.
+ */
+public final class DynamoDbOutbox {
+
+  /** Leaves room for the key and 64 KiB of headers in an item of 400 KiB. */
+  private static final int MAX_STORED_BYTES = 340_000;
+
+  private static final int MAX_KEY_BYTES = 2_048;
+  private static final int MAX_ATTEMPTS = 12;
+
+  private final DynamoDbClient client;
+  private final String table;
+  private final OutboxWriter rules;
+
+  private DynamoDbOutbox(DynamoDbClient client, String table, OutboxWriter rules) {
+    this.client = client;
+    this.table = table;
+    this.rules = rules;
+  }
+
+  /** For a table such as {@code shop.outbox}, with the default settings. */
+  public static DynamoDbOutbox of(DynamoDbClient client, String table) {
+    return of(client, table, OutboxWriter.builder().build());
+  }
+
+  /**
+   * The same with other settings.
+   *
+   * @param rules supplies the payload limit, payload store, topic pattern and trace context. Its
+   *     table, mode and locking do not apply
+   */
+  public static DynamoDbOutbox of(DynamoDbClient client, String table, OutboxWriter rules) {
+    return new DynamoDbOutbox(client, table, rules);
+  }
+
+  /**
+   * Runs the caller's transaction with these events. If another writer of one of their aggregates
+   * was faster, it tries again up to 11 times.
+   *
+   * @param request without a client request token, because each attempt has other items
+   * @throws TransactionCanceledException for any other cause. Its first reasons are those of the
+   *     caller's actions
+   */
+  public TransactWriteItemsResponse write(
+      TransactWriteItemsRequest request, List<OutboxEvent> events) {
+    if (request.clientRequestToken() != null) {
+      throw new IllegalArgumentException(
+          "Cannot write events with a client request token, because a retry changes the items. [Hint: omit it, or call append and keep the request that it returns]");
+    }
+    List<OutboxWriter.Row> rows = rules.rows(events, MAX_STORED_BYTES);
+    for (int attempt = 1; ; attempt++) {
+      TransactWriteItemsRequest whole = withRows(request, rows);
+      try {
+        return client.transactWriteItems(whole);
+      } catch (TransactionCanceledException e) {
+        if (attempt == MAX_ATTEMPTS || !isConflict(whole, e)) {
+          throw e;
+        }
+        LockSupport.parkNanos(
+            TimeUnit.MILLISECONDS.toNanos(
+                ThreadLocalRandom.current().nextInt(Math.min(1_000, 5 << attempt))));
+      }
+    }
+  }
+
+  /**
+   * Reads the counters, and returns the caller's request with the events after its own actions.
+   * <b>Send the request that it returns.</b>
+   *
+   * @throws IllegalArgumentException if the transaction would exceed DynamoDB's limits
+   * @throws org.outboxconnect.client.InvalidEventException if an event cannot be delivered
+   */
+  public TransactWriteItemsRequest append(
+      TransactWriteItemsRequest request, List<OutboxEvent> events) {
+    return withRows(request, rules.rows(events, MAX_STORED_BYTES));
+  }
+
+  /**
+   * Whether only concurrent writers cancelled a request from {@link #append}. If so, append to the
+   * original request again.
+   */
+  public boolean isConflict(TransactWriteItemsRequest sent, TransactionCanceledException failure) {
+    List<CancellationReason> reasons = failure.cancellationReasons();
+    List<Integer> failed =
+        IntStream.range(0, reasons.size())
+            .filter(index -> Attributes.hasFailed(reasons.get(index)))
+            .boxed()
+            .toList();
+    return !failed.isEmpty()
+        && failed.stream()
+            .allMatch(
+                index -> {
+                  String code = reasons.get(index).code();
+                  Put put = sent.transactItems().get(index).put();
+                  boolean isOurs = put != null && put.tableName().equals(table);
+                  return code.equals(Attributes.CONFLICT)
+                      || (isOurs && code.equals(Attributes.CONDITION_FAILED));
+                });
+  }
+
+  private TransactWriteItemsRequest withRows(
+      TransactWriteItemsRequest request, List<OutboxWriter.Row> rows) {
+    List<TransactWriteItem> actions = new ArrayList<>(request.transactItems());
+    TransactionLimits.requireCount(actions.size() + rows.size());
+    AttributeValue now = number(Instant.now().toEpochMilli());
+    StoredForm.byAggregate(rows)
+        .forEach(
+            (aggregate, events) -> {
+              long sequence = reserve(actions, aggregate, events.size());
+              for (OutboxWriter.Row row : events) {
+                Map<String, AttributeValue> item =
+                    new HashMap<>(Attributes.key(aggregate, ++sequence));
+                StoredForm.fieldsOf(row, sequence)
+                    .forEach(
+                        (name, value) ->
+                            item.put(
+                                name,
+                                value instanceof Number whole
+                                    ? number(whole.longValue())
+                                    : fromS(value.toString())));
+                item.keySet()
+                    .removeAll(
+                        List.of(
+                            StoredForm.AGGREGATE_TYPE,
+                            StoredForm.AGGREGATE_ID)); // the key has them
+                item.putAll(Map.of(StoredForm.ID, fromS(row.id()), StoredForm.CREATED_AT, now));
+                actions.add(
+                    action(
+                        Put.builder()
+                            .tableName(table)
+                            .item(item)
+                            .conditionExpression("attribute_not_exists(id)")
+                            .build()));
+              }
+            });
+    TransactionLimits.require(actions);
+    return request.toBuilder().transactItems(actions).build();
+  }
+
+  /**
+   * Adds the counter's action, or extends that of an earlier call. Returns the last number in use.
+   */
+  private long reserve(List<TransactWriteItem> actions, String aggregate, int count) {
+    if (aggregate.getBytes(StandardCharsets.UTF_8).length > MAX_KEY_BYTES) {
+      throw new IllegalArgumentException(
+          "An event's aggregate type and ID exceed the 2,048 bytes of a DynamoDB key. [Hint: use a shorter ID, such as a hash]");
+    }
+    Map<String, AttributeValue> key = Attributes.key(aggregate, Attributes.COUNTER);
+    for (int index = 0; index < actions.size(); index++) {
+      Put put = actions.get(index).put();
+      if (put != null
+          && put.tableName().equals(table)
+          && put.item().entrySet().containsAll(key.entrySet())) {
+        long last = Attributes.whole(put.item(), StoredForm.LAST);
+        actions.set(index, action(put.toBuilder().item(counter(key, last + count)).build()));
+        return last;
+      }
+    }
+    GetItemResponse stored =
+        client.getItem(get -> get.tableName(table).key(key).consistentRead(true));
+    long last = stored.item().isEmpty() ? 0 : Attributes.whole(stored.item(), StoredForm.LAST);
+    Put.Builder put =
+        Put.builder()
+            .tableName(table)
+            .item(counter(key, last + count))
+            .expressionAttributeNames(Map.of("#last", StoredForm.LAST));
+    actions.add(
+        action(
+            (stored.item().isEmpty()
+                    ? put.conditionExpression("attribute_not_exists(#last)")
+                    : put.conditionExpression("#last = :last")
+                        .expressionAttributeValues(Map.of(":last", number(last))))
+                .build()));
+    return last;
+  }
+
+  private static Map<String, AttributeValue> counter(Map<String, AttributeValue> key, long last) {
+    Map<String, AttributeValue> item = new HashMap<>(key);
+    item.put(StoredForm.LAST, number(last));
+    return item;
+  }
+
+  private static TransactWriteItem action(Put put) {
+    return TransactWriteItem.builder().put(put).build();
+  }
+}

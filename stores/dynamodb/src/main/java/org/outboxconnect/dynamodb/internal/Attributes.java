@@ -1,0 +1,114 @@
+package org.outboxconnect.dynamodb.internal;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+import static software.amazon.awssdk.services.dynamodb.model.AttributeValue.fromS;
+
+import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.Map;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.document.internal.Item;
+import org.outboxconnect.document.internal.StoredForm;
+import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
+import software.amazon.awssdk.services.dynamodb.model.CancellationReason;
+
+/**
+ * Converts between items and their attributes. An event's key is its aggregate, as {@code type id},
+ * and its sequence number.
+ */
+public final class Attributes {
+
+  public static final String AGGREGATE = "aggregate";
+
+  /** The sequence number of an aggregate's counter. */
+  public static final long COUNTER = 0;
+
+  public static final String CONDITION_FAILED = "ConditionalCheckFailed";
+  public static final String CONFLICT = "TransactionConflict";
+
+  private Attributes() {}
+
+  /** A whole number. */
+  public static AttributeValue number(long value) {
+    return AttributeValue.fromN(Long.toString(value));
+  }
+
+  /** An attribute that is known to be a number. */
+  public static long whole(Map<String, AttributeValue> item, String name) {
+    return new BigDecimal(requireNonNull(item.get(name), name).n()).longValue();
+  }
+
+  /** The key of an event or counter. */
+  public static Map<String, AttributeValue> key(String aggregate, long sequence) {
+    return Map.of(AGGREGATE, fromS(aggregate), StoredForm.SEQUENCE, number(sequence));
+  }
+
+  /** From {@link Item#key}. */
+  static Map<String, AttributeValue> key(String text) {
+    String[] parts = text.split(" ", 2);
+    return Map.of(AGGREGATE, fromS(parts[1]), StoredForm.SEQUENCE, AttributeValue.fromN(parts[0]));
+  }
+
+  static String aggregateOf(Item item) {
+    return item.key().split(" ", 2)[1];
+  }
+
+  /** Whether this action is a cause of the cancellation. */
+  public static boolean hasFailed(CancellationReason reason) {
+    return reason.code() != null && !reason.code().equals("None");
+  }
+
+  /** The bytes of the names, strings and binary values at the top level. */
+  public static long textBytes(Map<String, AttributeValue> item) {
+    return item.entrySet().stream()
+        .mapToLong(
+            each ->
+                (each.getKey() + requireNonNullElse(each.getValue().s(), ""))
+                        .getBytes(StandardCharsets.UTF_8)
+                        .length
+                    + (long)
+                        (each.getValue().b() == null
+                            ? 0
+                            : each.getValue().b().asByteBuffer().remaining()))
+        .sum();
+  }
+
+  static Item item(Map<String, AttributeValue> attributes) {
+    String aggregate = requireNonNull(attributes.get(AGGREGATE)).s();
+    String[] parts = aggregate.split(" ", 2);
+    return Item.of(
+        requireNonNull(attributes.get(StoredForm.SEQUENCE)).n() + " " + aggregate,
+        name ->
+            switch (name) {
+              case StoredForm.AGGREGATE_TYPE -> parts[0];
+              case StoredForm.AGGREGATE_ID -> parts.length == 2 ? parts[1] : null;
+              default -> valueOf(name, attributes.get(name));
+            });
+  }
+
+  private static @Nullable Object valueOf(String name, @Nullable AttributeValue value) {
+    if (value == null || value.type() == AttributeValue.Type.NUL) {
+      return null;
+    } else if (value.n() == null) {
+      return requireNonNullElse(value.s(), value);
+    }
+    BigDecimal number = new BigDecimal(value.n());
+    return name.equals(StoredForm.CREATED_AT) || name.equals(StoredForm.PUBLISHED_AT)
+        ? Instant.ofEpochMilli(number.longValue())
+        : number;
+  }
+
+  /** Placeholders for the {@code #name}s of expressions, because many names are reserved words. */
+  static Map<String, String> names(String expressions) {
+    return Pattern.compile("#(\\w+)")
+        .matcher(expressions)
+        .results()
+        .collect(
+            Collectors.toMap(MatchResult::group, name -> name.group(1), (first, same) -> first));
+  }
+}

@@ -1,0 +1,47 @@
+package org.outboxconnect.dynamodb.internal;
+
+import java.util.List;
+import java.util.function.Supplier;
+import org.outboxconnect.document.internal.Database;
+import org.outboxconnect.document.internal.Definition;
+import org.outboxconnect.document.internal.EventCollection;
+import org.outboxconnect.document.internal.StoredForm;
+import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
+import software.amazon.awssdk.services.dynamodb.streams.DynamoDbStreamsClient;
+
+/**
+ * The tables whose names have one prefix. It owns its client.
+ *
+ * @param streams creates a client that its caller closes
+ */
+record DynamoDbStore(DynamoDbClient client, Supplier<DynamoDbStreamsClient> streams, String prefix)
+    implements Database {
+
+  @Override
+  public List<String> outboxCandidates() {
+    return StoredForm.outboxesAmong(
+        client.listTablesPaginator().tableNames().stream()
+            .filter(table -> table.startsWith(prefix))
+            .map(table -> table.substring(prefix.length())));
+  }
+
+  @Override
+  public EventCollection outbox(String name) {
+    return new DynamoDbEvents(client, streams, prefix + name);
+  }
+
+  @Override
+  public Definition inbox() {
+    return new Tables(client, List.of(Tables.inbox(prefix + StoredForm.INBOX)));
+  }
+
+  @Override
+  public boolean isMetered() {
+    return true;
+  }
+
+  @Override
+  public void close() {
+    client.close();
+  }
+}

@@ -1,0 +1,160 @@
+package org.outboxconnect.dynamodb.internal;
+
+import static org.outboxconnect.dynamodb.internal.Attributes.number;
+import static software.amazon.awssdk.services.dynamodb.model.AttributeValue.fromS;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.document.internal.Cursor;
+import org.outboxconnect.document.internal.Item;
+import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
+import software.amazon.awssdk.services.dynamodb.model.TransactGetItem;
+import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
+
+/**
+ * Lists the unpublished events of the aggregates that the index nominates.
+ *
+ * <p>The index lags for each item separately, so it can show an event without its predecessor. Each
+ * aggregate is therefore read consistently, backwards to the last event that Kafka has
+ * acknowledged.
+ */
+final class Pass implements Cursor {
+
+  private static final int MAX_QUERIED = 1_000;
+
+  private final DynamoDbClient client;
+  private final String table;
+  private final Cursor index;
+  private final Predicate<Item> wanted;
+
+  /** The highest sequence number that this pass has listed, by aggregate. */
+  private final Map<String, Long> listed = new ConcurrentHashMap<>();
+
+  Pass(DynamoDbClient client, String table, Cursor index, Predicate<Item> wanted) {
+    this.client = client;
+    this.table = table;
+    this.index = index;
+    this.wanted = wanted;
+  }
+
+  @Override
+  public @Nullable List<Item> nextPage() {
+    List<Item> page = index.nextPage();
+    if (page == null) {
+      return null;
+    }
+    List<List<Item>> aggregates =
+        List.copyOf(
+            page.stream()
+                .filter(wanted)
+                .collect(
+                    Collectors.groupingBy(
+                        Attributes::aggregateOf, LinkedHashMap::new, Collectors.toList()))
+                .values());
+    return Parallel.map(aggregates, this::pendingUpTo).stream().flatMap(List::stream).toList();
+  }
+
+  private List<Item> pendingUpTo(List<Item> nominated) {
+    String aggregate = Attributes.aggregateOf(nominated.get(0));
+    LongSummaryStatistics range =
+        nominated.stream().mapToLong(item -> item.event().position()).summaryStatistics();
+    long floor = listed.getOrDefault(aggregate, Attributes.COUNTER);
+    listed.merge(aggregate, range.getMax(), Math::max);
+    Deque<Item> pending = new ArrayDeque<>();
+    for (long next = range.getMax(); next > floor; ) {
+      List<Item> page =
+          before(
+              aggregate,
+              next,
+              next < range.getMin() ? MAX_QUERIED / 10 : next - range.getMin() + 2);
+      if (page.isEmpty() || page.get(0).event().position() != next) {
+        // A query can see a part of a transaction. A transactional read cannot.
+        Optional<Item> missed = transactionalRead(aggregate, next);
+        if (missed.isEmpty()) {
+          next = page.isEmpty() ? floor : page.get(0).event().position();
+          continue;
+        }
+        page = List.of(missed.get());
+      }
+      for (int i = 0;
+          i < page.size() && next > floor && page.get(i).event().position() == next;
+          i++) {
+        Item item = page.get(i);
+        if (item.isPending()) {
+          pending.push(item);
+        }
+        next = item.isDelivered() && next <= range.getMin() ? floor : next - 1;
+      }
+    }
+    // The engine parks those without a valid sequence number.
+    return Stream.concat(
+            nominated.stream().filter(item -> item.event().position() < 1), pending.stream())
+        .toList();
+  }
+
+  private List<Item> before(String aggregate, long sequence, long limit) {
+    return client
+        .query(
+            query ->
+                query
+                    .tableName(table)
+                    .consistentRead(true)
+                    .scanIndexForward(false)
+                    .limit((int) Math.min(limit, MAX_QUERIED))
+                    .keyConditionExpression(
+                        "#aggregate = :aggregate AND #sequence BETWEEN :first AND :last")
+                    .projectionExpression(DynamoDbEvents.SUMMARY)
+                    .expressionAttributeNames(Attributes.names(DynamoDbEvents.SUMMARY))
+                    .expressionAttributeValues(
+                        Map.of(
+                            ":aggregate",
+                            fromS(aggregate),
+                            ":first",
+                            number(1),
+                            ":last",
+                            number(sequence))))
+        .items()
+        .stream()
+        .map(Attributes::item)
+        .filter(item -> item.event().position() > 0)
+        .toList();
+  }
+
+  /** It conflicts with a transaction that is still being applied. */
+  private Optional<Item> transactionalRead(String aggregate, long sequence) {
+    TransactGetItem read =
+        TransactGetItem.builder()
+            .get(
+                get ->
+                    get.tableName(table)
+                        .key(Attributes.key(aggregate, sequence))
+                        .projectionExpression(DynamoDbEvents.SUMMARY)
+                        .expressionAttributeNames(Attributes.names(DynamoDbEvents.SUMMARY)))
+            .build();
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return client.transactGetItems(request -> request.transactItems(read)).responses().stream()
+            .filter(found -> found != null && !found.item().isEmpty())
+            .map(found -> Attributes.item(found.item()))
+            .findFirst();
+      } catch (TransactionCanceledException e) {
+        if (attempt == 5) {
+          throw e;
+        }
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10L << attempt));
+      }
+    }
+  }
+}

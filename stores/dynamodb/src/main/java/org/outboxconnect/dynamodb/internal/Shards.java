@@ -1,0 +1,121 @@
+package org.outboxconnect.dynamodb.internal;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import software.amazon.awssdk.services.dynamodb.model.DescribeStreamRequest;
+import software.amazon.awssdk.services.dynamodb.model.GetRecordsResponse;
+import software.amazon.awssdk.services.dynamodb.model.OperationType;
+import software.amazon.awssdk.services.dynamodb.model.Shard;
+import software.amazon.awssdk.services.dynamodb.model.ShardIteratorType;
+import software.amazon.awssdk.services.dynamodb.model.StreamDescription;
+import software.amazon.awssdk.services.dynamodb.streams.DynamoDbStreamsClient;
+
+/**
+ * Reads all open shards of a stream, and their children after a split. Only the fact of a new event
+ * matters, not its order.
+ */
+final class Shards {
+
+  private static final long MIN_PAUSE_MILLIS = 250;
+  private static final long MAX_PAUSE_MILLIS = 1_000;
+
+  /** After new events, so that the relay reads again once the index has caught up. */
+  private static final int REPEATED_SIGNALS = 2;
+
+  private static final int ROUNDS_PER_LISTING = 30;
+
+  private final DynamoDbStreamsClient client;
+  private final String stream;
+  private final Set<String> known = new HashSet<>();
+  private final Map<String, String> iterators = new HashMap<>();
+
+  /** Shards that have ended. Their children can be listed a little later. */
+  private final Set<String> childless = new HashSet<>();
+
+  private int rounds;
+
+  Shards(DynamoDbStreamsClient client, String stream) {
+    this.client = client;
+    this.stream = stream;
+  }
+
+  void follow(Runnable signal) throws InterruptedException {
+    for (int quiet = 0; ; quiet = Math.min(quiet + 1, REPEATED_SIGNALS + 1)) {
+      if (poll()) {
+        quiet = 0;
+      }
+      if (quiet <= REPEATED_SIGNALS) {
+        signal.run();
+      }
+      TimeUnit.MILLISECONDS.sleep(Math.min(MAX_PAUSE_MILLIS, MIN_PAUSE_MILLIS << quiet));
+    }
+  }
+
+  /** Returns whether events may have arrived. */
+  boolean poll() {
+    boolean hasNews =
+        (rounds++ % ROUNDS_PER_LISTING == 0 || !childless.isEmpty()) && openNewShards();
+    for (Map.Entry<String, String> shard : Map.copyOf(iterators).entrySet()) {
+      GetRecordsResponse response =
+          client.getRecords(request -> request.shardIterator(shard.getValue()));
+      hasNews |=
+          response.records().stream()
+              .anyMatch(change -> change.eventName() == OperationType.INSERT);
+      if (iterators.compute(shard.getKey(), (same, former) -> response.nextShardIterator())
+          == null) {
+        childless.add(shard.getKey());
+      }
+    }
+    return hasNews;
+  }
+
+  /** They start at their end. The signal covers what came before. */
+  private boolean openNewShards() {
+    List<Shard> shards = new ArrayList<>();
+    String last = null;
+    do {
+      StreamDescription page =
+          client
+              .describeStream(
+                  DescribeStreamRequest.builder()
+                      .streamArn(stream)
+                      .exclusiveStartShardId(last)
+                      .build())
+              .streamDescription();
+      if (page.streamStatusAsString().startsWith("DISABL")) {
+        throw new IllegalStateException("The stream is disabled");
+      }
+      shards.addAll(page.shards());
+      last = page.lastEvaluatedShardId();
+    } while (last != null);
+    Set<String> ids = shards.stream().map(Shard::shardId).collect(Collectors.toSet());
+    known.retainAll(ids);
+    childless.retainAll(ids);
+    boolean isChanged = false;
+    for (Shard shard : shards) {
+      childless.remove(shard.parentShardId());
+      if (known.add(shard.shardId())) {
+        isChanged = true;
+        if (shard.sequenceNumberRange().endingSequenceNumber() == null) {
+          iterators.put(
+              shard.shardId(),
+              client
+                  .getShardIterator(
+                      request ->
+                          request
+                              .streamArn(stream)
+                              .shardId(shard.shardId())
+                              .shardIteratorType(ShardIteratorType.LATEST))
+                  .shardIterator());
+        }
+      }
+    }
+    return isChanged;
+  }
+}

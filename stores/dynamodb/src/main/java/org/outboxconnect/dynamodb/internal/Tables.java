@@ -1,0 +1,247 @@
+package org.outboxconnect.dynamodb.internal;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.outboxconnect.document.internal.Definition;
+import org.outboxconnect.document.internal.Failure;
+import org.outboxconnect.document.internal.StoredForm;
+import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
+import software.amazon.awssdk.services.dynamodb.model.AttributeDefinition;
+import software.amazon.awssdk.services.dynamodb.model.BillingMode;
+import software.amazon.awssdk.services.dynamodb.model.CreateTableRequest;
+import software.amazon.awssdk.services.dynamodb.model.GlobalSecondaryIndex;
+import software.amazon.awssdk.services.dynamodb.model.KeySchemaElement;
+import software.amazon.awssdk.services.dynamodb.model.KeyType;
+import software.amazon.awssdk.services.dynamodb.model.ProjectionType;
+import software.amazon.awssdk.services.dynamodb.model.ResourceNotFoundException;
+import software.amazon.awssdk.services.dynamodb.model.ScalarAttributeType;
+import software.amazon.awssdk.services.dynamodb.model.StreamSpecification;
+import software.amazon.awssdk.services.dynamodb.model.StreamViewType;
+import software.amazon.awssdk.services.dynamodb.model.TableDescription;
+import software.amazon.awssdk.services.dynamodb.model.TimeToLiveDescription;
+import software.amazon.awssdk.services.dynamodb.waiters.DynamoDbWaiter;
+
+/** The on-demand tables of an outbox or inbox. The items of the first one expire. */
+class Tables implements Definition {
+
+  static final String PENDING_INDEX = "pending";
+  static final String KIND = "kind";
+  static final String NAME = "name";
+
+  private static final StreamSpecification STREAM =
+      StreamSpecification.builder()
+          .streamEnabled(true)
+          .streamViewType(StreamViewType.KEYS_ONLY)
+          .build();
+
+  private static final String OUTBOX_PRIVILEGES =
+      """
+      # Writers need GetItem and PutItem on %1$s.
+      # Relays need Query, GetItem, BatchGetItem, UpdateItem and DescribeTable on %1$s; Scan on its index; DescribeStream,
+      # GetShardIterator and GetRecords on its stream; and GetItem, Query, PutItem and DeleteItem on %1$s_state.
+      # outboxctl and the monitor also need ListTables, DescribeTable and DescribeTimeToLive, and outboxctl Scan on %1$s.
+      """;
+
+  final DynamoDbClient client;
+  private final List<CreateTableRequest> tables;
+  private final String first;
+
+  Tables(DynamoDbClient client, List<CreateTableRequest> tables) {
+    this.client = client;
+    this.tables = tables;
+    this.first = tables.get(0).tableName();
+  }
+
+  static CreateTableRequest inbox(String name) {
+    return table(name, List.of(text(StoredForm.ID)), StoredForm.ID).build();
+  }
+
+  /** The state has a table of its own, so that leases do not appear in the stream. */
+  static List<CreateTableRequest> outbox(String name) {
+    GlobalSecondaryIndex pending =
+        GlobalSecondaryIndex.builder()
+            .indexName(PENDING_INDEX)
+            .keySchema(key(StoredForm.PENDING, StoredForm.CREATED_AT))
+            .projection(
+                projection ->
+                    projection
+                        .projectionType(ProjectionType.INCLUDE)
+                        .nonKeyAttributes(StoredForm.ID, StoredForm.REPLAY))
+            .build();
+    return List.of(
+        table(
+                name,
+                List.of(
+                    text(Attributes.AGGREGATE),
+                    number(StoredForm.SEQUENCE),
+                    number(StoredForm.PENDING),
+                    number(StoredForm.CREATED_AT)),
+                Attributes.AGGREGATE,
+                StoredForm.SEQUENCE)
+            .globalSecondaryIndexes(pending)
+            .streamSpecification(STREAM)
+            .build(),
+        table(name + StoredForm.STATE_SUFFIX, List.of(text(KIND), text(NAME)), KIND, NAME).build());
+  }
+
+  private static CreateTableRequest.Builder table(
+      String name, List<AttributeDefinition> attributes, String... key) {
+    return CreateTableRequest.builder()
+        .tableName(name)
+        .billingMode(BillingMode.PAY_PER_REQUEST)
+        .attributeDefinitions(attributes)
+        .keySchema(key(key));
+  }
+
+  private static List<KeySchemaElement> key(String... names) {
+    return IntStream.range(0, names.length)
+        .mapToObj(
+            i ->
+                KeySchemaElement.builder()
+                    .attributeName(names[i])
+                    .keyType(i == 0 ? KeyType.HASH : KeyType.RANGE)
+                    .build())
+        .toList();
+  }
+
+  private static AttributeDefinition text(String name) {
+    return AttributeDefinition.builder()
+        .attributeName(name)
+        .attributeType(ScalarAttributeType.S)
+        .build();
+  }
+
+  private static AttributeDefinition number(String name) {
+    return AttributeDefinition.builder()
+        .attributeName(name)
+        .attributeType(ScalarAttributeType.N)
+        .build();
+  }
+
+  final Optional<TableDescription> describe(String table) {
+    try {
+      return Optional.of(client.describeTable(request -> request.tableName(table)).table());
+    } catch (ResourceNotFoundException e) {
+      return Optional.empty();
+    }
+  }
+
+  private static boolean matches(TableDescription actual, CreateTableRequest wanted) {
+    return actual.keySchema().equals(wanted.keySchema())
+        && (!wanted.hasGlobalSecondaryIndexes()
+            || actual.globalSecondaryIndexes().stream()
+                .anyMatch(index -> index.indexName().equals(PENDING_INDEX)));
+  }
+
+  static boolean hasStream(TableDescription table) {
+    return table.streamSpecification() != null && table.streamSpecification().streamEnabled();
+  }
+
+  private boolean expires() {
+    TimeToLiveDescription ttl =
+        client.describeTimeToLive(request -> request.tableName(first)).timeToLiveDescription();
+    return StoredForm.EXPIRES_AT.equals(ttl.attributeName())
+        && ttl.timeToLiveStatusAsString().startsWith("ENABL");
+  }
+
+  @Override
+  public boolean exists() {
+    return describe(first).filter(table -> matches(table, tables.get(0))).isPresent();
+  }
+
+  @Override
+  public boolean isComplete() {
+    return tables.stream()
+            .allMatch(
+                wanted ->
+                    describe(wanted.tableName())
+                        .filter(
+                            table ->
+                                matches(table, wanted)
+                                    && (wanted.streamSpecification() == null || hasStream(table)))
+                        .isPresent())
+        && expires();
+  }
+
+  @Override
+  public void create() {
+    for (CreateTableRequest wanted : tables) {
+      String name = wanted.tableName();
+      TableDescription table =
+          describe(name).orElseGet(() -> client.createTable(wanted).tableDescription());
+      if (!matches(table, wanted)) {
+        throw new Failure.Known(
+            Failure.OTHER,
+            "Table [%s] has another key, or lacks its index. [Hint: choose another prefix in the URL, or compare it with outboxctl install --print-sql]"
+                .formatted(name));
+      }
+      try (DynamoDbWaiter waiter = client.waiter()) {
+        waiter.waitUntilTableExists(request -> request.tableName(name));
+      }
+      if (wanted.streamSpecification() != null && !hasStream(table)) {
+        client.updateTable(request -> request.tableName(name).streamSpecification(STREAM));
+      }
+    }
+    if (!expires()) {
+      if (tables.size() == 1
+          && client.scan(scan -> scan.tableName(first).limit(100)).items().stream()
+              .anyMatch(item -> item.size() != 2 || !item.containsKey(StoredForm.EXPIRES_AT))) {
+        throw Failure.foreign(first);
+      }
+      client.updateTimeToLive(
+          request ->
+              request
+                  .tableName(first)
+                  .timeToLiveSpecification(
+                      ttl -> ttl.enabled(true).attributeName(StoredForm.EXPIRES_AT)));
+    }
+  }
+
+  @Override
+  public void drop() {
+    for (int i = tables.size() - 1; i >= 0; i--) {
+      describe(tables.get(i).tableName())
+          .ifPresent(table -> client.deleteTable(request -> request.tableName(table.tableName())));
+    }
+  }
+
+  @Override
+  public String summary() {
+    return tables.stream()
+        .map(CreateTableRequest::tableName)
+        .collect(
+            Collectors.joining(" and ", tables.size() == 1 ? "the table " : "the tables ", ""));
+  }
+
+  @Override
+  public String script() {
+    return (tables.size() == 1 ? "# Consumers need PutItem on %1$s.\n" : OUTBOX_PRIVILEGES)
+            .formatted(first)
+        + tables.stream().map(Tables::command).collect(Collectors.joining())
+        + "aws dynamodb update-time-to-live --table-name %s --time-to-live-specification Enabled=true,AttributeName=expires_at\n"
+            .formatted(first);
+  }
+
+  private static String command(CreateTableRequest table) {
+    return "aws dynamodb create-table --table-name %1$s --billing-mode PAY_PER_REQUEST \\\n  --attribute-definitions %2$s \\\n  --key-schema %3$s%4$s\naws dynamodb wait table-exists --table-name %1$s\n"
+        .formatted(
+            table.tableName(),
+            table.attributeDefinitions().stream()
+                .map(
+                    each ->
+                        "AttributeName=%s,AttributeType=%s"
+                            .formatted(each.attributeName(), each.attributeTypeAsString()))
+                .collect(Collectors.joining(" ")),
+            table.keySchema().stream()
+                .map(
+                    each ->
+                        "AttributeName=%s,KeyType=%s"
+                            .formatted(each.attributeName(), each.keyTypeAsString()))
+                .collect(Collectors.joining(" ")),
+            table.hasGlobalSecondaryIndexes()
+                ? " \\\n  --stream-specification StreamEnabled=true,StreamViewType=KEYS_ONLY \\\n  --global-secondary-indexes 'IndexName=pending,KeySchema=[{AttributeName=pending,KeyType=HASH},{AttributeName=created_at,KeyType=RANGE}],Projection={ProjectionType=INCLUDE,NonKeyAttributes=[id,replay]}'"
+                : "");
+  }
+}

@@ -1,0 +1,69 @@
+package org.outboxconnect.firestore;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.cloud.firestore.CollectionReference;
+import com.google.cloud.firestore.DocumentReference;
+import com.google.cloud.firestore.Firestore;
+import com.google.cloud.firestore.Transaction;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.outboxconnect.client.InboxOutcome;
+import org.outboxconnect.document.internal.StoredForm;
+import org.outboxconnect.firestore.internal.Calls;
+import org.outboxconnect.firestore.internal.FirestoreCollections;
+
+/** Remembers in the handler's transaction which events a consumer has applied. Thread-safe. */
+public final class FirestoreInbox {
+
+  /** Reads and writes in the transaction. */
+  public interface Handler<X extends Exception> {
+    /** Applies the event. Firestore runs it again after a conflict. */
+    void run() throws X;
+  }
+
+  private final CollectionReference inbox;
+  private final String prefix;
+  private final Duration retention;
+  private final Reads reads;
+
+  private FirestoreInbox(Firestore firestore, String consumer, Duration retention) {
+    this.inbox = firestore.collection(StoredForm.INBOX);
+    this.prefix = StoredForm.inboxPrefix(consumer, retention);
+    this.retention = retention;
+    this.reads = new Reads("the inbox", FirestoreCollections.markerOfInbox(firestore));
+  }
+
+  /**
+   * For one consumer.
+   *
+   * @param retention how long an ID is remembered; longer than Kafka can redeliver its event
+   */
+  public static FirestoreInbox of(Firestore firestore, String consumer, Duration retention) {
+    return new FirestoreInbox(firestore, consumer, retention);
+  }
+
+  /**
+   * Runs the handler unless the event has been applied before. It reads before the handler and
+   * writes after it, so the handler can do both, and append events.
+   *
+   * @throws IllegalStateException if the transaction has already written, or the inbox is not
+   *     installed
+   */
+  public <X extends Exception> InboxOutcome apply(
+      Transaction transaction, UUID id, Handler<X> handler) throws X {
+    DocumentReference entry = inbox.document(prefix + requireNonNull(id, "id"));
+    if (reads.of(transaction, List.of(entry)).get(0).exists()) {
+      return InboxOutcome.DUPLICATE;
+    }
+    handler.run();
+    transaction.set(
+        entry,
+        Map.<String, Object>of(
+            StoredForm.EXPIRES_AT, Calls.timestamp(Instant.now().plus(retention))));
+    return InboxOutcome.FIRST_TIME;
+  }
+}

@@ -1,0 +1,126 @@
+package org.outboxconnect.firestore;
+
+import static java.util.Objects.requireNonNullElse;
+
+import com.google.cloud.firestore.CollectionReference;
+import com.google.cloud.firestore.DocumentReference;
+import com.google.cloud.firestore.DocumentSnapshot;
+import com.google.cloud.firestore.FieldValue;
+import com.google.cloud.firestore.Firestore;
+import com.google.cloud.firestore.Transaction;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.document.internal.StoredForm;
+import org.outboxconnect.firestore.internal.FirestoreCollections;
+
+/**
+ * Appends events inside the caller's {@code runTransaction}: they are published if, and only if, it
+ * commits. Thread-safe.
+ *
+ * <p>Firestore allows no read after a write, and appending does both. So call it once, <b>after
+ * your reads and before your writes</b>.
+ */
+public final class FirestoreOutbox {
+
+  /** Leaves room for the key and 64 KiB of headers in a document of 1 MiB. */
+  private static final int MAX_STORED_BYTES = 980_000;
+
+  /** A request can have 10 MiB. */
+  private static final long MAX_TRANSACTION_BYTES = 10_000_000;
+
+  private final OutboxWriter rules;
+  private final CollectionReference events;
+  private final CollectionReference counters;
+  private final Reads reads;
+
+  private FirestoreOutbox(Firestore firestore, String name, OutboxWriter rules) {
+    this.rules = rules;
+    this.events = firestore.collection(name);
+    this.counters = firestore.collection(name + StoredForm.COUNTERS_SUFFIX);
+    this.reads =
+        new Reads(
+            "the outbox [%s]".formatted(name),
+            FirestoreCollections.markerOfOutbox(firestore, name));
+  }
+
+  /** For the collection {@code outbox}, with the default settings. */
+  public static FirestoreOutbox of(Firestore firestore) {
+    return of(firestore, "outbox", OutboxWriter.builder().build());
+  }
+
+  /**
+   * For an outbox of any name.
+   *
+   * @param rules supplies the payload limit, payload store, topic pattern and trace context. Its
+   *     table, mode and locking do not apply
+   */
+  public static FirestoreOutbox of(Firestore firestore, String name, OutboxWriter rules) {
+    return new FirestoreOutbox(firestore, StoredForm.requireName(name), rules);
+  }
+
+  /** Appends one event; see {@link #appendAll}. */
+  public void append(Transaction transaction, OutboxEvent event) {
+    appendAll(transaction, List.of(event));
+  }
+
+  /**
+   * Appends events in the order of the list. It blocks while it reads their aggregates' counters.
+   * Let its exceptions propagate, so that Firestore retries after a conflict.
+   *
+   * @throws IllegalStateException if the transaction has already written, or the outbox is not
+   *     installed
+   * @throws IllegalArgumentException if the events exceed the size of a transaction
+   * @throws org.outboxconnect.client.InvalidEventException if an event cannot be delivered
+   */
+  public void appendAll(Transaction transaction, List<OutboxEvent> batch) {
+    if (batch.isEmpty()) {
+      return;
+    }
+    List<OutboxWriter.Row> all = rules.rows(batch, MAX_STORED_BYTES);
+    long bytes =
+        all.stream()
+            .mapToLong(
+                row -> (row.payload() + row.headers()).getBytes(StandardCharsets.UTF_8).length)
+            .sum();
+    if (bytes > MAX_TRANSACTION_BYTES) {
+      throw new IllegalArgumentException(
+          "The events have %d bytes, and a Firestore transaction allows 10 MiB. [Hint: write fewer events at once, or give the writer a payload store with a low threshold]"
+              .formatted(bytes));
+    }
+    Map<String, List<OutboxWriter.Row>> aggregates = StoredForm.byAggregate(all);
+    Iterator<DocumentSnapshot> stored =
+        reads
+            .of(transaction, aggregates.keySet().stream().map(this::counterOf).toList())
+            .iterator();
+    for (List<OutboxWriter.Row> rows : aggregates.values()) {
+      DocumentSnapshot counter = stored.next();
+      long sequence = requireNonNullElse(counter.getLong(StoredForm.LAST), 0L);
+      for (OutboxWriter.Row row : rows) {
+        Map<String, Object> fields = StoredForm.fieldsOf(row, ++sequence);
+        fields.put(StoredForm.CREATED_AT, FieldValue.serverTimestamp());
+        transaction.create(events.document(row.id()), fields);
+      }
+      transaction.set(counter.getReference(), Map.<String, Object>of(StoredForm.LAST, sequence));
+    }
+  }
+
+  /** Hashed, because a document's ID is short and cannot contain a slash. */
+  private DocumentReference counterOf(String aggregate) {
+    try {
+      return counters.document(
+          HexFormat.of()
+              .formatHex(
+                  MessageDigest.getInstance("SHA-256")
+                      .digest(aggregate.getBytes(StandardCharsets.UTF_8))));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+}

@@ -1,0 +1,47 @@
+package org.outboxconnect.firestore;
+
+import com.google.api.core.ApiFuture;
+import com.google.cloud.firestore.DocumentReference;
+import com.google.cloud.firestore.DocumentSnapshot;
+import com.google.cloud.firestore.Transaction;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.outboxconnect.firestore.internal.Calls;
+
+/** The reads that precede a write to an outbox or inbox. Thread-safe. */
+final class Reads {
+
+  private static final long VALID_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private final String what;
+  private final DocumentReference marker;
+  private volatile long installedUntilNanos = System.nanoTime();
+
+  Reads(String what, DocumentReference marker) {
+    this.what = what;
+    this.marker = marker;
+  }
+
+  /** The documents in the given order. */
+  List<DocumentSnapshot> of(Transaction transaction, List<DocumentReference> documents) {
+    long now = System.nanoTime();
+    if (now - installedUntilNanos >= 0) {
+      if (!Calls.await(marker.get()).exists()) { // outside the transaction, which would lock it
+        throw new IllegalStateException(
+            "Cannot write to %s: it is not installed. [Hint: check the name, or run outboxctl install, with --inbox for an inbox]"
+                .formatted(what));
+      }
+      installedUntilNanos = now + VALID_NANOS;
+    }
+    ApiFuture<List<DocumentSnapshot>> read;
+    try {
+      read = transaction.getAll(documents.toArray(DocumentReference[]::new));
+    } catch (IllegalStateException afterWrite) {
+      throw new IllegalStateException(
+          "Cannot write to %s: the transaction has already written, and Firestore allows no read after that. [Hint: read first, then append all events in one call, then write]"
+              .formatted(what),
+          afterWrite);
+    }
+    return Calls.await(read);
+  }
+}

@@ -1,0 +1,111 @@
+package org.outboxconnect.firestore.internal;
+
+import com.google.cloud.firestore.DocumentReference;
+import com.google.cloud.firestore.DocumentSnapshot;
+import com.google.cloud.firestore.FieldPath;
+import com.google.cloud.firestore.Firestore;
+import com.google.cloud.firestore.WriteBatch;
+import java.util.List;
+import java.util.Map;
+import org.outboxconnect.document.internal.Definition;
+import org.outboxconnect.document.internal.Failure;
+import org.outboxconnect.document.internal.StoredForm;
+
+/**
+ * The collections of an outbox or inbox. One document marks them as installed. Indexes and the TTL
+ * policy belong to another API, so the script has their definitions.
+ */
+public class FirestoreCollections implements Definition {
+
+  static final String VERSION = "version";
+  static final String TEXT = "text";
+
+  private static final String EXPIRY =
+      """
+      gcloud firestore fields ttls update expires_at --collection-group=%1$s --database='%2$s' --enable-ttl
+      gcloud firestore indexes fields update '*' --collection-group=%1$s --database='%2$s' --disable-indexes
+      """;
+
+  private static final String INDEXES =
+      """
+      gcloud firestore indexes composite create --collection-group=%1$s --database='%2$s' \\
+        --field-config=field-path=pending,order=ascending --field-config=field-path=sequence,order=ascending
+      gcloud firestore indexes composite create --collection-group=%1$s --database='%2$s' \\
+        --field-config=field-path=pending,order=ascending --field-config=field-path=created_at,order=descending
+      """;
+
+  final FirestoreStore store;
+  final DocumentReference marker;
+  private final List<String> names;
+
+  FirestoreCollections(FirestoreStore store, DocumentReference marker, List<String> names) {
+    this.store = store;
+    this.marker = marker;
+    this.names = names;
+  }
+
+  /** The shared state of an outbox. */
+  public static DocumentReference markerOfOutbox(Firestore firestore, String name) {
+    return firestore.collection(name + StoredForm.STATE_SUFFIX).document(StoredForm.STATE_KEY);
+  }
+
+  /** A document that no consumer's key can equal. */
+  public static DocumentReference markerOfInbox(Firestore firestore) {
+    return firestore.collection(StoredForm.INBOX).document("outbox-connect");
+  }
+
+  @Override
+  public boolean exists() {
+    return store.await(marker.get()).contains(VERSION);
+  }
+
+  @Override
+  public boolean isComplete() {
+    return exists();
+  }
+
+  @Override
+  public void create() {
+    for (String name : names) {
+      if (!store.await(store.firestore().collection(name).limit(1).get()).isEmpty()) {
+        throw Failure.foreign(name);
+      }
+    }
+    store.await(marker.create(Map.<String, Object>of(VERSION, 0, TEXT, "")));
+  }
+
+  /** The marker goes last, so that an interrupted removal can be repeated. */
+  @Override
+  public void drop() {
+    for (String name : names) {
+      for (boolean hasMore = true; hasMore; ) {
+        WriteBatch batch = store.firestore().batch();
+        store
+            .await(
+                store.firestore().collection(name).select(FieldPath.documentId()).limit(500).get())
+            .getDocuments()
+            .stream()
+            .map(DocumentSnapshot::getReference)
+            .filter(document -> !document.equals(marker))
+            .forEach(batch::delete);
+        hasMore = batch.getMutationsSize() > 0 && !store.await(batch.commit()).isEmpty();
+      }
+    }
+    store.await(marker.delete());
+  }
+
+  @Override
+  public String summary() {
+    return "%s %s, but not the indexes and TTL policy, whose commands install --print-sql prints"
+        .formatted(
+            names.size() == 1 ? "the collection" : "the collections", String.join(", ", names));
+  }
+
+  @Override
+  public String script() {
+    return ("# Then run outboxctl install. Writers, consumers and relays of %1$s need roles/datastore.user, and the monitor roles/datastore.viewer.\n"
+            + (names.size() == 1 ? "" : INDEXES)
+            + EXPIRY)
+        .formatted(names.get(0), store.firestore().getOptions().getDatabaseId());
+  }
+}

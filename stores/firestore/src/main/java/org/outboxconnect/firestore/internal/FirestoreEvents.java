@@ -1,0 +1,303 @@
+package org.outboxconnect.firestore.internal;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.api.gax.rpc.ApiException;
+import com.google.api.gax.rpc.StatusCode;
+import com.google.cloud.Timestamp;
+import com.google.cloud.firestore.CollectionReference;
+import com.google.cloud.firestore.DocumentReference;
+import com.google.cloud.firestore.DocumentSnapshot;
+import com.google.cloud.firestore.FieldMask;
+import com.google.cloud.firestore.FieldPath;
+import com.google.cloud.firestore.FieldValue;
+import com.google.cloud.firestore.Firestore;
+import com.google.cloud.firestore.ListenerRegistration;
+import com.google.cloud.firestore.Precondition;
+import com.google.cloud.firestore.Query;
+import com.google.cloud.firestore.QuerySnapshot;
+import com.google.cloud.firestore.Transaction;
+import com.google.cloud.firestore.TransactionOptions;
+import com.google.cloud.firestore.WriteBatch;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.document.internal.Cursor;
+import org.outboxconnect.document.internal.EventCollection;
+import org.outboxconnect.document.internal.Item;
+import org.outboxconnect.document.internal.Items;
+import org.outboxconnect.document.internal.StoredForm;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.ReplayHeaders;
+
+/**
+ * An outbox in Firestore. A pass reads each group of buckets at one point in time, in the order of
+ * the sequence numbers.
+ */
+final class FirestoreEvents extends FirestoreCollections implements EventCollection {
+
+  /** Of the values of an {@code in} filter. */
+  private static final int MAX_BUCKETS = 30;
+
+  private static final int PAGE = 500;
+  private static final String[] SUMMARY = StoredForm.SUMMARY.toArray(String[]::new);
+
+  private final Firestore firestore;
+  private final CollectionReference events;
+
+  FirestoreEvents(FirestoreStore store, String name) {
+    super(
+        store,
+        markerOfOutbox(store.firestore(), name),
+        List.of(name, name + StoredForm.COUNTERS_SUFFIX, name + StoredForm.STATE_SUFFIX));
+    this.firestore = store.firestore();
+    this.events = firestore.collection(name);
+  }
+
+  private Stream<Query> inGroups(Set<Integer> buckets) {
+    return Items.chunks(buckets.stream().sorted().toList(), MAX_BUCKETS).stream()
+        .map(group -> events.whereIn(StoredForm.PENDING, group));
+  }
+
+  /** The groups take turns, so that a backlog in one does not hold up the others. */
+  @Override
+  public Cursor pending(Set<Integer> buckets, Predicate<Item> wanted) {
+    Deque<Cursor> groups =
+        inGroups(buckets)
+            .map(query -> new Pages(query.orderBy(StoredForm.SEQUENCE), true))
+            .collect(Collectors.toCollection(ArrayDeque::new));
+    return () -> {
+      Cursor group = groups.poll();
+      List<Item> page = group == null ? null : group.nextPage();
+      if (page != null) {
+        groups.add(group);
+      }
+      return group != null && page == null ? List.of() : page;
+    };
+  }
+
+  @Override
+  public Cursor scan(OutboxAdmin.Selection selection) {
+    return new Pages(events.orderBy(FieldPath.documentId()), false);
+  }
+
+  /**
+   * Without a fixed time, an event could commit behind the cursor, and its successor appear on the
+   * next page.
+   */
+  private final class Pages implements Cursor {
+    private final boolean isSnapshot;
+    private @Nullable Query next;
+    private @Nullable Timestamp time;
+
+    Pages(Query query, boolean isSnapshot) {
+      this.next = query.select(SUMMARY).limit(PAGE);
+      this.isSnapshot = isSnapshot;
+    }
+
+    @Override
+    public @Nullable List<Item> nextPage() {
+      Query query = next;
+      if (query == null) {
+        return null;
+      }
+      QuerySnapshot page =
+          store.await(
+              time == null
+                  ? query.get()
+                  : firestore.runAsyncTransaction(
+                      at -> at.get(query),
+                      TransactionOptions.createReadOnlyOptionsBuilder()
+                          .setReadTime(time.toProto())
+                          .build()));
+      if (isSnapshot && time == null) {
+        time = page.getReadTime();
+      }
+      next = page.size() < PAGE ? null : query.startAfter(page.getDocuments().get(PAGE - 1));
+      return page.getDocuments().stream().map(FirestoreEvents::item).toList();
+    }
+  }
+
+  private static Item item(DocumentSnapshot document) {
+    return Item.of(
+        document.getId(),
+        name -> {
+          Object value = name.equals(StoredForm.ID) ? document.getId() : document.get(name);
+          return value instanceof Timestamp time
+              ? Instant.ofEpochSecond(time.getSeconds(), time.getNanos())
+              : value;
+        });
+  }
+
+  @Override
+  public List<Item> fetch(List<String> keys, boolean withContent) {
+    DocumentReference[] documents =
+        keys.stream().map(events::document).toArray(DocumentReference[]::new);
+    return store
+        .await(firestore.getAll(documents, withContent ? null : FieldMask.of(SUMMARY)))
+        .stream()
+        .filter(DocumentSnapshot::exists)
+        .map(FirestoreEvents::item)
+        .toList();
+  }
+
+  @Override
+  public void mark(List<Item> items, Instant now, Instant expiresAt, boolean isDiscarded) {
+    Map<String, Object> fields =
+        new HashMap<>(
+            Map.of(
+                StoredForm.PENDING,
+                FieldValue.delete(),
+                StoredForm.PUBLISHED_AT,
+                Calls.timestamp(now),
+                StoredForm.EXPIRES_AT,
+                Calls.timestamp(expiresAt)));
+    if (isDiscarded) {
+      fields.put(StoredForm.REPLAY, ReplayHeaders.DISCARDED);
+    }
+    for (List<Item> chunk : Items.chunks(items, PAGE)) {
+      WriteBatch batch = firestore.batch();
+      chunk.forEach(item -> batch.update(events.document(item.key()), fields));
+      store.await(batch.commit());
+    }
+  }
+
+  @Override
+  public int replay(List<Item> items, String replayHeaders) {
+    return changePublished(
+        items,
+        (transaction, item) ->
+            transaction.update(
+                events.document(item.key()),
+                Map.<String, Object>of(
+                    StoredForm.PENDING,
+                    item.homeBucket(),
+                    StoredForm.REPLAY,
+                    replayHeaders,
+                    StoredForm.PUBLISHED_AT,
+                    FieldValue.delete(),
+                    StoredForm.EXPIRES_AT,
+                    FieldValue.delete())));
+  }
+
+  @Override
+  public int delete(List<Item> items) {
+    return changePublished(
+        items, (transaction, item) -> transaction.delete(events.document(item.key())));
+  }
+
+  private int changePublished(List<Item> items, BiConsumer<Transaction, Item> change) {
+    int changed = 0;
+    for (List<Item> chunk : Items.chunks(items, PAGE)) {
+      DocumentReference[] documents =
+          chunk.stream().map(item -> events.document(item.key())).toArray(DocumentReference[]::new);
+      changed +=
+          store.await(
+              firestore.runTransaction(
+                  transaction -> {
+                    List<Item> published =
+                        transaction.getAll(documents, FieldMask.of(SUMMARY)).get().stream()
+                            .filter(DocumentSnapshot::exists)
+                            .map(FirestoreEvents::item)
+                            .filter(item -> !item.isPending())
+                            .toList();
+                    published.forEach(item -> change.accept(transaction, item));
+                    return published.size();
+                  }));
+    }
+    return changed;
+  }
+
+  @Override
+  public Optional<Versioned> state() {
+    return versioned(store.await(marker.get()));
+  }
+
+  private static Optional<Versioned> versioned(DocumentSnapshot state) {
+    return state.get(VERSION) instanceof Number version && state.get(TEXT) instanceof String text
+        ? Optional.of(new Versioned(version.longValue(), text))
+        : Optional.empty();
+  }
+
+  @Override
+  public List<String> entries() {
+    return store.await(marker.getParent().get()).getDocuments().stream()
+        .filter(entry -> !entry.getId().equals(StoredForm.STATE_KEY))
+        .map(entry -> requireNonNull(entry.getString(TEXT)))
+        .toList();
+  }
+
+  /** A precondition instead of a transaction, whose lock a frozen relay would keep. */
+  @Override
+  public boolean swap(Versioned next, Map<String, String> entries) {
+    DocumentSnapshot current = store.await(marker.get());
+    if (versioned(current).filter(state -> state.version() == next.version() - 1).isEmpty()) {
+      return false;
+    }
+    WriteBatch batch = firestore.batch();
+    batch.update(
+        marker,
+        Map.<String, Object>of(VERSION, next.version(), TEXT, next.text()),
+        Precondition.updatedAt(requireNonNull(current.getUpdateTime())));
+    entries.forEach(
+        (name, text) -> {
+          if (text.isEmpty()) {
+            batch.delete(marker.getParent().document(name));
+          } else {
+            batch.set(marker.getParent().document(name), Map.<String, Object>of(TEXT, text));
+          }
+        });
+    try {
+      store.await(batch.commit());
+      return true;
+    } catch (ApiException e) {
+      if (Set.of(StatusCode.Code.FAILED_PRECONDITION, StatusCode.Code.ABORTED)
+          .contains(e.getStatusCode().getCode())) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  /**
+   * It listens to the newest pending event only, because a listener keeps its whole result in
+   * memory.
+   */
+  @Override
+  public void watch(Runnable signal) throws InterruptedException {
+    BlockingQueue<RuntimeException> failures = new LinkedBlockingQueue<>();
+    List<ListenerRegistration> listeners =
+        inGroups(StoredForm.ALL_BUCKETS)
+            .map(
+                group ->
+                    group
+                        .orderBy(StoredForm.CREATED_AT, Query.Direction.DESCENDING)
+                        .limit(1)
+                        .addSnapshotListener(
+                            (snapshot, failure) -> {
+                              if (failure == null) {
+                                signal.run();
+                              } else {
+                                failures.add(failure);
+                              }
+                            }))
+            .toList();
+    try {
+      throw failures.take();
+    } finally {
+      listeners.forEach(ListenerRegistration::remove);
+    }
+  }
+}

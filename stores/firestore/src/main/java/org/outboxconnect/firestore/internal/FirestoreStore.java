@@ -1,0 +1,53 @@
+package org.outboxconnect.firestore.internal;
+
+import com.google.cloud.firestore.CollectionReference;
+import com.google.cloud.firestore.Firestore;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.stream.StreamSupport;
+import org.outboxconnect.document.internal.Database;
+import org.outboxconnect.document.internal.Definition;
+import org.outboxconnect.document.internal.EventCollection;
+import org.outboxconnect.document.internal.StoredForm;
+
+/** One database, with the client that it owns. */
+record FirestoreStore(Firestore firestore, Duration timeout) implements Database {
+
+  <T> T await(Future<T> call) {
+    return Calls.await(call, timeout);
+  }
+
+  @Override
+  public List<String> outboxCandidates() {
+    // The listing has no asynchronous form, and would retry for minutes.
+    return await(
+        CompletableFuture.supplyAsync(
+            () ->
+                StoredForm.outboxesAmong(
+                    StreamSupport.stream(firestore.listCollections().spliterator(), false)
+                        .map(CollectionReference::getId))));
+  }
+
+  @Override
+  public EventCollection outbox(String name) {
+    return new FirestoreEvents(this, name);
+  }
+
+  @Override
+  public Definition inbox() {
+    return new FirestoreCollections(
+        this, FirestoreCollections.markerOfInbox(firestore), List.of(StoredForm.INBOX));
+  }
+
+  @Override
+  public boolean isMetered() {
+    return true;
+  }
+
+  @Override
+  public void close() {
+    firestore.shutdownNow();
+  }
+}

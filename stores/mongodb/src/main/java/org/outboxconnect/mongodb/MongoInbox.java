@@ -1,0 +1,76 @@
+package org.outboxconnect.mongodb;
+
+import static com.mongodb.client.model.Filters.eq;
+import static java.util.Objects.requireNonNull;
+
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoCollection;
+import com.mongodb.client.model.UpdateOptions;
+import com.mongodb.client.model.Updates;
+import com.mongodb.client.result.UpdateResult;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
+import java.util.UUID;
+import org.bson.Document;
+import org.outboxconnect.client.InboxOutcome;
+import org.outboxconnect.document.internal.StoredForm;
+import org.outboxconnect.mongodb.internal.MongoInboxCollection;
+import org.outboxconnect.mongodb.internal.MongoStore;
+
+/** Remembers in the handler's transaction which events a consumer has applied. Thread-safe. */
+public final class MongoInbox {
+
+  private final MongoCollection<Document> inbox;
+  private final String prefix;
+  private final Duration retention;
+  private final TransactionCheck check;
+
+  private MongoInbox(MongoClient client, String database, String consumer, Duration retention) {
+    this.inbox = MongoStore.plain(client, database).getCollection(StoredForm.INBOX);
+    this.prefix = StoredForm.inboxPrefix(consumer, retention);
+    this.retention = retention;
+    this.check =
+        new TransactionCheck(
+            client,
+            "the inbox of [%s]".formatted(database),
+            new MongoInboxCollection(inbox)::isComplete);
+  }
+
+  /**
+   * For one consumer. It does not connect.
+   *
+   * @param retention how long an ID is remembered; longer than Kafka can redeliver its event
+   */
+  public static MongoInbox of(
+      MongoClient client, String database, String consumer, Duration retention) {
+    return new MongoInbox(client, database, consumer, retention);
+  }
+
+  /**
+   * Creates the collection and its index if they are missing, as {@code outboxctl install --inbox}
+   * does.
+   */
+  public void install() {
+    new MongoInboxCollection(inbox).create();
+  }
+
+  /**
+   * Records an event's ID. A duplicate leaves the transaction usable.
+   *
+   * @throws IllegalStateException if the session has no active transaction, its write concern
+   *     allows a rollback, or the inbox is not installed
+   */
+  public InboxOutcome record(ClientSession session, UUID id) {
+    check.require(session);
+    // An insert would abort the transaction on a duplicate.
+    UpdateResult result =
+        inbox.updateOne(
+            session,
+            eq(prefix + requireNonNull(id, "id")),
+            Updates.setOnInsert(StoredForm.EXPIRES_AT, Date.from(Instant.now().plus(retention))),
+            new UpdateOptions().upsert(true));
+    return result.getUpsertedId() == null ? InboxOutcome.DUPLICATE : InboxOutcome.FIRST_TIME;
+  }
+}

@@ -1,0 +1,126 @@
+package org.outboxconnect.mongodb;
+
+import static com.mongodb.client.model.Filters.eq;
+import static java.util.Objects.requireNonNull;
+
+import com.mongodb.MongoException;
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoCollection;
+import com.mongodb.client.MongoDatabase;
+import com.mongodb.client.model.FindOneAndUpdateOptions;
+import com.mongodb.client.model.ReturnDocument;
+import com.mongodb.client.model.Updates;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.List;
+import org.bson.Document;
+import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.document.internal.StoredForm;
+import org.outboxconnect.mongodb.internal.MongoEvents;
+import org.outboxconnect.mongodb.internal.MongoStore;
+
+/**
+ * Appends events inside the caller's MongoDB transaction: they are published if, and only if, it
+ * commits. Thread-safe.
+ *
+ * <p>Each aggregate has a counter. Two transactions that append to the same aggregate conflict, and
+ * {@link ClientSession#withTransaction} runs one of them again.
+ */
+public final class MongoOutbox {
+
+  /** A document can have 16 MiB. */
+  private static final int MAX_STORED_BYTES = 16_000_000;
+
+  private static final FindOneAndUpdateOptions NEXT =
+      new FindOneAndUpdateOptions().upsert(true).returnDocument(ReturnDocument.AFTER);
+
+  private final OutboxWriter rules;
+  private final MongoCollection<Document> events;
+  private final MongoCollection<Document> counters;
+  private final MongoEvents outbox;
+  private final TransactionCheck check;
+
+  private MongoOutbox(MongoClient client, String database, String name, OutboxWriter rules) {
+    MongoDatabase plain = MongoStore.plain(client, database);
+    this.rules = rules;
+    this.events = plain.getCollection(name);
+    this.counters = plain.getCollection(name + StoredForm.COUNTERS_SUFFIX);
+    this.outbox = new MongoEvents(client, plain, name);
+    this.check =
+        new TransactionCheck(
+            client,
+            "the outbox [%s.%s]".formatted(database, name),
+            () -> outbox.state().isPresent());
+  }
+
+  /**
+   * For the collection {@code outbox} of a database, with the default settings. It does not
+   * connect.
+   */
+  public static MongoOutbox of(MongoClient client, String database) {
+    return of(client, database, "outbox", OutboxWriter.builder().build());
+  }
+
+  /**
+   * For an outbox of any name.
+   *
+   * @param rules supplies the payload limit, payload store, topic pattern and trace context. Its
+   *     table, mode and locking do not apply
+   */
+  public static MongoOutbox of(
+      MongoClient client, String database, String name, OutboxWriter rules) {
+    return new MongoOutbox(client, database, StoredForm.requireName(name), rules);
+  }
+
+  /** Creates the collections and indexes that are missing, as {@code outboxctl install} does. */
+  public void install() {
+    if (!outbox.isComplete()) {
+      outbox.create();
+    }
+  }
+
+  /** Appends one event; see {@link #appendAll}. */
+  public void append(ClientSession session, OutboxEvent event) {
+    appendAll(session, List.of(event));
+  }
+
+  /**
+   * Appends events in the order of the list. Let every {@link MongoException} propagate: the server
+   * has aborted the transaction, or the outcome is unknown.
+   *
+   * @throws IllegalStateException if the session has no active transaction, its write concern
+   *     allows a rollback, or the outbox is not installed; nothing has been written
+   * @throws org.outboxconnect.client.InvalidEventException if an event cannot be delivered; nothing
+   *     has been written
+   */
+  public void appendAll(ClientSession session, List<OutboxEvent> batch) {
+    check.require(session);
+    List<Document> documents = new ArrayList<>();
+    Date now = Date.from(Instant.now());
+    StoredForm.byAggregate(rules.rows(batch, MAX_STORED_BYTES))
+        .forEach(
+            (aggregate, rows) -> {
+              Document counter =
+                  counters.findOneAndUpdate(
+                      session,
+                      eq(aggregate),
+                      Updates.inc(StoredForm.LAST, (long) rows.size()),
+                      NEXT);
+              long sequence =
+                  requireNonNull(counter).get(StoredForm.LAST, Number.class).longValue()
+                      - rows.size();
+              for (OutboxWriter.Row row : rows) {
+                Document document =
+                    new Document("_id", row.id()).append(StoredForm.CREATED_AT, now);
+                document.putAll(StoredForm.fieldsOf(row, ++sequence));
+                documents.add(document);
+              }
+            });
+    if (!documents.isEmpty()) {
+      events.insertMany(session, documents);
+    }
+  }
+}

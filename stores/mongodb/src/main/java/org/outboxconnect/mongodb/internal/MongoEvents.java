@@ -1,0 +1,237 @@
+package org.outboxconnect.mongodb.internal;
+
+import static com.mongodb.client.model.Filters.and;
+import static com.mongodb.client.model.Filters.eq;
+import static com.mongodb.client.model.Filters.in;
+
+import com.mongodb.ReadConcern;
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.FindIterable;
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoCursor;
+import com.mongodb.client.MongoDatabase;
+import com.mongodb.client.model.Aggregates;
+import com.mongodb.client.model.Filters;
+import com.mongodb.client.model.Projections;
+import com.mongodb.client.model.ReplaceOptions;
+import com.mongodb.client.model.Sorts;
+import com.mongodb.client.model.UpdateOneModel;
+import com.mongodb.client.model.Updates;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.bson.Document;
+import org.bson.conversions.Bson;
+import org.bson.json.JsonMode;
+import org.bson.json.JsonWriterSettings;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.document.internal.Cursor;
+import org.outboxconnect.document.internal.EventCollection;
+import org.outboxconnect.document.internal.Item;
+import org.outboxconnect.document.internal.Items;
+import org.outboxconnect.document.internal.StoredForm;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.ReplayHeaders;
+
+/**
+ * An outbox in MongoDB. A pass reads one majority-committed snapshot in the order of the sequence
+ * numbers.
+ */
+public final class MongoEvents extends MongoOutboxCollections implements EventCollection {
+
+  private static final int PAGE = 2_000;
+  private static final Bson SUMMARY = Projections.include(StoredForm.SUMMARY);
+  private static final Bson IS_PENDING = Filters.gte(StoredForm.PENDING, 0);
+  private static final JsonWriterSettings EXACT =
+      JsonWriterSettings.builder().outputMode(JsonMode.EXTENDED).build();
+
+  private final MongoClient client;
+
+  /** It does not own the client. */
+  public MongoEvents(MongoClient client, MongoDatabase database, String name) {
+    super(database, name);
+    this.client = client;
+  }
+
+  @Override
+  public Cursor pending(Set<Integer> buckets, Predicate<Item> wanted) {
+    return cursor(
+        events
+            .withReadConcern(ReadConcern.SNAPSHOT)
+            .find(and(IS_PENDING, in(StoredForm.PENDING, buckets)))
+            .hintString(PENDING_INDEX)
+            .sort(Sorts.ascending(StoredForm.SEQUENCE)));
+  }
+
+  @Override
+  public Cursor scan(OutboxAdmin.Selection selection) {
+    Document filter = new Document();
+    Optional.ofNullable(selection.aggregateType())
+        .ifPresent(type -> filter.put(StoredForm.AGGREGATE_TYPE, type));
+    Optional.ofNullable(selection.aggregateId())
+        .ifPresent(id -> filter.put(StoredForm.AGGREGATE_ID, id));
+    return cursor(events.find(filter));
+  }
+
+  private static Cursor cursor(FindIterable<Document> query) {
+    MongoCursor<Document> documents = query.projection(SUMMARY).batchSize(PAGE).cursor();
+    return new Cursor() {
+      @Override
+      public @Nullable List<Item> nextPage() {
+        if (!documents.hasNext()) {
+          return null;
+        }
+        List<Item> page = new ArrayList<>();
+        do {
+          page.add(item(documents.next()));
+        } while (documents.available() > 0);
+        return page;
+      }
+
+      @Override
+      public void close() {
+        documents.close();
+      }
+    };
+  }
+
+  /** The key of an ID that is no plain string is its extended JSON. */
+  private static Item item(Document document) {
+    Object id = document.get("_id");
+    return Item.of(
+        id instanceof String text && !text.startsWith("{")
+            ? text
+            : new Document("_id", id).toJson(EXACT),
+        name -> {
+          Object value = name.equals(StoredForm.ID) ? id : document.get(name);
+          return value instanceof Date date ? date.toInstant() : value;
+        });
+  }
+
+  private static @Nullable Object idOf(String key) {
+    return key.startsWith("{") ? Document.parse(key).get("_id") : key;
+  }
+
+  private static Bson withKeys(Stream<String> keys) {
+    return in("_id", keys.map(MongoEvents::idOf).toList());
+  }
+
+  @Override
+  public List<Item> fetch(List<String> keys, boolean withContent) {
+    return events
+        .find(withKeys(keys.stream()))
+        .projection(withContent ? null : SUMMARY)
+        .batchSize(keys.size() + 1)
+        .map(MongoEvents::item)
+        .into(new ArrayList<>());
+  }
+
+  @Override
+  public void mark(List<Item> items, Instant now, Instant expiresAt, boolean isDiscarded) {
+    Document values =
+        new Document(StoredForm.PUBLISHED_AT, Date.from(now))
+            .append(StoredForm.EXPIRES_AT, Date.from(expiresAt));
+    if (isDiscarded) {
+      values.append(StoredForm.REPLAY, ReplayHeaders.DISCARDED);
+    }
+    for (List<Item> chunk : Items.chunks(items, 10_000)) {
+      events.updateMany(
+          withKeys(chunk.stream().map(Item::key)),
+          Updates.combine(new Document("$set", values), Updates.unset(StoredForm.PENDING)));
+    }
+  }
+
+  @Override
+  public int replay(List<Item> items, String replayHeaders) {
+    return events
+        .bulkWrite(
+            items.stream()
+                .map(
+                    item ->
+                        new UpdateOneModel<Document>(
+                            eq(idOf(item.key())),
+                            Updates.combine(
+                                Updates.set(StoredForm.PENDING, item.homeBucket()),
+                                Updates.set(StoredForm.REPLAY, replayHeaders),
+                                Updates.unset(StoredForm.PUBLISHED_AT),
+                                Updates.unset(StoredForm.EXPIRES_AT))))
+                .toList())
+        .getMatchedCount();
+  }
+
+  @Override
+  public int delete(List<Item> items) {
+    return (int)
+        events
+            .deleteMany(and(withKeys(items.stream().map(Item::key)), Filters.not(IS_PENDING)))
+            .getDeletedCount();
+  }
+
+  @Override
+  public List<String> entries() {
+    return state
+        .find(Filters.ne("_id", StoredForm.STATE_KEY))
+        .map(entry -> entry.getString(TEXT))
+        .into(new ArrayList<>());
+  }
+
+  @Override
+  public boolean swap(Versioned next, Map<String, String> entries) {
+    Bson unchanged = and(eq(StoredForm.STATE_KEY), eq(VERSION, next.version() - 1));
+    Document replacement = new Document(VERSION, next.version()).append(TEXT, next.text());
+    if (entries.isEmpty()) {
+      return state.replaceOne(unchanged, replacement).getMatchedCount() > 0;
+    }
+    try (ClientSession session = client.startSession()) {
+      return session.withTransaction(
+          () -> {
+            if (state.replaceOne(session, unchanged, replacement).getMatchedCount() == 0) {
+              return false;
+            }
+            entries.forEach(
+                (name, text) -> {
+                  if (text.isEmpty()) {
+                    state.deleteOne(session, eq(name));
+                  } else {
+                    state.replaceOne(
+                        session,
+                        eq(name),
+                        new Document(TEXT, text),
+                        new ReplaceOptions().upsert(true));
+                  }
+                });
+            return true;
+          });
+    }
+  }
+
+  /**
+   * It needs no resume token: the first signal makes the relay read whatever the stream has missed.
+   */
+  @Override
+  public void watch(Runnable signal) throws InterruptedException {
+    List<Bson> pipeline =
+        List.of(
+            Aggregates.match(in("operationType", "insert", "invalidate")),
+            Aggregates.project(Projections.include("operationType")));
+    try (MongoCursor<Document> changes =
+        events.watch(pipeline).withDocumentClass(Document.class).cursor()) {
+      signal.run();
+      while (!Thread.interrupted()) {
+        Document change = changes.tryNext();
+        if (change != null && "invalidate".equals(change.get("operationType"))) {
+          throw new IllegalStateException("The collection was dropped or renamed");
+        } else if (change != null) {
+          signal.run();
+        }
+      }
+      throw new InterruptedException();
+    }
+  }
+}

@@ -1,0 +1,110 @@
+package org.outboxconnect.mongodb.internal;
+
+import com.mongodb.client.MongoCollection;
+import com.mongodb.client.MongoDatabase;
+import com.mongodb.client.model.Filters;
+import com.mongodb.client.model.IndexOptions;
+import com.mongodb.client.model.Indexes;
+import com.mongodb.client.model.UpdateOptions;
+import com.mongodb.client.model.Updates;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.bson.Document;
+import org.outboxconnect.document.internal.Definition;
+import org.outboxconnect.document.internal.EventCollection;
+import org.outboxconnect.document.internal.Failure;
+import org.outboxconnect.document.internal.StoredForm;
+
+/** The three collections of an outbox. */
+class MongoOutboxCollections implements Definition {
+
+  static final String PENDING_INDEX = "outbox_connect_pending";
+  static final String VERSION = "version";
+  static final String TEXT = "text";
+  private static final String EXPIRY_INDEX = "outbox_connect_expiry";
+
+  final MongoCollection<Document> events;
+  final MongoCollection<Document> state;
+  private final MongoDatabase database;
+  private final String name;
+
+  MongoOutboxCollections(MongoDatabase database, String name) {
+    this.database = database;
+    this.name = name;
+    this.events = database.getCollection(name);
+    this.state = database.getCollection(name + StoredForm.STATE_SUFFIX);
+  }
+
+  /** Empty if the outbox is not installed. */
+  public Optional<EventCollection.Versioned> state() {
+    return Optional.ofNullable(state.find(Filters.eq(StoredForm.STATE_KEY)).first())
+        .filter(found -> found.get(VERSION) instanceof Number && found.get(TEXT) instanceof String)
+        .map(
+            found ->
+                new EventCollection.Versioned(
+                    found.get(VERSION, Number.class).longValue(), found.getString(TEXT)));
+  }
+
+  @Override
+  public boolean exists() {
+    return state().isPresent() || MongoStore.indexesOf(events).contains(PENDING_INDEX);
+  }
+
+  @Override
+  public boolean isComplete() {
+    return state().isPresent()
+        && MongoStore.indexesOf(events).containsAll(Set.of(PENDING_INDEX, EXPIRY_INDEX));
+  }
+
+  @Override
+  public void create() {
+    MongoCollection<Document> counters = database.getCollection(name + StoredForm.COUNTERS_SUFFIX);
+    for (MongoCollection<Document> collection :
+        exists() ? List.<MongoCollection<Document>>of() : List.of(events, counters, state)) {
+      if (collection.find().first() != null) {
+        throw Failure.foreign(collection.getNamespace().getCollectionName());
+      }
+    }
+    events.createIndex(
+        Indexes.ascending(StoredForm.SEQUENCE, StoredForm.PENDING),
+        new IndexOptions()
+            .name(PENDING_INDEX)
+            .partialFilterExpression(Filters.gte(StoredForm.PENDING, 0)));
+    events.createIndex(
+        Indexes.ascending(StoredForm.EXPIRES_AT),
+        new IndexOptions().name(EXPIRY_INDEX).sparse(true).expireAfter(0L, TimeUnit.SECONDS));
+    counters.createIndex(Indexes.ascending("_id")); // creates the collection if it is missing
+    state.updateOne(
+        Filters.eq(StoredForm.STATE_KEY),
+        Updates.setOnInsert(new Document(VERSION, 0L).append(TEXT, "")),
+        new UpdateOptions().upsert(true));
+  }
+
+  @Override
+  public void drop() {
+    state.drop();
+    database.getCollection(name + StoredForm.COUNTERS_SUFFIX).drop();
+    events.drop();
+  }
+
+  @Override
+  public String summary() {
+    return "the collections %1$s, %1$s_counters and %1$s_state with their indexes".formatted(name);
+  }
+
+  @Override
+  public String script() {
+    return """
+        // For mongosh. Writers need insert on %1$s; find, insert and update on %1$s_counters; and find on %1$s_state.
+        // Relays need find, update and changeStream on %1$s; and find, insert, update and remove on %1$s_state.
+        // outboxctl and the monitor also need listIndexes on %1$s and inbox.
+        db["%1$s"].createIndex({sequence: 1, pending: 1}, {name: "%2$s", partialFilterExpression: {pending: {$gte: 0}}});
+        db["%1$s"].createIndex({expires_at: 1}, {name: "%3$s", sparse: true, expireAfterSeconds: 0});
+        db.createCollection("%1$s_counters");
+        db["%1$s_state"].updateOne({_id: "state"}, {$setOnInsert: {version: 0, text: ""}}, {upsert: true});
+        """
+        .formatted(name, PENDING_INDEX, EXPIRY_INDEX);
+  }
+}

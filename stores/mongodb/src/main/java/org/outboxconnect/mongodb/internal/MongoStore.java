@@ -1,0 +1,92 @@
+package org.outboxconnect.mongodb.internal;
+
+import com.mongodb.MongoClientSettings;
+import com.mongodb.ReadPreference;
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoCollection;
+import com.mongodb.client.MongoDatabase;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.bson.Document;
+import org.outboxconnect.document.internal.Database;
+import org.outboxconnect.document.internal.Definition;
+import org.outboxconnect.document.internal.EventCollection;
+import org.outboxconnect.document.internal.StoredForm;
+import org.outboxconnect.storeadmin.Finding;
+
+/** One database, with the client that it owns. */
+public final class MongoStore implements Database {
+
+  /** The codes of a missing privilege, on a server and on Atlas. */
+  public static final Set<Integer> DENIED = Set.of(13, 8000);
+
+  private final MongoClient client;
+  private final MongoDatabase database;
+
+  MongoStore(MongoClient client, String name) {
+    this.client = client;
+    this.database = plain(client, name);
+  }
+
+  /** Without an application's codecs and read preference. */
+  public static MongoDatabase plain(MongoClient client, String database) {
+    return client
+        .getDatabase(database)
+        .withCodecRegistry(MongoClientSettings.getDefaultCodecRegistry())
+        .withReadPreference(ReadPreference.primary());
+  }
+
+  static Set<String> indexesOf(MongoCollection<Document> collection) {
+    return collection.listIndexes().map(index -> index.getString("name")).into(new HashSet<>());
+  }
+
+  @Override
+  public List<String> outboxCandidates() {
+    return StoredForm.outboxesAmong(
+        database
+            .listCollectionNames()
+            .authorizedCollections(true)
+            .into(new ArrayList<>())
+            .stream());
+  }
+
+  @Override
+  public EventCollection outbox(String name) {
+    return new MongoEvents(client, database, name);
+  }
+
+  @Override
+  public Definition inbox() {
+    return new MongoInboxCollection(database.getCollection(StoredForm.INBOX));
+  }
+
+  @Override
+  public boolean isMetered() {
+    return false;
+  }
+
+  @Override
+  public List<Finding> check() {
+    Document hello = database.runCommand(new Document("hello", 1));
+    return hello.containsKey("setName") || "isdbgrid".equals(hello.get("msg"))
+        ? List.of()
+        : List.of(
+            new Finding(
+                true,
+                "no-replica-set",
+                "server",
+                "The MongoDB server is standalone",
+                "It has no transactions and no change streams",
+                "start it with --replSet, and run rs.initiate(); one member is enough"));
+  }
+
+  /** The driver ends its sessions first, which waits for a server that hangs. */
+  @Override
+  public void close() {
+    Thread closing = new Thread(client::close, "outbox-mongodb-close");
+    closing.setDaemon(true);
+    closing.start();
+  }
+}

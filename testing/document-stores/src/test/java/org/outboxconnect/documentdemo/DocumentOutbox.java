@@ -1,0 +1,133 @@
+package org.outboxconnect.documentdemo;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.outboxconnect.relay.OutboxRelay;
+import org.outboxconnect.stack.net.TcpProxy;
+import org.outboxconnect.stack.process.Wait;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.ParkedEvents;
+import org.outboxconnect.storecontract.OutboxUnderTest;
+import org.outboxconnect.storecontract.TestEvent;
+
+/** An outbox for the store contract, under {@link OutboxRelay}. */
+@SuppressWarnings("try")
+final class DocumentOutbox implements OutboxUnderTest {
+
+  private final TestStore store;
+  private final OutboxAdmin admin;
+
+  DocumentOutbox(TestStore store) {
+    this.store = store;
+    this.admin = store.outbox();
+    store.install();
+  }
+
+  /** The contract appends one event in each. */
+  @Override
+  public Transaction begin() {
+    Deque<TestStore.Open> open = new ArrayDeque<>();
+    return new Transaction() {
+      @Override
+      public void append(TestEvent event) throws Exception {
+        open.add(store.begin(List.of(event.toOutboxEvent())));
+      }
+
+      @Override
+      public void commit() throws Exception {
+        open.remove().end(true);
+      }
+
+      @Override
+      public void close() throws Exception {
+        if (!open.isEmpty()) {
+          open.remove().end(false);
+        }
+      }
+    };
+  }
+
+  @Override
+  public Relay startRelay(Map<String, String> settings) throws IOException {
+    TcpProxy proxy = TcpProxy.to("127.0.0.1", store.port());
+    OutboxRelay.Builder builder =
+        TestStore.relay(store.url(proxy.port())).setting("session.timeout.ms", "10000");
+    settings.forEach(builder::setting);
+    OutboxRelay relay = builder.start();
+    return new Relay() {
+      @Override
+      public AutoCloseable freeze() {
+        proxy.stall();
+        return proxy::restore;
+      }
+
+      @Override
+      public void close() {
+        relay.close();
+        proxy.close();
+      }
+    };
+  }
+
+  @Override
+  public Status status() {
+    OutboxAdmin.Status status = admin.status();
+    return new Status(
+        status.waiting(),
+        status.parked(),
+        status.publishErrors(),
+        status.instances().size(),
+        status.instances().stream().mapToInt(OutboxAdmin.Instance::buckets).sum(),
+        status.oldestAge());
+  }
+
+  /** A relay whose mark has failed may be between two leases. */
+  @Override
+  public int revokeOwnership() {
+    boolean hasOwner = Wait.until(TestStore.PATIENCE, () -> status().owners() > 0);
+    store.clearLeases();
+    return hasOwner ? 1 : 0;
+  }
+
+  @Override
+  public AutoCloseable blockMarking() throws Exception {
+    return store.blockMarking();
+  }
+
+  @Override
+  public void releaseParked() {
+    admin
+        .parked()
+        .release(admin.parked().list(null, 100).stream().map(ParkedEvents.Parked::id).toList());
+  }
+
+  @Override
+  public void discard(UUID eventId) {
+    admin.parked().discard(List.of(eventId.toString()));
+  }
+
+  @Override
+  public long cleanUp() {
+    return admin.cleanUp(Duration.ZERO);
+  }
+
+  @Override
+  public void replay(String aggregateType, String aggregateId) {
+    admin
+        .replay(
+            new OutboxAdmin.Selection(null, aggregateType, aggregateId, null, null, null),
+            UUID.randomUUID(),
+            null)
+        .advance(100);
+  }
+
+  @Override
+  public void close() {
+    store.close();
+  }
+}

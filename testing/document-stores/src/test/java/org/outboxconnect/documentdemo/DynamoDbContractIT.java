@@ -1,0 +1,21 @@
+package org.outboxconnect.documentdemo;
+
+import org.junit.jupiter.api.Tag;
+import org.outboxconnect.storecontract.OutboxUnderTest;
+import org.outboxconnect.storecontract.StoreContract;
+import org.outboxconnect.testing.RequiredTool;
+
+@Tag("ci")
+@RequiredTool("moto_server")
+class DynamoDbContractIT extends StoreContract {
+
+  @Override
+  protected String bootstrapServers() {
+    return TestStore.broker().bootstrapServers();
+  }
+
+  @Override
+  protected OutboxUnderTest newOutbox() {
+    return new DocumentOutbox(new DynamoDbTestStore());
+  }
+}

@@ -1,0 +1,20 @@
+package org.outboxconnect.documentdemo;
+
+import org.junit.jupiter.api.Tag;
+import org.outboxconnect.storecontract.OutboxUnderTest;
+import org.outboxconnect.storecontract.StoreContract;
+
+@Tag("ci")
+@NeedsFirestore
+class FirestoreContractIT extends StoreContract {
+
+  @Override
+  protected String bootstrapServers() {
+    return TestStore.broker().bootstrapServers();
+  }
+
+  @Override
+  protected OutboxUnderTest newOutbox() {
+    return new DocumentOutbox(new FirestoreTestStore());
+  }
+}

@@ -1,0 +1,143 @@
+package org.outboxconnect.documentdemo;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.cloud.firestore.DocumentReference;
+import com.google.cloud.firestore.FieldValue;
+import com.google.cloud.firestore.Firestore;
+import com.google.cloud.firestore.Transaction;
+import com.google.cloud.firestore.TransactionOptions;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.outboxconnect.client.InboxOutcome;
+import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.firestore.FirestoreInbox;
+import org.outboxconnect.firestore.FirestoreOutbox;
+import org.outboxconnect.firestore.internal.Calls;
+import org.outboxconnect.firestore.internal.FirestoreProvider;
+import org.outboxconnect.stack.document.FirestoreEmulator;
+
+final class FirestoreTestStore extends TestStore {
+
+  private static final FirestoreEmulator SERVER = FirestoreEmulator.start();
+
+  final Firestore firestore =
+      FirestoreProvider.connect(name, "(default)", FirestoreEmulator.address(SERVER.port()));
+  final FirestoreOutbox writer = FirestoreOutbox.of(firestore);
+
+  @Override
+  String product() {
+    return "firestore";
+  }
+
+  @Override
+  int port() {
+    return SERVER.port();
+  }
+
+  @Override
+  String url(int port) {
+    return FirestoreEmulator.url(name, port);
+  }
+
+  @Override
+  Open begin(List<OutboxEvent> events) throws Exception {
+    return hold(transaction -> writer.appendAll(transaction, events));
+  }
+
+  private Open hold(Consumer<Transaction> work) throws Exception {
+    CompletableFuture<Boolean> done = new CompletableFuture<>();
+    CompletableFuture<Boolean> ends = new CompletableFuture<>();
+    Future<Boolean> result =
+        firestore.runTransaction(
+            transaction -> {
+              work.accept(transaction);
+              done.complete(true);
+              if (!ends.get()) {
+                throw new IllegalStateException("rolled back");
+              }
+              return true;
+            },
+            TransactionOptions.createReadWriteOptionsBuilder()
+                .setExecutor(task -> new Thread(task).start())
+                .build());
+    done.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+    return commits -> {
+      ends.complete(commits);
+      if (commits) {
+        FirestoreShop.awaitCommit(result);
+      } else {
+        assertThatThrownBy(result::get).hasMessageContaining("rolled back");
+      }
+    };
+  }
+
+  /** The emulator resolves conflicts by lock timeouts. */
+  private <T> T run(Transaction.Function<T> work) {
+    return Calls.await(
+        firestore.runTransaction(
+            work,
+            TransactionOptions.createReadWriteOptionsBuilder().setNumberOfAttempts(20).build()));
+  }
+
+  @Override
+  void write(List<OutboxEvent> events) {
+    run(
+        transaction -> {
+          writer.appendAll(transaction, events);
+          return true;
+        });
+  }
+
+  @Override
+  InboxOutcome consume(String consumer, UUID id, OutboxEvent effect) {
+    return run(
+        transaction ->
+            FirestoreInbox.of(firestore, consumer, DocumentStores.RETENTION)
+                .apply(transaction, id, () -> writer.append(transaction, effect)));
+  }
+
+  @Override
+  void insert(String id, Map<String, Object> fields) {
+    Map<String, Object> document = new HashMap<>(fields);
+    document.put("created_at", FieldValue.serverTimestamp());
+    Calls.await(firestore.collection("outbox").document(id).create(document));
+  }
+
+  @Override
+  Set<String> fieldsOf(OutboxEvent event) {
+    return Calls.await(firestore.collection("outbox").document(event.id().toString()).get())
+        .getData()
+        .keySet();
+  }
+
+  /** A transaction locks what it has read. */
+  @Override
+  AutoCloseable blockMarking() throws Exception {
+    DocumentReference first =
+        Calls.await(firestore.collection("outbox").get()).getDocuments().get(0).getReference();
+    Open lock = hold(transaction -> Calls.await(transaction.get(first)));
+    return () -> lock.end(false);
+  }
+
+  @Override
+  void clearLeases() {
+    Calls.await(
+        firestore
+            .document("outbox_state/state")
+            .update("text", "", "version", FieldValue.increment(1)));
+  }
+
+  @Override
+  public void close() {
+    super.close();
+    firestore.shutdownNow();
+  }
+}

@@ -1,0 +1,130 @@
+package org.outboxconnect.documentdemo;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoClients;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.bson.BsonTimestamp;
+import org.bson.Document;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.mongodb.MongoOutbox;
+import org.outboxconnect.relay.OutboxRelay;
+import org.outboxconnect.stack.document.MongoServer;
+import org.outboxconnect.stack.process.Wait;
+import org.outboxconnect.testing.RequiredTool;
+
+/** A replica set of three members. */
+@Tag("soak")
+@SuppressWarnings("try")
+@RequiredTool("mongod")
+class MongoDbFailoverIT {
+
+  @AutoClose
+  private final MongoServer server =
+      MongoServer.start(
+          3, "--oplogSize", "1", "--syncdelay", "2", "--wiredTigerCacheSizeGB", "0.25");
+
+  @AutoClose
+  private final MongoClient client = MongoClients.create(server.url("shop") + "&w=majority");
+
+  @AutoClose private final Received received = new Received();
+  private final MongoOutbox outbox = MongoOutbox.of(client, "shop");
+  private final List<OutboxEvent> committed = new CopyOnWriteArrayList<>();
+
+  @Test
+  void should_lose_and_reorder_nothing_when_primaries_die_and_the_oplog_rolls_over()
+      throws Exception {
+    outbox.install();
+    AtomicBoolean writes = new AtomicBoolean(true);
+    CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> write(writes));
+    try (OutboxRelay first = relay();
+        OutboxRelay second = relay()) {
+      for (int kill = 0; kill < 3; kill++) {
+        received.await(committed.size() + 100);
+        killPrimary();
+      }
+      received.await(committed.size() + 100);
+    }
+
+    BsonTimestamp stopped = oplogEntry(-1);
+    killPrimary();
+    Wait.require(
+        "the oplog to roll over",
+        Duration.ofMinutes(5),
+        () -> {
+          client
+              .getDatabase("shop")
+              .getCollection("filler")
+              .insertOne(new Document("text", "x".repeat(200_000)));
+          return oplogEntry(1).compareTo(stopped) > 0;
+        });
+    writes.set(false);
+    writer.get();
+
+    try (OutboxRelay relay = relay()) {
+      assertThat(received.await(committed.size())).isEqualTo(Received.idsOf(committed));
+    }
+    System.out.println("Events: " + committed.size());
+  }
+
+  private OutboxRelay relay() {
+    return TestStore.relay(server.url("shop")).start();
+  }
+
+  private void write(AtomicBoolean writes) {
+    Random random = new Random(1);
+    while (writes.get()) {
+      List<OutboxEvent> events =
+          Stream.generate(() -> received.event("a-" + random.nextInt(20))).limit(2).toList();
+      MongoTestStore.write(client, outbox, events);
+      committed.addAll(events);
+    }
+  }
+
+  private int primary() {
+    return Integer.parseInt(
+        client
+            .getDatabase("admin")
+            .runCommand(new Document("hello", 1))
+            .getString("me")
+            .replaceFirst(".*:", ""));
+  }
+
+  private void killPrimary() {
+    int port = primary();
+    server.kill(port);
+    Wait.require("another primary", TestStore.PATIENCE, () -> primary() != port);
+    server.restart(port);
+    Wait.require(
+        "the member to rejoin",
+        TestStore.PATIENCE,
+        () ->
+            client
+                .getDatabase("admin")
+                .runCommand(new Document("replSetGetStatus", 1))
+                .getList("members", Document.class)
+                .stream()
+                .allMatch(
+                    member -> member.getInteger("state") <= 2 && member.getInteger("state") > 0));
+  }
+
+  private BsonTimestamp oplogEntry(int direction) {
+    return client
+        .getDatabase("local")
+        .getCollection("oplog.rs")
+        .find()
+        .sort(new Document("$natural", direction))
+        .first()
+        .get("ts", BsonTimestamp.class);
+  }
+}

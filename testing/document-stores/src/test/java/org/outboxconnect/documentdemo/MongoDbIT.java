@@ -1,0 +1,100 @@
+package org.outboxconnect.documentdemo;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.mongodb.TransactionOptions;
+import com.mongodb.WriteConcern;
+import com.mongodb.client.ClientSession;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.Function;
+import org.bson.Document;
+import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.Test;
+import org.outboxconnect.relay.OutboxRelay;
+import org.outboxconnect.stack.process.Wait;
+import org.outboxconnect.testing.RequiredTool;
+
+@SuppressWarnings("try")
+@RequiredTool("mongod")
+class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
+
+  MongoDbIT() {
+    super(new MongoTestStore());
+  }
+
+  @Test
+  void should_refuse_to_write_without_a_durable_transaction_or_an_installation() {
+    try (ClientSession session = MongoTestStore.CLIENT.startSession()) {
+      Function<WriteConcern, String> refusal =
+          concern -> {
+            session.startTransaction(TransactionOptions.builder().writeConcern(concern).build());
+            try {
+              return Assertions.assertThrows(
+                      IllegalStateException.class,
+                      () -> store.writer.append(session, received.event("a")))
+                  .getMessage();
+            } finally {
+              session.abortTransaction();
+            }
+          };
+      assertThatIllegalStateException()
+          .isThrownBy(() -> store.writer.append(session, received.event("a")))
+          .withMessageContaining("no active transaction");
+      assertThat(refusal.apply(WriteConcern.W1)).contains("w=majority");
+      assertThat(refusal.apply(WriteConcern.MAJORITY)).contains("not installed");
+      setDefault(1);
+      try {
+        assertThat(refusal.apply(null)).contains("w=majority");
+      } finally {
+        setDefault("majority");
+      }
+    }
+    assertThat(store.database.listCollectionNames()).isEmpty();
+  }
+
+  private static void setDefault(Object acknowledgements) {
+    MongoTestStore.CLIENT
+        .getDatabase("admin")
+        .runCommand(
+            new Document("setDefaultRWConcern", 1)
+                .append("defaultWriteConcern", new Document("w", acknowledgements)));
+  }
+
+  @Test
+  void should_not_put_an_expiry_on_a_collection_of_the_application() {
+    store.database.getCollection("inbox").insertOne(new Document("expires_at", Instant.EPOCH));
+
+    assertThatThrownBy(store::install).hasMessageContaining("[inbox] exists");
+    assertThat(store.admin().inbox().removal()).isEmpty();
+  }
+
+  @Test
+  void should_be_woken_by_the_stream_and_report_when_that_is_invalidated() {
+    store.install();
+    try (OutboxRelay relay =
+        relay()
+            .setting("poll.interval.ms", "60000")
+            .setting("session.timeout.ms", "5000")
+            .start()) {
+      store.write(List.of(received.event("a")));
+      received.await(1);
+      store.write(List.of(received.event("a")));
+      Assertions.assertTimeout(Duration.ofSeconds(40), () -> received.await(2));
+
+      store.database.getCollection("outbox").drop();
+      store.writer.install();
+      Wait.require(
+          "the report",
+          TestStore.PATIENCE,
+          () -> rules(store.admin().check()).contains("change-feed"));
+      store.write(List.of(received.event("a")));
+
+      assertThat(received.await(3).get("a")).hasSize(3);
+      Wait.require("the recovery", TestStore.PATIENCE, () -> store.admin().check().isEmpty());
+    }
+  }
+}
