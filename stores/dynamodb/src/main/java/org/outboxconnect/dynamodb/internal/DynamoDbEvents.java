@@ -25,6 +25,7 @@ import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.document.internal.Item;
 import org.outboxconnect.document.internal.Items;
+import org.outboxconnect.document.internal.Parallel;
 import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ReplayHeaders;

@@ -35,6 +35,7 @@ import org.outboxconnect.document.internal.Cursor;
 import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.document.internal.Item;
 import org.outboxconnect.document.internal.Items;
+import org.outboxconnect.document.internal.Parallel;
 import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ReplayHeaders;
@@ -46,6 +47,12 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
 public final class MongoEvents extends MongoOutboxCollections implements EventCollection {
 
   private static final int PAGE = 2_000;
+
+  /**
+   * Fewer events are marked without a transaction, whose locks a frozen relay keeps for a minute.
+   */
+  private static final int BACKLOG = 500;
+
   private static final Bson SUMMARY = Projections.include(StoredForm.SUMMARY);
   private static final Bson IS_PENDING = Filters.gte(StoredForm.PENDING, 0);
   private static final JsonWriterSettings EXACT =
@@ -140,11 +147,21 @@ public final class MongoEvents extends MongoOutboxCollections implements EventCo
     if (isDiscarded) {
       values.append(StoredForm.REPLAY, ReplayHeaders.DISCARDED);
     }
-    for (List<Item> chunk : Items.chunks(items, 10_000)) {
-      events.updateMany(
-          withKeys(chunk.stream().map(Item::key)),
-          Updates.combine(new Document("$set", values), Updates.unset(StoredForm.PENDING)));
+    Bson update = Updates.combine(new Document("$set", values), Updates.unset(StoredForm.PENDING));
+    if (items.size() < BACKLOG) {
+      events.updateMany(withKeys(items.stream().map(Item::key)), update);
+      return;
     }
+    // Marking takes the server longer than all the rest. A transaction has one oplog entry, and two
+    // use two cores.
+    Parallel.map(
+        Items.chunks(items, Math.min(PAGE, (items.size() + 1) / 2)),
+        chunk -> {
+          try (ClientSession session = client.startSession()) {
+            return session.withTransaction(
+                () -> events.updateMany(session, withKeys(chunk.stream().map(Item::key)), update));
+          }
+        });
   }
 
   @Override

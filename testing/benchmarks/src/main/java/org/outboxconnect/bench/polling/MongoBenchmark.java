@@ -24,6 +24,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.bson.Document;
+import org.bson.conversions.Bson;
 import org.outboxconnect.bench.event.BenchEvent;
 import org.outboxconnect.bench.pairing.Benchmark;
 import org.outboxconnect.bench.pairing.Figure;
@@ -82,8 +83,8 @@ public final class MongoBenchmark implements Benchmark {
     MongoOutbox outbox = MongoOutbox.of(client, name);
     outbox.install();
     broker.createTopic(name + ".events", 1);
-    for (int from = 0; from < backlog; from += 1_000) {
-      write(outbox, BenchEvent.range(name, from, Math.min(1_000, backlog - from)));
+    for (int from = 0; from < backlog; from += 10_000) {
+      write(outbox, BenchEvent.range(name, from, Math.min(10_000, backlog - from)));
     }
     client.getDatabase("admin").runCommand(new Document("fsync", 1));
     DrainClock clock = new DrainClock();
@@ -157,7 +158,10 @@ public final class MongoBenchmark implements Benchmark {
     return loop::get;
   }
 
-  /** With the relay's indexes, batch sizes and durability. */
+  /**
+   * With the relay's indexes, batch sizes and durability. It marks in a transaction, which is
+   * faster.
+   */
   private long drain(MongoCollection<Document> outbox, String topic) throws Exception {
     Map<String, Object> settings =
         Map.of(
@@ -190,15 +194,17 @@ public final class MongoBenchmark implements Benchmark {
           one.get();
         }
         Instant now = Instant.now();
-        events +=
-            outbox
-                .updateMany(
-                    Filters.in("_id", ids),
-                    Updates.combine(
-                        Updates.unset("pending"),
-                        Updates.set("published_at", now),
-                        Updates.set("expires_at", now.plus(Duration.ofDays(7)))))
-                .getModifiedCount();
+        Bson mark =
+            Updates.combine(
+                Updates.unset("pending"),
+                Updates.set("published_at", now),
+                Updates.set("expires_at", now.plus(Duration.ofDays(7))));
+        try (ClientSession session = client.startSession()) {
+          events +=
+              session
+                  .withTransaction(() -> outbox.updateMany(session, Filters.in("_id", ids), mark))
+                  .getModifiedCount();
+        }
       }
     }
   }

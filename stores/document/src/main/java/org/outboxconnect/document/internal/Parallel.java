@@ -1,4 +1,4 @@
-package org.outboxconnect.dynamodb.internal;
+package org.outboxconnect.document.internal;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -7,17 +7,15 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Function;
 
-/**
- * Runs independent requests at the same time, because DynamoDB has no batch update or batch query.
- */
-final class Parallel {
+/** Runs independent requests at the same time. */
+public final class Parallel {
 
   private static final int THREADS = 16;
 
   private Parallel() {}
 
   /** The results in order. After a failure, it starts no further request. */
-  static <T, R> List<R> map(List<T> inputs, Function<T, R> request) {
+  public static <T, R> List<R> map(List<T> inputs, Function<T, R> request) {
     if (inputs.size() < 2) {
       return inputs.stream().map(request).toList();
     }
