@@ -95,7 +95,15 @@ public interface StoreSession extends AutoCloseable {
       int limit,
       List<Event> known,
       Map<String, Long> waiting,
-      List<String> suspendedTypes) {}
+      List<String> suspendedTypes) {
+
+    /** Whether {@link #waiting} or {@link #suspendedTypes} excludes it. */
+    public boolean holdsBack(Event event) {
+      return (event.aggregateType() != null && suspendedTypes.contains(event.aggregateType()))
+          || (!waiting.isEmpty()
+              && event.position() >= waiting.getOrDefault(event.aggregate(), Long.MAX_VALUE));
+    }
+  }
 
   /**
    * What a read has found.

@@ -71,7 +71,7 @@ final class EventReader implements AutoCloseable {
     wanted =
         item ->
             !reached.contains(item.event())
-                && (known.contains(item.event()) || !mustWait(item.event(), query));
+                && (known.contains(item.event()) || !query.holdsBack(item.event()));
     if (!isContinued) {
       passStartNanos = System.nanoTime();
       expectsEvents = false;
@@ -90,12 +90,6 @@ final class EventReader implements AutoCloseable {
         || expectsEvents
         || System.nanoTime() - passStartNanos
             >= (feed.isWorking() ? IDLE_NANOS : IDLE_WITHOUT_FEED_NANOS);
-  }
-
-  private static boolean mustWait(Event event, StoreSession.Query query) {
-    return query.suspendedTypes().contains(event.aggregateType())
-        || (!query.waiting().isEmpty()
-            && event.position() >= query.waiting().getOrDefault(event.aggregate(), Long.MAX_VALUE));
   }
 
   private List<Item> take(int limit, Set<Event> known) {

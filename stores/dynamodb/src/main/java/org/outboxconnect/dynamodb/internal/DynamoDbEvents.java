@@ -34,6 +34,7 @@ import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 import software.amazon.awssdk.services.dynamodb.model.BatchGetItemRequest;
 import software.amazon.awssdk.services.dynamodb.model.BatchGetItemResponse;
 import software.amazon.awssdk.services.dynamodb.model.ConditionalCheckFailedException;
+import software.amazon.awssdk.services.dynamodb.model.DynamoDbException;
 import software.amazon.awssdk.services.dynamodb.model.KeysAndAttributes;
 import software.amazon.awssdk.services.dynamodb.model.Put;
 import software.amazon.awssdk.services.dynamodb.model.ResourceNotFoundException;
@@ -261,8 +262,13 @@ final class DynamoDbEvents extends Tables implements EventCollection {
           item.isEmpty()
               ? new Versioned(0, "")
               : new Versioned(Attributes.whole(item, VERSION), requireNonNull(item.get(TEXT)).s()));
-    } catch (ResourceNotFoundException e) {
-      return Optional.empty();
+    } catch (DynamoDbException e) {
+      // A table of the application with this name has another key.
+      if (e instanceof ResourceNotFoundException
+          || "ValidationException".equals(e.awsErrorDetails().errorCode())) {
+        return Optional.empty();
+      }
+      throw e;
     }
   }
 

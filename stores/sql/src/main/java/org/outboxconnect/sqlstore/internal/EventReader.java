@@ -125,7 +125,7 @@ final class EventReader {
               after,
               highest.get());
       page.stream()
-          .filter(key -> !known.contains(key.event) && !mustWait(key.event, query))
+          .filter(key -> !known.contains(key.event) && !query.holdsBack(key.event))
           .limit(wanted - keys.size())
           .forEach(keys::add);
       if (keys.size() == wanted || page.size() < size) {
@@ -133,12 +133,6 @@ final class EventReader {
       }
       after = page.get(size - 1).event.position();
     }
-  }
-
-  private static boolean mustWait(Event event, Query query) {
-    return query.suspendedTypes().contains(event.aggregateType())
-        || (!query.waiting().isEmpty()
-            && event.position() >= query.waiting().getOrDefault(event.aggregate(), Long.MAX_VALUE));
   }
 
   /** The rows of those events that are still unpublished. */
