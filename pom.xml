@@ -574,6 +574,8 @@
               </goals>
               <phase>none</phase>
               <configuration>
+                <!-- scripts/release skips the other executions. -->
+                <skip>false</skip>
                 <includeScope>runtime</includeScope>
                 <!-- The plugin or the worker supplies these. The monitor needs slf4j-api, so that stays. -->
                 <excludeGroupIds>org.outboxconnect,org.apache.kafka,com.github.luben,at.yawk.lz4,org.xerial.snappy,com.fasterxml.jackson.core</excludeGroupIds>

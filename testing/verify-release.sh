@@ -131,6 +131,20 @@ check_sboms() {
     "$(for jar in "$tools"/lib/*.jar; do classes "$jar"; done)"
 }
 
+# The tools read each URL with the jars of its archive, and refuse it before they connect.
+check_store_archives() {
+  local store copy
+  for store in mongodb dynamodb firestore; do
+    copy=$work/tools-$store
+    cp -R "$tools" "$copy"
+    unzip -qj "$dist/outbox-connect-$store-$version.zip" '*.jar' '*/THIRD-PARTY.txt' -d "$copy/lib"
+    same "the libraries and the jars of the archive for $store" \
+      "$(sed -n 's/^[^ :]*:\([^ :]*\) \([^ ]*\): .*/\1-\2.jar/p' "$copy/lib/THIRD-PARTY.txt")" \
+      "$(ls "$copy/lib" | grep '\.jar$' | grep -vE '^(outbox|replication-slot-monitor)')"
+    refuses 'use the form' "$copy/bin/outboxctl" status --url "$store://127.0.0.1"
+  done
+}
+
 # The demo's exit code says that every event was delivered.
 check_demo() {
   cp -R "$dist" "$work/copy"
@@ -158,7 +172,7 @@ readonly tools=$work/outbox-connect-tools-$version
 tar -xzf "$dist/${tools##*/}.tar.gz" -C "$work"
 private_repository "$repository" "$@"
 
-checks=(checksums launchers maven_repository sboms demo)
+checks=(checksums launchers maven_repository sboms store_archives demo)
 ! $reproducible || checks+=(second_build)
 for check in "${checks[@]}" links_of_the_manual; do
   "check_$check" "$@"

@@ -11,6 +11,13 @@ public interface Installable {
   /** What creates or upgrades it; empty if it is current. It resumes an interrupted change. */
   Optional<Change> installation();
 
+  /**
+   * The installation for the store's own client. By default it has only the steps that are missing.
+   */
+  default String script() {
+    return installation().map(Change::script).orElse("");
+  }
+
   /** What removes it with all its data; empty if nothing of it exists. */
   Optional<Change> removal();
 

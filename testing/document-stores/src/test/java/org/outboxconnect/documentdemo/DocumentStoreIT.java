@@ -164,8 +164,8 @@ abstract class DocumentStoreIT<S extends TestStore> {
   void should_be_installed_watched_and_removed_by_the_tools_with_its_archive_in_lib(
       @TempDir Path folder) throws Exception {
     Tools tools = new Tools(store, folder);
-    assertThat(tools.outboxctl(0, "install --inbox --print-sql")).contains("expires_at", " need ");
     tools.outboxctl(0, "install --inbox --yes");
+    assertThat(tools.outboxctl(0, "install --print-sql")).contains("pending", " need ");
     assertThat(store.outbox().installation()).isEmpty();
     store.write(List.of(received.event("a")));
 

@@ -30,19 +30,19 @@ record StoreInstallation(Context context, ChangeOptions change) {
     if (table == null || withInbox || store.inbox().isInstalled()) {
       parts.add(store.inbox());
     }
-    List<Installable.Change> changes =
-        parts.stream().flatMap(part -> part.installation().stream()).toList();
     if (printsScript) {
       // Both parts begin with the same version table.
       context
           .output()
           .verbatim(
-              changes.stream()
+              parts.stream()
                   .flatMap(each -> Stream.of(each.script().split("(?<=;\n)")))
                   .distinct()
                   .collect(Collectors.joining()));
       return ExitCode.OK;
     }
+    List<Installable.Change> changes =
+        parts.stream().flatMap(part -> part.installation().stream()).toList();
     Plan plan = new Plan(context);
     for (Finding finding : store.check()) {
       if (finding

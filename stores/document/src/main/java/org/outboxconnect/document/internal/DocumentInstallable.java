@@ -24,6 +24,12 @@ abstract class DocumentInstallable implements Installable {
                 .map(part -> change("Create ", part, Definition::create)));
   }
 
+  /** Always whole, because it has the privileges, and indexes that we cannot check. */
+  @Override
+  public String script() {
+    return admin.call(database -> definition(database).script());
+  }
+
   @Override
   public Optional<Change> removal() {
     return admin.call(

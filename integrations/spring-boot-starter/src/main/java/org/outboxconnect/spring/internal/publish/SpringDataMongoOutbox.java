@@ -55,6 +55,10 @@ final class SpringDataMongoOutbox implements Outbox {
                 () ->
                     new IllegalTransactionStateException(
                         "Cannot publish: no MongoDB transaction is active. [Hint: define a MongoTransactionManager bean, and publish inside the @Transactional method that changes your data, called through its Spring bean]"));
+    if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+      throw new IllegalTransactionStateException(
+          "Cannot publish: the transaction is read-only. [Hint: publish in a read-write transaction]");
+    }
     List<OutboxEvent> batch = converter.of(events);
     try {
       current().appendAll(session(), batch);

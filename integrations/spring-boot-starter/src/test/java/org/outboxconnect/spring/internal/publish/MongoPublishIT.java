@@ -65,6 +65,13 @@ class MongoPublishIT {
       assertThatThrownBy(
               () -> outbox.publish(OutboxEvent.of("order", "outside", "OrderPlaced", "{}")))
           .isInstanceOf(IllegalTransactionStateException.class);
+      transactions.setReadOnly(true);
+      assertThatThrownBy(
+              () ->
+                  transactions.execute(
+                      readOnly ->
+                          outbox.publish(OutboxEvent.of("order", "read", "OrderRead", "{}"))))
+          .hasMessageContaining("read-only");
       assertThat(mongo.getCollection("outbox").distinct("aggregate_id", String.class))
           .containsExactly("committed");
       assertThat(mongo.getCollection("orders").distinct("_id", String.class))
