@@ -69,7 +69,7 @@ public final class DynamoDbOutbox {
 
   /**
    * Runs the caller's transaction with these events. If another writer of one of their aggregates
-   * was faster, it tries again up to 11 times.
+   * was faster, or the transaction was throttled, it tries again up to 11 times.
    *
    * @param request without a client request token, because each attempt has other items
    * @throws TransactionCanceledException for any other cause. Its first reasons are those of the
@@ -110,8 +110,8 @@ public final class DynamoDbOutbox {
   }
 
   /**
-   * Whether only concurrent writers cancelled a request from {@link #append}. If so, append to the
-   * original request again.
+   * Whether only concurrent writers or throttling cancelled a request from {@link #append}. If so,
+   * append to the original request again.
    */
   public boolean isConflict(TransactWriteItemsRequest sent, TransactionCanceledException failure) {
     List<CancellationReason> reasons = failure.cancellationReasons();
@@ -127,7 +127,7 @@ public final class DynamoDbOutbox {
                   String code = reasons.get(index).code();
                   Put put = sent.transactItems().get(index).put();
                   boolean isOurs = put != null && put.tableName().equals(table);
-                  return code.equals(Attributes.CONFLICT)
+                  return Attributes.isTemporary(reasons.get(index))
                       || (isOurs && code.equals(Attributes.CONDITION_FAILED));
                 });
   }

@@ -8,6 +8,7 @@ import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -61,6 +62,12 @@ public final class Attributes {
   /** Whether this action is a cause of the cancellation. */
   public static boolean hasFailed(CancellationReason reason) {
     return reason.code() != null && !reason.code().equals("None");
+  }
+
+  /** Whether a conflict or throttling has cancelled the action. The SDK retries neither. */
+  public static boolean isTemporary(CancellationReason reason) {
+    return Set.of(CONFLICT, "ThrottlingError", "ProvisionedThroughputExceeded")
+        .contains(reason.code());
   }
 
   /** The bytes of the names, strings and binary values at the top level. */

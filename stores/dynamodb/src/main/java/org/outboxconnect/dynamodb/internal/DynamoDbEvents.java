@@ -1,6 +1,5 @@
 package org.outboxconnect.dynamodb.internal;
 
-import static java.util.Objects.requireNonNull;
 import static org.outboxconnect.dynamodb.internal.Attributes.number;
 import static software.amazon.awssdk.services.dynamodb.model.AttributeValue.fromS;
 
@@ -34,37 +33,31 @@ import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 import software.amazon.awssdk.services.dynamodb.model.BatchGetItemRequest;
 import software.amazon.awssdk.services.dynamodb.model.BatchGetItemResponse;
 import software.amazon.awssdk.services.dynamodb.model.ConditionalCheckFailedException;
-import software.amazon.awssdk.services.dynamodb.model.DynamoDbException;
 import software.amazon.awssdk.services.dynamodb.model.KeysAndAttributes;
-import software.amazon.awssdk.services.dynamodb.model.Put;
-import software.amazon.awssdk.services.dynamodb.model.ResourceNotFoundException;
 import software.amazon.awssdk.services.dynamodb.model.ScanRequest;
 import software.amazon.awssdk.services.dynamodb.model.ScanResponse;
 import software.amazon.awssdk.services.dynamodb.model.TableDescription;
-import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
-import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
+import software.amazon.awssdk.services.dynamodb.model.TransactionConflictException;
 import software.amazon.awssdk.services.dynamodb.streams.DynamoDbStreamsClient;
 
-/** An outbox in DynamoDB. The SDK retries throttled requests. */
+/** An outbox in DynamoDB. The SDK retries throttled requests, except transactions. */
 final class DynamoDbEvents extends Tables implements EventCollection {
 
   static final String SUMMARY =
       "#aggregate, #sequence, #id, #event_type, #size, #created_at, #pending, #published_at, #replay";
 
-  private static final String VERSION = "version";
-  private static final String TEXT = "text";
-  private static final String ENTRY = "parked";
+  private static final int MAX_CONFLICTS = 5;
   private static final int MAX_KEYS = 100;
 
   private final Supplier<DynamoDbStreamsClient> streams;
   private final String table;
-  private final String stateTable;
+  private final DynamoDbState shared;
 
   DynamoDbEvents(DynamoDbClient client, Supplier<DynamoDbStreamsClient> streams, String table) {
     super(client, outbox(table));
     this.streams = streams;
     this.table = table;
-    this.stateTable = table + StoredForm.STATE_SUFFIX;
+    this.shared = new DynamoDbState(client, table + StoredForm.STATE_SUFFIX);
   }
 
   @Override
@@ -207,12 +200,20 @@ final class DynamoDbEvents extends Tables implements EventCollection {
                         .expressionAttributeValues(values)));
   }
 
+  /** A writer that loses the race for a sequence number briefly locks the winner's item. */
   private static boolean succeeds(Runnable conditionalWrite) {
-    try {
-      conditionalWrite.run();
-      return true;
-    } catch (ConditionalCheckFailedException e) {
-      return false;
+    for (int attempt = 1; ; attempt++) {
+      try {
+        conditionalWrite.run();
+        return true;
+      } catch (ConditionalCheckFailedException e) {
+        return false;
+      } catch (TransactionConflictException e) {
+        if (attempt == MAX_CONFLICTS) {
+          throw e;
+        }
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5L << attempt));
+      }
     }
   }
 
@@ -235,105 +236,19 @@ final class DynamoDbEvents extends Tables implements EventCollection {
         true);
   }
 
-  private static Map<String, AttributeValue> recordKey(String kind, String name) {
-    return Map.of(KIND, fromS(kind), NAME, fromS(name));
-  }
-
-  private static Map<String, AttributeValue> record(
-      String kind, String name, long version, String text) {
-    return Map.of(
-        KIND, fromS(kind), NAME, fromS(name), VERSION, number(version), TEXT, fromS(text));
-  }
-
-  /** The first swap creates the item, so that tables from other tools need none. */
   @Override
   public Optional<Versioned> state() {
-    try {
-      Map<String, AttributeValue> item =
-          client
-              .getItem(
-                  request ->
-                      request
-                          .tableName(stateTable)
-                          .key(recordKey(StoredForm.STATE_KEY, StoredForm.STATE_KEY))
-                          .consistentRead(true))
-              .item();
-      return Optional.of(
-          item.isEmpty()
-              ? new Versioned(0, "")
-              : new Versioned(Attributes.whole(item, VERSION), requireNonNull(item.get(TEXT)).s()));
-    } catch (DynamoDbException e) {
-      // A table of the application with this name has another key.
-      if (e instanceof ResourceNotFoundException
-          || "ValidationException".equals(e.awsErrorDetails().errorCode())) {
-        return Optional.empty();
-      }
-      throw e;
-    }
+    return shared.read();
   }
 
   @Override
   public List<String> entries() {
-    return client
-        .queryPaginator(
-            request ->
-                request
-                    .tableName(stateTable)
-                    .consistentRead(true)
-                    .keyConditionExpression("#kind = :kind")
-                    .expressionAttributeNames(Attributes.names("#kind"))
-                    .expressionAttributeValues(Map.of(":kind", fromS(ENTRY))))
-        .items()
-        .stream()
-        .map(item -> requireNonNull(item.get(TEXT)).s())
-        .toList();
+    return shared.entries();
   }
 
   @Override
   public boolean swap(Versioned next, Map<String, String> entries) {
-    Put put =
-        Put.builder()
-            .tableName(stateTable)
-            .item(record(StoredForm.STATE_KEY, StoredForm.STATE_KEY, next.version(), next.text()))
-            .conditionExpression(
-                next.version() == 1
-                    ? "attribute_not_exists(#version) OR #version = :former"
-                    : "#version = :former")
-            .expressionAttributeNames(Attributes.names("#version"))
-            .expressionAttributeValues(Map.of(":former", number(next.version() - 1)))
-            .build();
-    List<TransactWriteItem> actions =
-        new ArrayList<>(List.of(TransactWriteItem.builder().put(put).build()));
-    entries.forEach(
-        (name, text) ->
-            actions.add(
-                text.isEmpty()
-                    ? TransactWriteItem.builder()
-                        .delete(delete -> delete.tableName(stateTable).key(recordKey(ENTRY, name)))
-                        .build()
-                    : TransactWriteItem.builder()
-                        .put(
-                            entry ->
-                                entry
-                                    .tableName(stateTable)
-                                    .item(record(ENTRY, name, next.version(), text)))
-                        .build()));
-    try {
-      // Always a transaction: its token keeps a retry of the SDK from reporting a success as a
-      // conflict.
-      client.transactWriteItems(request -> request.transactItems(actions));
-      return true;
-    } catch (TransactionCanceledException e) {
-      if (e.cancellationReasons().stream()
-          .filter(Attributes::hasFailed)
-          .allMatch(
-              reason ->
-                  Set.of(Attributes.CONDITION_FAILED, Attributes.CONFLICT, "ThrottlingError")
-                      .contains(reason.code()))) {
-        return false;
-      }
-      throw e;
-    }
+    return shared.swap(next, entries);
   }
 
   @Override

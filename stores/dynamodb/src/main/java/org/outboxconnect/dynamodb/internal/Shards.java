@@ -53,7 +53,12 @@ final class Shards {
       if (quiet <= REPEATED_SIGNALS) {
         signal.run();
       }
-      TimeUnit.MILLISECONDS.sleep(Math.min(MAX_PAUSE_MILLIS, MIN_PAUSE_MILLIS << quiet));
+      // Each round lists the shards while a child is due, and DescribeStream allows ten calls a
+      // second.
+      TimeUnit.MILLISECONDS.sleep(
+          childless.isEmpty()
+              ? Math.min(MAX_PAUSE_MILLIS, MIN_PAUSE_MILLIS << quiet)
+              : MAX_PAUSE_MILLIS);
     }
   }
 

@@ -41,7 +41,8 @@ class Tables implements Definition {
       # Writers need GetItem and PutItem on %1$s.
       # Relays need Query, GetItem, BatchGetItem, UpdateItem and DescribeTable on %1$s; Scan on its index; DescribeStream,
       # GetShardIterator and GetRecords on its stream; and GetItem, Query, PutItem and DeleteItem on %1$s_state.
-      # outboxctl and the monitor also need ListTables, DescribeTable and DescribeTimeToLive, and outboxctl Scan on %1$s.
+      # outboxctl and the monitor also need ListTables, DescribeTable and DescribeTimeToLive, and outboxctl Scan and DeleteItem on %1$s.
+      # install needs CreateTable, UpdateTable, UpdateTimeToLive and Scan, and uninstall DeleteTable, on all tables.
       """;
 
   final DynamoDbClient client;
@@ -165,6 +166,12 @@ class Tables implements Definition {
         && expires();
   }
 
+  private void awaitActive(String table) {
+    try (DynamoDbWaiter waiter = client.waiter()) {
+      waiter.waitUntilTableExists(request -> request.tableName(table));
+    }
+  }
+
   @Override
   public void create() {
     for (CreateTableRequest wanted : tables) {
@@ -177,11 +184,10 @@ class Tables implements Definition {
             "Table [%s] has another key, or lacks its index. [Hint: choose another prefix in the URL, or compare it with outboxctl install --print-sql]"
                 .formatted(name));
       }
-      try (DynamoDbWaiter waiter = client.waiter()) {
-        waiter.waitUntilTableExists(request -> request.tableName(name));
-      }
+      awaitActive(name);
       if (wanted.streamSpecification() != null && !hasStream(table)) {
         client.updateTable(request -> request.tableName(name).streamSpecification(STREAM));
+        awaitActive(name);
       }
     }
     if (!expires()) {

@@ -15,13 +15,18 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.document.internal.Item;
+import org.outboxconnect.dynamodb.DynamoDbOutbox;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
 import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 import software.amazon.awssdk.services.dynamodb.model.BatchGetItemRequest;
 import software.amazon.awssdk.services.dynamodb.model.BatchGetItemResponse;
+import software.amazon.awssdk.services.dynamodb.model.CancellationReason;
 import software.amazon.awssdk.services.dynamodb.model.DescribeStreamRequest;
 import software.amazon.awssdk.services.dynamodb.model.DescribeStreamResponse;
+import software.amazon.awssdk.services.dynamodb.model.GetItemRequest;
+import software.amazon.awssdk.services.dynamodb.model.GetItemResponse;
 import software.amazon.awssdk.services.dynamodb.model.GetRecordsRequest;
 import software.amazon.awssdk.services.dynamodb.model.GetRecordsResponse;
 import software.amazon.awssdk.services.dynamodb.model.GetShardIteratorRequest;
@@ -35,7 +40,12 @@ import software.amazon.awssdk.services.dynamodb.model.Shard;
 import software.amazon.awssdk.services.dynamodb.model.StreamStatus;
 import software.amazon.awssdk.services.dynamodb.model.TransactGetItemsRequest;
 import software.amazon.awssdk.services.dynamodb.model.TransactGetItemsResponse;
+import software.amazon.awssdk.services.dynamodb.model.TransactWriteItemsRequest;
+import software.amazon.awssdk.services.dynamodb.model.TransactWriteItemsResponse;
 import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
+import software.amazon.awssdk.services.dynamodb.model.TransactionConflictException;
+import software.amazon.awssdk.services.dynamodb.model.UpdateItemRequest;
+import software.amazon.awssdk.services.dynamodb.model.UpdateItemResponse;
 import software.amazon.awssdk.services.dynamodb.streams.DynamoDbStreamsClient;
 
 /** What real DynamoDB does and its emulator does not: lag, partial results and shard splits. */
@@ -79,6 +89,30 @@ class DynamoDbReadsTest {
                       .item(find(request.transactItems().get(0).get().key()))
                       .build())
               .build();
+        }
+
+        @Override
+        public UpdateItemResponse updateItem(UpdateItemRequest request) {
+          if (conflicts-- > 0) {
+            throw TransactionConflictException.builder().build();
+          }
+          return UpdateItemResponse.builder().build();
+        }
+
+        @Override
+        public TransactWriteItemsResponse transactWriteItems(TransactWriteItemsRequest request) {
+          if (conflicts-- > 0) {
+            throw TransactionCanceledException.builder()
+                .cancellationReasons(
+                    CancellationReason.builder().code("ProvisionedThroughputExceeded").build())
+                .build();
+          }
+          return TransactWriteItemsResponse.builder().build();
+        }
+
+        @Override
+        public GetItemResponse getItem(GetItemRequest request) {
+          return GetItemResponse.builder().build();
         }
 
         @Override
@@ -158,6 +192,23 @@ class DynamoDbReadsTest {
     conflicts = 2;
 
     assertThat(pass(4L)).containsExactly(2L, 3L, 4L);
+  }
+
+  @Test
+  void should_retry_a_throttled_transaction_and_an_update_that_meets_a_transaction() {
+    conflicts = 2;
+    DynamoDbOutbox.of(client, "shop")
+        .write(
+            TransactWriteItemsRequest.builder().build(),
+            List.of(OutboxEvent.of("order", "1", "Placed", "{}")));
+    assertThat(conflicts).isNegative();
+
+    store("a");
+    conflicts = 2;
+    assertThat(
+            new DynamoDbEvents(client, () -> null, "t")
+                .replay(List.of(Attributes.item(table.get(1L))), "{}"))
+        .isOne();
   }
 
   @Test

@@ -1,16 +1,21 @@
 package org.outboxconnect.firestore.internal;
 
 import com.google.cloud.Timestamp;
+import io.grpc.Status;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import org.outboxconnect.document.internal.Failure;
 
 /** Waits for the asynchronous SDK. */
 public final class Calls {
+
+  private static final int MAX_WRITES = 500;
 
   private Calls() {}
 
@@ -34,6 +39,26 @@ public final class Calls {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("Interrupted while waiting for Firestore", e);
+    }
+  }
+
+  /**
+   * Commits changes in order and in parts. A commit may touch 10 MiB of documents, whose sizes only
+   * Firestore knows, so a part that it rejects is halved.
+   */
+  public static <T> void inParts(List<T> all, Consumer<List<T>> commit) {
+    int size = MAX_WRITES;
+    for (int done = 0; done < all.size(); ) {
+      List<T> part = all.subList(done, Math.min(all.size(), done + size));
+      try {
+        commit.accept(part);
+        done += part.size();
+      } catch (RuntimeException e) {
+        if (part.size() == 1 || Status.fromThrowable(e).getCode() != Status.Code.INVALID_ARGUMENT) {
+          throw e;
+        }
+        size = part.size() / 2;
+      }
     }
   }
 

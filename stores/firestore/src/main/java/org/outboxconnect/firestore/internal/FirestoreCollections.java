@@ -22,15 +22,15 @@ public class FirestoreCollections implements Definition {
 
   private static final String EXPIRY =
       """
-      gcloud firestore fields ttls update expires_at --collection-group=%1$s --database='%2$s' --enable-ttl
-      gcloud firestore indexes fields update '*' --collection-group=%1$s --database='%2$s' --disable-indexes
+      gcloud firestore fields ttls update expires_at --collection-group=%1$s --project='%3$s' --database='%2$s' --enable-ttl
+      gcloud firestore indexes fields update '*' --collection-group=%1$s --project='%3$s' --database='%2$s' --disable-indexes
       """;
 
   private static final String INDEXES =
       """
-      gcloud firestore indexes composite create --collection-group=%1$s --database='%2$s' \\
+      gcloud firestore indexes composite create --collection-group=%1$s --project='%3$s' --database='%2$s' \\
         --field-config=field-path=pending,order=ascending --field-config=field-path=sequence,order=ascending
-      gcloud firestore indexes composite create --collection-group=%1$s --database='%2$s' \\
+      gcloud firestore indexes composite create --collection-group=%1$s --project='%3$s' --database='%2$s' \\
         --field-config=field-path=pending,order=ascending --field-config=field-path=created_at,order=descending
       """;
 
@@ -78,20 +78,33 @@ public class FirestoreCollections implements Definition {
   @Override
   public void drop() {
     for (String name : names) {
-      for (boolean hasMore = true; hasMore; ) {
-        WriteBatch batch = store.firestore().batch();
-        store
-            .await(
-                store.firestore().collection(name).select(FieldPath.documentId()).limit(500).get())
-            .getDocuments()
-            .stream()
-            .map(DocumentSnapshot::getReference)
-            .filter(document -> !document.equals(marker))
-            .forEach(batch::delete);
-        hasMore = batch.getMutationsSize() > 0 && !store.await(batch.commit()).isEmpty();
+      for (List<DocumentReference> page = someOf(name); !page.isEmpty(); page = someOf(name)) {
+        Calls.inParts(
+            page,
+            part -> {
+              WriteBatch batch = store.firestore().batch();
+              part.forEach(batch::delete);
+              store.await(batch.commit());
+            });
       }
     }
     store.await(marker.delete());
+  }
+
+  private List<DocumentReference> someOf(String collection) {
+    return store
+        .await(
+            store
+                .firestore()
+                .collection(collection)
+                .select(FieldPath.documentId())
+                .limit(500)
+                .get())
+        .getDocuments()
+        .stream()
+        .map(DocumentSnapshot::getReference)
+        .filter(document -> !document.equals(marker))
+        .toList();
   }
 
   @Override
@@ -106,6 +119,9 @@ public class FirestoreCollections implements Definition {
     return ("# Then run outboxctl install. Writers, consumers and relays of %1$s need roles/datastore.user, and the monitor roles/datastore.viewer.\n"
             + (names.size() == 1 ? "" : INDEXES)
             + EXPIRY)
-        .formatted(names.get(0), store.firestore().getOptions().getDatabaseId());
+        .formatted(
+            names.get(0),
+            store.firestore().getOptions().getDatabaseId(),
+            store.firestore().getOptions().getProjectId());
   }
 }

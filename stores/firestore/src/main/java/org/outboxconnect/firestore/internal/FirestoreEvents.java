@@ -1,9 +1,5 @@
 package org.outboxconnect.firestore.internal;
 
-import static java.util.Objects.requireNonNull;
-
-import com.google.api.gax.rpc.ApiException;
-import com.google.api.gax.rpc.StatusCode;
 import com.google.cloud.Timestamp;
 import com.google.cloud.firestore.CollectionReference;
 import com.google.cloud.firestore.DocumentReference;
@@ -13,7 +9,6 @@ import com.google.cloud.firestore.FieldPath;
 import com.google.cloud.firestore.FieldValue;
 import com.google.cloud.firestore.Firestore;
 import com.google.cloud.firestore.ListenerRegistration;
-import com.google.cloud.firestore.Precondition;
 import com.google.cloud.firestore.Query;
 import com.google.cloud.firestore.QuerySnapshot;
 import com.google.cloud.firestore.Transaction;
@@ -29,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -56,6 +52,7 @@ final class FirestoreEvents extends FirestoreCollections implements EventCollect
 
   private final Firestore firestore;
   private final CollectionReference events;
+  private final FirestoreState shared;
 
   FirestoreEvents(FirestoreStore store, String name) {
     super(
@@ -64,6 +61,7 @@ final class FirestoreEvents extends FirestoreCollections implements EventCollect
         List.of(name, name + StoredForm.COUNTERS_SUFFIX, name + StoredForm.STATE_SUFFIX));
     this.firestore = store.firestore();
     this.events = firestore.collection(name);
+    this.shared = new FirestoreState(store, marker);
   }
 
   private Stream<Query> inGroups(Set<Integer> buckets) {
@@ -167,11 +165,13 @@ final class FirestoreEvents extends FirestoreCollections implements EventCollect
     if (isDiscarded) {
       fields.put(StoredForm.REPLAY, ReplayHeaders.DISCARDED);
     }
-    for (List<Item> chunk : Items.chunks(items, PAGE)) {
-      WriteBatch batch = firestore.batch();
-      chunk.forEach(item -> batch.update(events.document(item.key()), fields));
-      store.await(batch.commit());
-    }
+    Calls.inParts(
+        items,
+        chunk -> {
+          WriteBatch batch = firestore.batch();
+          chunk.forEach(item -> batch.update(events.document(item.key()), fields));
+          store.await(batch.commit());
+        });
   }
 
   @Override
@@ -199,76 +199,44 @@ final class FirestoreEvents extends FirestoreCollections implements EventCollect
   }
 
   private int changePublished(List<Item> items, BiConsumer<Transaction, Item> change) {
-    int changed = 0;
-    for (List<Item> chunk : Items.chunks(items, PAGE)) {
-      DocumentReference[] documents =
-          chunk.stream().map(item -> events.document(item.key())).toArray(DocumentReference[]::new);
-      changed +=
-          store.await(
-              firestore.runTransaction(
-                  transaction -> {
-                    List<Item> published =
-                        transaction.getAll(documents, FieldMask.of(SUMMARY)).get().stream()
-                            .filter(DocumentSnapshot::exists)
-                            .map(FirestoreEvents::item)
-                            .filter(item -> !item.isPending())
-                            .toList();
-                    published.forEach(item -> change.accept(transaction, item));
-                    return published.size();
-                  }));
-    }
-    return changed;
+    AtomicInteger changed = new AtomicInteger();
+    Calls.inParts(
+        items,
+        chunk -> {
+          DocumentReference[] documents =
+              chunk.stream()
+                  .map(item -> events.document(item.key()))
+                  .toArray(DocumentReference[]::new);
+          changed.addAndGet(
+              store.await(
+                  firestore.runTransaction(
+                      transaction -> {
+                        List<Item> published =
+                            transaction.getAll(documents, FieldMask.of(SUMMARY)).get().stream()
+                                .filter(DocumentSnapshot::exists)
+                                .map(FirestoreEvents::item)
+                                .filter(item -> !item.isPending())
+                                .toList();
+                        published.forEach(item -> change.accept(transaction, item));
+                        return published.size();
+                      })));
+        });
+    return changed.get();
   }
 
   @Override
   public Optional<Versioned> state() {
-    return versioned(store.await(marker.get()));
-  }
-
-  private static Optional<Versioned> versioned(DocumentSnapshot state) {
-    return state.get(VERSION) instanceof Number version && state.get(TEXT) instanceof String text
-        ? Optional.of(new Versioned(version.longValue(), text))
-        : Optional.empty();
+    return shared.read();
   }
 
   @Override
   public List<String> entries() {
-    return store.await(marker.getParent().get()).getDocuments().stream()
-        .filter(entry -> !entry.getId().equals(StoredForm.STATE_KEY))
-        .map(entry -> requireNonNull(entry.getString(TEXT)))
-        .toList();
+    return shared.entries();
   }
 
-  /** A precondition instead of a transaction, whose lock a frozen relay would keep. */
   @Override
   public boolean swap(Versioned next, Map<String, String> entries) {
-    DocumentSnapshot current = store.await(marker.get());
-    if (versioned(current).filter(state -> state.version() == next.version() - 1).isEmpty()) {
-      return false;
-    }
-    WriteBatch batch = firestore.batch();
-    batch.update(
-        marker,
-        Map.<String, Object>of(VERSION, next.version(), TEXT, next.text()),
-        Precondition.updatedAt(requireNonNull(current.getUpdateTime())));
-    entries.forEach(
-        (name, text) -> {
-          if (text.isEmpty()) {
-            batch.delete(marker.getParent().document(name));
-          } else {
-            batch.set(marker.getParent().document(name), Map.<String, Object>of(TEXT, text));
-          }
-        });
-    try {
-      store.await(batch.commit());
-      return true;
-    } catch (ApiException e) {
-      if (Set.of(StatusCode.Code.FAILED_PRECONDITION, StatusCode.Code.ABORTED)
-          .contains(e.getStatusCode().getCode())) {
-        return false;
-      }
-      throw e;
-    }
+    return shared.swap(next, entries);
   }
 
   /**

@@ -13,7 +13,7 @@ import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.document.internal.StoredForm;
 
 /** One database, with the client that it owns. */
-record FirestoreStore(Firestore firestore, Duration timeout) implements Database {
+public record FirestoreStore(Firestore firestore, Duration timeout) implements Database {
 
   <T> T await(Future<T> call) {
     return Calls.await(call, timeout);

@@ -1,0 +1,127 @@
+package org.outboxconnect.dynamodb.internal;
+
+import static java.util.Objects.requireNonNull;
+import static org.outboxconnect.dynamodb.internal.Attributes.number;
+import static org.outboxconnect.dynamodb.internal.Tables.KIND;
+import static org.outboxconnect.dynamodb.internal.Tables.NAME;
+import static software.amazon.awssdk.services.dynamodb.model.AttributeValue.fromS;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.outboxconnect.document.internal.EventCollection.Versioned;
+import org.outboxconnect.document.internal.StoredForm;
+import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
+import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
+import software.amazon.awssdk.services.dynamodb.model.DynamoDbException;
+import software.amazon.awssdk.services.dynamodb.model.Put;
+import software.amazon.awssdk.services.dynamodb.model.ResourceNotFoundException;
+import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
+import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
+
+/** The table with the leases and parked entries of an outbox. */
+record DynamoDbState(DynamoDbClient client, String stateTable) {
+
+  private static final String VERSION = "version";
+  private static final String TEXT = "text";
+  private static final String ENTRY = "parked";
+
+  private static Map<String, AttributeValue> recordKey(String kind, String name) {
+    return Map.of(KIND, fromS(kind), NAME, fromS(name));
+  }
+
+  private static Map<String, AttributeValue> record(
+      String kind, String name, long version, String text) {
+    return Map.of(
+        KIND, fromS(kind), NAME, fromS(name), VERSION, number(version), TEXT, fromS(text));
+  }
+
+  /** The first swap creates the item, so that tables from other tools need none. */
+  Optional<Versioned> read() {
+    try {
+      Map<String, AttributeValue> item =
+          client
+              .getItem(
+                  request ->
+                      request
+                          .tableName(stateTable)
+                          .key(recordKey(StoredForm.STATE_KEY, StoredForm.STATE_KEY))
+                          .consistentRead(true))
+              .item();
+      return Optional.of(
+          item.isEmpty()
+              ? new Versioned(0, "")
+              : new Versioned(Attributes.whole(item, VERSION), requireNonNull(item.get(TEXT)).s()));
+    } catch (DynamoDbException e) {
+      // A table of the application with this name has another key.
+      if (e instanceof ResourceNotFoundException
+          || "ValidationException".equals(e.awsErrorDetails().errorCode())) {
+        return Optional.empty();
+      }
+      throw e;
+    }
+  }
+
+  List<String> entries() {
+    return client
+        .queryPaginator(
+            request ->
+                request
+                    .tableName(stateTable)
+                    .consistentRead(true)
+                    .keyConditionExpression("#kind = :kind")
+                    .expressionAttributeNames(Attributes.names("#kind"))
+                    .expressionAttributeValues(Map.of(":kind", fromS(ENTRY))))
+        .items()
+        .stream()
+        .map(item -> requireNonNull(item.get(TEXT)).s())
+        .toList();
+  }
+
+  boolean swap(Versioned next, Map<String, String> entries) {
+    Put put =
+        Put.builder()
+            .tableName(stateTable)
+            .item(record(StoredForm.STATE_KEY, StoredForm.STATE_KEY, next.version(), next.text()))
+            .conditionExpression(
+                next.version() == 1
+                    ? "attribute_not_exists(#version) OR #version = :former"
+                    : "#version = :former")
+            .expressionAttributeNames(Attributes.names("#version"))
+            .expressionAttributeValues(Map.of(":former", number(next.version() - 1)))
+            .build();
+    List<TransactWriteItem> actions =
+        new ArrayList<>(List.of(TransactWriteItem.builder().put(put).build()));
+    entries.forEach(
+        (name, text) ->
+            actions.add(
+                text.isEmpty()
+                    ? TransactWriteItem.builder()
+                        .delete(delete -> delete.tableName(stateTable).key(recordKey(ENTRY, name)))
+                        .build()
+                    : TransactWriteItem.builder()
+                        .put(
+                            entry ->
+                                entry
+                                    .tableName(stateTable)
+                                    .item(record(ENTRY, name, next.version(), text)))
+                        .build()));
+    try {
+      // Always a transaction: its token keeps a retry of the SDK from reporting a success as a
+      // conflict.
+      client.transactWriteItems(request -> request.transactItems(actions));
+      return true;
+    } catch (TransactionCanceledException e) {
+      if (e.cancellationReasons().stream()
+          .filter(Attributes::hasFailed)
+          .allMatch(
+              reason ->
+                  Attributes.isTemporary(reason)
+                      || reason.code().equals(Attributes.CONDITION_FAILED))) {
+        return false;
+      }
+      throw e;
+    }
+  }
+}

@@ -1,0 +1,73 @@
+package org.outboxconnect.firestore.internal;
+
+import static java.util.Objects.requireNonNull;
+import static org.outboxconnect.firestore.internal.FirestoreCollections.TEXT;
+import static org.outboxconnect.firestore.internal.FirestoreCollections.VERSION;
+
+import com.google.api.gax.rpc.ApiException;
+import com.google.api.gax.rpc.StatusCode;
+import com.google.cloud.firestore.DocumentReference;
+import com.google.cloud.firestore.DocumentSnapshot;
+import com.google.cloud.firestore.Precondition;
+import com.google.cloud.firestore.WriteBatch;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.outboxconnect.document.internal.EventCollection.Versioned;
+import org.outboxconnect.document.internal.StoredForm;
+
+/**
+ * The leases and parked entries of an outbox: the marker, and the other documents of its
+ * collection.
+ */
+record FirestoreState(FirestoreStore store, DocumentReference marker) {
+
+  Optional<Versioned> read() {
+    return versioned(store.await(marker.get()));
+  }
+
+  private static Optional<Versioned> versioned(DocumentSnapshot state) {
+    return state.get(VERSION) instanceof Number version && state.get(TEXT) instanceof String text
+        ? Optional.of(new Versioned(version.longValue(), text))
+        : Optional.empty();
+  }
+
+  List<String> entries() {
+    return store.await(marker.getParent().get()).getDocuments().stream()
+        .filter(entry -> !entry.getId().equals(StoredForm.STATE_KEY))
+        .map(entry -> requireNonNull(entry.getString(TEXT)))
+        .toList();
+  }
+
+  /** A precondition instead of a transaction, whose lock a frozen relay would keep. */
+  boolean swap(Versioned next, Map<String, String> entries) {
+    DocumentSnapshot current = store.await(marker.get());
+    if (versioned(current).filter(state -> state.version() == next.version() - 1).isEmpty()) {
+      return false;
+    }
+    WriteBatch batch = store.firestore().batch();
+    batch.update(
+        marker,
+        Map.<String, Object>of(VERSION, next.version(), TEXT, next.text()),
+        Precondition.updatedAt(requireNonNull(current.getUpdateTime())));
+    entries.forEach(
+        (name, text) -> {
+          if (text.isEmpty()) {
+            batch.delete(marker.getParent().document(name));
+          } else {
+            batch.set(marker.getParent().document(name), Map.<String, Object>of(TEXT, text));
+          }
+        });
+    try {
+      store.await(batch.commit());
+      return true;
+    } catch (ApiException e) {
+      if (Set.of(StatusCode.Code.FAILED_PRECONDITION, StatusCode.Code.ABORTED)
+          .contains(e.getStatusCode().getCode())) {
+        return false;
+      }
+      throw e;
+    }
+  }
+}
