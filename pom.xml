@@ -577,8 +577,8 @@
                 <!-- scripts/release skips the other executions. -->
                 <skip>false</skip>
                 <includeScope>runtime</includeScope>
-                <!-- The plugin or the worker supplies these. The monitor needs slf4j-api, so that stays. -->
-                <excludeGroupIds>org.outboxconnect,org.apache.kafka,com.github.luben,at.yawk.lz4,org.xerial.snappy,com.fasterxml.jackson.core</excludeGroupIds>
+                <!-- The plugin, the worker or the tools supply these. -->
+                <excludeGroupIds>org.slf4j,org.outboxconnect,org.apache.kafka,com.github.luben,at.yawk.lz4,org.xerial.snappy,com.fasterxml.jackson.core</excludeGroupIds>
                 <outputDirectory>${project.build.directory}/archive</outputDirectory>
               </configuration>
             </execution>

@@ -63,7 +63,7 @@ servers:
       interval: 60s
       slots: [outbox]
       prefix: outbox-canary
-      # Needs kafka-clients and slf4j-api in lib/ next to the jar.
+      # Needs kafka-clients in lib/ next to the jar.
       kafka:
         properties-file: /etc/outbox/kafka-consumer.properties
         topic: outbox.message

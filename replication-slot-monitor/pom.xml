@@ -124,7 +124,8 @@
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
-      <scope>test</scope>
+      <!-- For the libraries in lib/, which otherwise warn that they cannot log. -->
+      <scope>runtime</scope>
     </dependency>
   </dependencies>
 

@@ -15,7 +15,7 @@ interface Arrivals extends AutoCloseable {
 
   /** What to do if it isn't there, or something that it needs. */
   String HINT =
-      "[Hint: put the jars of kafka-clients and slf4j-api in a directory named lib next to the monitor's jar]";
+      "[Hint: put the jars of kafka-clients and its dependencies in a directory named lib next to the monitor's jar]";
 
   /** Looks out for a message from now on. */
   void expect(String text, Instant written);

@@ -119,6 +119,7 @@ public final class Main implements Callable<Integer> {
    */
   public static void main(String[] arguments) {
     Locale.setDefault(Locale.ROOT); // of a machine's own language are neither words nor digits
+    System.getProperties().putIfAbsent("org.slf4j.simpleLogger.defaultLogLevel", "off");
     if (!LibFolder.runsAgain(Main.class, arguments)) {
       System.exit(new Main(Console.system(), new Program()).execute(arguments));
     }

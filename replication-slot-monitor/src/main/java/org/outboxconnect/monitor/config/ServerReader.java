@@ -131,7 +131,7 @@ final class ServerReader {
         section.optionalGroup(
             "kafka",
             "Also measures when the message reaches Kafka. Needs exactly one slot, and"
-                + " `kafka-clients` and `slf4j-api` in the directory `lib` next to the jar.",
+                + " `kafka-clients` in the directory `lib` next to the jar.",
             ServerReader::kafka);
     slots.forEach(slot -> requireSelected(section, "slots", slot, selection));
     if (kafka != null && slots.size() > 1) {

@@ -78,6 +78,9 @@ public interface OutboxAdmin extends Installable {
     /** The number of events that it has yet to send, by aggregate type. */
     Map<String, Long> remaining();
 
+    /** The number of matching events that it omits: a discarded event is sent only by its ID. */
+    long discarded();
+
     /** Hands the next events to the relay, and returns their number; 0 at the end. */
     int advance(int limit);
   }

@@ -18,6 +18,11 @@ public interface ParkedEvents {
   /** A stored event. */
   Optional<Event> describe(String id);
 
+  /** Where a document store keeps it. Empty where the ID is enough to find it. */
+  default Optional<Stored> stored(String id) {
+    return Optional.empty();
+  }
+
   /** Its headers and payload. */
   Optional<Content> content(String id);
 
@@ -39,6 +44,14 @@ public interface ParkedEvents {
       Instant createdAt,
       long payloadBytes,
       long laterEventsWaiting) {}
+
+  /**
+   * An item of a document store.
+   *
+   * @param sequence 0 if it is invalid
+   * @param invalidField null if all fields are valid
+   */
+  record Stored(String key, long sequence, @Nullable String invalidField) {}
 
   /** The stored texts. */
   record Content(@Nullable String headers, @Nullable String payload) {}

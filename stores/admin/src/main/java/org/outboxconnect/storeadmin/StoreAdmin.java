@@ -1,8 +1,11 @@
 package org.outboxconnect.storeadmin;
 
+import static java.util.Objects.requireNonNullElse;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
 
 /**
@@ -13,12 +16,19 @@ public interface StoreAdmin extends AutoCloseable {
 
   /** Finds the store by the URL's scheme, and does not connect yet. */
   static StoreAdmin of(StoreUrl url, Duration timeout) {
-    for (StoreAdminProvider provider :
-        ServiceLoader.load(StoreAdminProvider.class, StoreAdmin.class.getClassLoader())) {
-      Optional<StoreAdmin> admin = provider.forUrl(url, timeout);
-      if (admin.isPresent()) {
-        return admin.get();
+    try {
+      for (StoreAdminProvider provider :
+          ServiceLoader.load(StoreAdminProvider.class, StoreAdmin.class.getClassLoader())) {
+        Optional<StoreAdmin> admin = provider.forUrl(url, timeout);
+        if (admin.isPresent()) {
+          return admin.get();
+        }
       }
+    } catch (ServiceConfigurationError | NoClassDefFoundError e) {
+      throw new StoreAdminException(
+          StoreAdminException.Kind.INPUT,
+          "Cannot load a store: %s. [Hint: copy all jars of the store's archive into the folder lib]"
+              .formatted(requireNonNullElse(e.getCause(), e)));
     }
     throw new StoreAdminException(
         StoreAdminException.Kind.INPUT,

@@ -23,6 +23,7 @@ import org.outboxconnect.document.internal.Items;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.storeadmin.Finding;
+import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ParkedEvents;
 
 /** What every document store does beyond the store contract. */
@@ -112,10 +113,13 @@ abstract class DocumentStoreIT<S extends TestStore> {
           .extracting(ParkedEvents.Parked::reason)
           .containsExactlyInAnyOrder("invalid-payload", "invalid-id", "invalid-pending");
       assertThat(parked.describe(ids.get(1)).orElseThrow().laterEventsWaiting()).isOne();
+      assertThat(parked.list(null, 9))
+          .extracting(event -> parked.stored(event.id()).orElseThrow().invalidField())
+          .containsExactlyInAnyOrder("payload", "id", "pending");
       assertThat(store.admin().inspect())
           .singleElement()
           .asString()
-          .contains("unindexed-events", ids.get(4));
+          .contains("unindexed-events", "no valid pending");
       parked.discard(parked.list(null, 9).stream().map(ParkedEvents.Parked::id).toList());
 
       assertThat(received.await(2))
@@ -123,6 +127,15 @@ abstract class DocumentStoreIT<S extends TestStore> {
               Map.of("a", List.of(UUID.fromString(ids.get(0)), UUID.fromString(ids.get(2)))));
       awaitNoBacklog();
     }
+    OutboxAdmin.Replay replay =
+        store
+            .outbox()
+            .replay(
+                new OutboxAdmin.Selection(null, received.type, "a", null, null, null),
+                UUID.randomUUID(),
+                null);
+    assertThat(replay.remaining()).containsValue(2L);
+    assertThat(replay.discarded()).isOne();
   }
 
   private Map<String, Object> item(
@@ -172,10 +185,14 @@ abstract class DocumentStoreIT<S extends TestStore> {
     assertThat(tools.outboxctl(1, "doctor")).contains("no-relay");
     assertThat(tools.outboxctl(0, "config render"))
         .doesNotContain("database.user", "database.password");
-    assertThat(tools.monitor()).contains("outbox").doesNotContain("Cannot", "Exception");
+    assertThat(tools.monitor())
+        .contains("outbox")
+        .doesNotContain("Cannot", "Exception", "SLF4J", "INFO");
     assertThat(tools.outboxctl(1, "uninstall --yes")).contains("--discard-undelivered");
     tools.outboxctl(0, "uninstall --yes --discard-undelivered");
     assertThat(store.admin().outboxes()).isEmpty();
+    tools.removeVendorJars();
+    assertThat(tools.outboxctl(2, "status")).contains("all jars").doesNotContain("\tat ");
     assertThatIllegalStateException()
         .isThrownBy(() -> relay().start())
         .withMessageContaining("outboxctl install");

@@ -15,7 +15,10 @@ import org.bson.Document;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.relay.OutboxRelay;
+import org.outboxconnect.stack.process.FreePorts;
 import org.outboxconnect.stack.process.Wait;
+import org.outboxconnect.storeadmin.StoreAdmin;
+import org.outboxconnect.storeadmin.StoreUrl;
 import org.outboxconnect.testing.RequiredTool;
 
 @SuppressWarnings("try")
@@ -62,6 +65,16 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
         .runCommand(
             new Document("setDefaultRWConcern", 1)
                 .append("defaultWriteConcern", new Document("w", acknowledgements)));
+  }
+
+  @Test
+  void should_name_the_cause_when_no_server_answers() {
+    try (StoreAdmin admin =
+        StoreAdmin.of(
+            new StoreUrl(store.url(FreePorts.next()), null, null), Duration.ofSeconds(1))) {
+      assertThatThrownBy(admin::outboxes)
+          .hasMessageContaining("in time (Connection refused). [Hint");
+    }
   }
 
   @Test

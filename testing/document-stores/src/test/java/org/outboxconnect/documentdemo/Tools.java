@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
@@ -36,6 +37,15 @@ final class Tools {
     try (ZipFile zip = new ZipFile(archive.toFile())) {
       for (ZipEntry entry : zip.stream().filter(each -> !each.isDirectory()).toList()) {
         Files.copy(zip.getInputStream(entry), lib.resolve(Path.of(entry.getName()).getFileName()));
+      }
+    }
+  }
+
+  void removeVendorJars() throws IOException {
+    try (Stream<Path> jars = Files.list(folder.resolve("lib"))) {
+      for (Path jar :
+          jars.filter(each -> !each.getFileName().toString().startsWith("outbox-")).toList()) {
+        Files.delete(jar);
       }
     }
   }

@@ -41,7 +41,7 @@ public final class JsonCodec {
     String missing = "Events need Jackson. [Hint: add spring-boot-starter-json]";
     return new JsonCodec(
         payload -> {
-          throw new IllegalStateException(missing);
+          throw new NoClassDefFoundError("Jackson");
         },
         (json, type) -> {
           throw new IllegalStateException(missing);

@@ -2,6 +2,7 @@ package org.outboxconnect.operations.internal.install;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +17,9 @@ import org.outboxconnect.storeadmin.StoreAdmin;
 
 /** The commands {@code install} and {@code uninstall} for a database other than PostgreSQL. */
 record StoreInstallation(Context context, ChangeOptions change) {
+
+  /** An administrator could create the tables on such a server, but no writer could use them. */
+  private static final Set<String> OBSTACLES = Set.of("read-only-server", "no-replica-set");
 
   /**
    * An existing inbox is always upgraded.
@@ -45,9 +49,7 @@ record StoreInstallation(Context context, ChangeOptions change) {
         parts.stream().flatMap(part -> part.installation().stream()).toList();
     Plan plan = new Plan(context);
     for (Finding finding : store.check()) {
-      if (finding
-          .rule()
-          .equals("read-only-server")) { // an administrator could create tables on a replica
+      if (OBSTACLES.contains(finding.rule())) {
         throw CommandException.refused(finding.problem(), finding.fix());
       }
       if (!finding.rule().equals("tables-missing")) { // which this command corrects

@@ -33,8 +33,8 @@ record StoreReplay(Context context, Selection selection, @Nullable String consum
                 (selection.label() + "\0" + requireNonNullElse(consumer, ""))
                     .getBytes(StandardCharsets.UTF_8));
     List<String> readings = new ArrayList<>();
-    OutboxAdmin.Replay replay =
-        outbox.replay(selection.forStore(context.terminal().clock(), readings), id, consumer);
+    OutboxAdmin.Selection events = selection.forStore(context.terminal().clock(), readings);
+    OutboxAdmin.Replay replay = outbox.replay(events, id, consumer);
     readings.forEach(context.output()::message);
     List<Type> types =
         replay.remaining().entrySet().stream()
@@ -43,9 +43,18 @@ record StoreReplay(Context context, Selection selection, @Nullable String consum
     context.output().table("aggregate_types", types);
     long total = types.stream().mapToLong(Type::events).sum();
     Plan plan = new Plan(context);
+    if (replay.discarded() > 0) {
+      context
+          .output()
+          .warning(
+              "The replay omits %d discarded event(s). [Hint: to send one, select it with --id]"
+                  .formatted(replay.discarded()));
+    }
     if (total == 0) {
       plan.note(
-          "No published event matches, or the same command has replayed them all. Add --again to replay those once more.");
+          again || outbox.replay(events, UUID.randomUUID(), consumer).remaining().isEmpty()
+              ? "No published event matches. Events that wait for the relay are left to it."
+              : "The same command has replayed all matching events. Add --again to replay them once more.");
     } else {
       plan.step(
           "Publish %d events of %s again%s"

@@ -25,7 +25,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "parked",
     description =
-        "List, show, retry or discard the events that the polling relay has parked. Needs outbox_housekeeper; show needs outbox_owner.",
+        "List, show, retry or discard the events that the polling relay has parked. On PostgreSQL it needs outbox_housekeeper, and show needs outbox_owner.",
     subcommands = {
       ParkedCommand.ListEvents.class,
       ParkedCommand.Show.class,
@@ -57,6 +57,12 @@ public final class ParkedCommand {
           of(context, outboxes).stream()
               .flatMap(events -> events.list(null, listing.fetchSize()).stream())
               .toList();
+      if (parked.stream().anyMatch(event -> event.reason().equals("invalid-id"))) {
+        context
+            .output()
+            .warning(
+                "An item without a valid ID is listed under a substitute. [Hint: parked show prints its key]");
+      }
       return listing.print(context.output(), "parked", parked, "No events are parked.");
     }
   }
@@ -75,6 +81,7 @@ public final class ParkedCommand {
               "parked");
       context.output().details("parked", one.first(events.list(id, 1), "parked"));
       events.describe(one.id()).ifPresent(event -> context.output().details("event", event));
+      events.stored(one.id()).ifPresent(item -> context.output().details("stored", item));
       Content content =
           (one.withPayload() ? events.content(one.id()) : Optional.<Content>empty())
               .orElse(new Content(null, null));
@@ -143,7 +150,7 @@ public final class ParkedCommand {
           context,
           "Discard",
           ParkedEvents::discard,
-          "No consumer will receive these events, unless a replay sends them.")) {
+          "No consumer will receive these events, unless a replay selects them with --id.")) {
         context.output().message("Discarded.");
       }
       return ExitCode.OK;

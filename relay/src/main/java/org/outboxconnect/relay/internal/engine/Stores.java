@@ -1,7 +1,10 @@
 package org.outboxconnect.relay.internal.engine;
 
+import static java.util.Objects.requireNonNullElse;
+
 import java.util.Iterator;
 import java.util.Optional;
+import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -30,11 +33,18 @@ public final class Stores {
       @Nullable String password,
       String instance,
       StoreSettings settings) {
-    for (StoreProvider provider : providers()) {
-      Optional<OutboxStore> store = provider.forUrl(url, user, password, instance, settings);
-      if (store.isPresent()) {
-        return store.get();
+    try {
+      for (StoreProvider provider : providers()) {
+        Optional<OutboxStore> store = provider.forUrl(url, user, password, instance, settings);
+        if (store.isPresent()) {
+          return store.get();
+        }
       }
+    } catch (ServiceConfigurationError | NoClassDefFoundError e) {
+      throw new IllegalArgumentException(
+          "Cannot load a store: %s. [Hint: add all jars of the store's archive, or the dependencies of its library]"
+              .formatted(requireNonNullElse(e.getCause(), e)),
+          e);
     }
     throw new IllegalArgumentException(
         "No store on the class path supports the relay's database. [Hint: use a URL such as jdbc:postgresql://host/shop, and %s]"

@@ -25,6 +25,7 @@ final class SqlReplay implements OutboxAdmin.Replay {
   private final String headers;
   private final StringBuilder condition = new StringBuilder("published_at IS NOT NULL");
   private final List<Object> parameters = new ArrayList<>();
+  private final long discarded;
   private long after = Long.MIN_VALUE;
 
   SqlReplay(
@@ -43,14 +44,24 @@ final class SqlReplay implements OutboxAdmin.Replay {
     require(
         "id IN (" + Sql.marks(requireNonNullElse(selection.ids(), List.of())) + ")",
         selection.ids());
-    require(
-        "(replay IS NULL OR replay <> ?)",
-        selection.ids() == null ? ReplayHeaders.DISCARDED : null);
     require("aggregate_type = ?", selection.aggregateType());
     require("aggregate_id = ?", selection.aggregateId());
     require("event_type = ?", selection.eventType());
     require("created_at >= ?", selection.since() == null ? null : Sql.micros(selection.since()));
     require("created_at < ?", selection.until() == null ? null : Sql.micros(selection.until()));
+    String omitted = selection.ids() == null ? ReplayHeaders.DISCARDED : null;
+    discarded = omitted == null ? 0 : countWith(omitted);
+    require("(replay IS NULL OR replay <> ?)", omitted);
+  }
+
+  private long countWith(String replay) {
+    String count = "SELECT count(*) FROM %s WHERE %s AND replay = ?".formatted(outbox, condition);
+    return admin.call(sql -> sql.query(count, row -> row.getLong(1), parameters, replay)).get(0);
+  }
+
+  @Override
+  public long discarded() {
+    return discarded;
   }
 
   private void require(String sql, @Nullable Object parameter) {

@@ -35,7 +35,7 @@ final class DocumentAdmin implements StoreAdmin {
     } catch (StoreAdminException e) {
       throw e;
     } catch (RuntimeException e) {
-      throw provider.failureOf(e).forTools(address, e);
+      throw provider.failureOf(e).forTools(address, provider.messageOf(e));
     }
   }
 
@@ -105,7 +105,7 @@ final class DocumentAdmin implements StoreAdmin {
               store -> {
                 try (Stream<Item> all =
                     store.outbox(name).scan(DocumentOutboxAdmin.EVERYTHING).stream()) {
-                  return all.filter(DocumentAdmin::isUnindexed).limit(1_000).toList();
+                  return all.filter(item -> missingField(item) != null).limit(1_000).toList();
                 }
               });
       if (!unindexed.isEmpty()) {
@@ -114,8 +114,9 @@ final class DocumentAdmin implements StoreAdmin {
                 true,
                 "unindexed-events",
                 name,
-                "At least %d unpublished event(s) lack a valid pending, sequence or created_at, among them %s"
-                    .formatted(unindexed.size(), unindexed.get(0).event()),
+                "At least %d unpublished event(s) lack an indexed field. The item with the key [%s] has no valid %s"
+                    .formatted(
+                        unindexed.size(), unindexed.get(0).key(), missingField(unindexed.get(0))),
                 "The relay may never see them",
                 "correct them and their writer; docs/guides/document-stores.md has the stored form"));
       }
@@ -123,9 +124,16 @@ final class DocumentAdmin implements StoreAdmin {
     return findings;
   }
 
-  private static boolean isUnindexed(Item item) {
-    return item.publishedAt() == null
-        && (!item.isPending() || item.event().position() < 1 || item.createdAt() == null);
+  /** The indexed field that an unpublished event lacks, if any. */
+  private static @Nullable String missingField(Item item) {
+    if (item.publishedAt() != null) {
+      return null;
+    } else if (!item.isPending()) {
+      return StoredForm.PENDING;
+    } else if (item.event().position() < 1) {
+      return StoredForm.SEQUENCE;
+    }
+    return item.createdAt() == null ? StoredForm.CREATED_AT : null;
   }
 
   @Override

@@ -72,6 +72,12 @@ record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
   }
 
   @Override
+  public Optional<Stored> stored(String id) {
+    return find(id)
+        .map(item -> new Stored(item.key(), item.event().position(), item.invalidField()));
+  }
+
+  @Override
   public Optional<Content> content(String id) {
     return find(id).map(item -> new Content(item.headers(), item.payload()));
   }

@@ -1,5 +1,7 @@
 package org.outboxconnect.document.internal;
 
+import static java.util.Objects.requireNonNullElse;
+
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -35,6 +37,11 @@ public abstract class DocumentProvider implements StoreProvider, StoreAdminProvi
 
   /** Classifies an exception of the SDK. */
   protected abstract Failure classify(RuntimeException failure);
+
+  /** What users are told about an exception of the SDK. */
+  protected String messageOf(RuntimeException failure) {
+    return requireNonNullElse(failure.getMessage(), failure.toString()).strip();
+  }
 
   final Failure failureOf(RuntimeException failure) {
     return failure instanceof Failure.Known known ? known.failure : classify(failure);

@@ -26,13 +26,14 @@ final class DocumentReplay implements OutboxAdmin.Replay {
 
   private final DocumentOutboxAdmin admin;
   private final String headers;
+  private final int discarded;
   private List<Item> remaining;
 
   DocumentReplay(DocumentOutboxAdmin admin, OutboxAdmin.Selection selection, String headers) {
     this.admin = admin;
     this.headers = headers;
     Set<String> ids = selection.ids() == null ? null : Set.copyOf(selection.ids());
-    this.remaining =
+    List<Item> matching =
         admin.call(
             outbox -> {
               try (Stream<Item> all = outbox.scan(selection).stream()) {
@@ -41,15 +42,16 @@ final class DocumentReplay implements OutboxAdmin.Replay {
                             !item.isPending()
                                 && item.publishedAt() != null
                                 && !headers.equals(item.replay()))
-                    .filter(
-                        item -> ids == null ? item.isDelivered() : ids.contains(item.event().id()))
+                    .filter(item -> ids == null || ids.contains(item.event().id()))
                     .filter(item -> matches(item, selection))
                     .limit(MAX_EVENTS + 1)
                     .sorted(Comparator.comparing(Item::event, Event.ORDER))
                     .toList();
               }
             });
-    if (remaining.size() > MAX_EVENTS) {
+    this.remaining = matching.stream().filter(item -> ids != null || item.isDelivered()).toList();
+    this.discarded = matching.size() - remaining.size();
+    if (matching.size() > MAX_EVENTS) {
       throw new StoreAdminException(
           StoreAdminException.Kind.REFUSED,
           "The replay has more than %d events. [Hint: divide it with --since and --until]"
@@ -78,6 +80,11 @@ final class DocumentReplay implements OutboxAdmin.Replay {
                 item -> String.valueOf(item.event().aggregateType()),
                 TreeMap::new,
                 Collectors.counting()));
+  }
+
+  @Override
+  public long discarded() {
+    return discarded;
   }
 
   @Override

@@ -87,7 +87,7 @@ final class DocumentSession implements StoreSession {
 
   private <T> T call(Supplier<T> work) throws StoreException {
     if (lease.hasExpired()) {
-      throw Failure.OTHER.forRelay(Lease.expired());
+      throw Failure.OTHER.forRelay(String.valueOf(Lease.expired().getMessage()));
     }
     hasFailed = true;
     T result = store.translated(work);

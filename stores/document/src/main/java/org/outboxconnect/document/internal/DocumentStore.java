@@ -80,7 +80,7 @@ final class DocumentStore implements OutboxStore {
     try {
       return work.get();
     } catch (RuntimeException e) {
-      throw provider.failureOf(e).forRelay(e);
+      throw provider.failureOf(e).forRelay(provider.messageOf(e));
     }
   }
 

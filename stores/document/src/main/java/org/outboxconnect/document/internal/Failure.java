@@ -1,7 +1,5 @@
 package org.outboxconnect.document.internal;
 
-import static java.util.Objects.requireNonNullElse;
-
 import org.outboxconnect.relay.store.StoreException;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
@@ -19,7 +17,7 @@ public enum Failure {
   DENIED(
       StoreException.Kind.UNUSABLE,
       StoreAdminException.Kind.REFUSED,
-      "grant the privileges that outboxctl install --print-sql lists"),
+      "check the login, and grant the privileges that outboxctl install --print-sql lists"),
   MISSING(
       StoreException.Kind.UNUSABLE,
       StoreAdminException.Kind.REFUSED,
@@ -60,17 +58,16 @@ public enum Failure {
             .formatted(name));
   }
 
-  StoreException forRelay(RuntimeException cause) {
+  StoreException forRelay(String cause) {
     return new StoreException(forRelay, explain(cause), null);
   }
 
-  StoreAdminException forTools(Address address, RuntimeException cause) {
+  StoreAdminException forTools(Address address, String cause) {
     return new StoreAdminException(
         forTools, "Cannot use %s: %s".formatted(address, explain(cause)));
   }
 
-  private String explain(RuntimeException cause) {
-    String message = requireNonNullElse(cause.getMessage(), cause.toString()).strip();
+  private String explain(String message) {
     return message.contains("[Hint:")
         ? message
         : "%.600s. [Hint: %s]".formatted(message.replaceFirst("\\.$", ""), hint);

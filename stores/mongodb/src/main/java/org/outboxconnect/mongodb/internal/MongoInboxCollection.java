@@ -26,7 +26,9 @@ public record MongoInboxCollection(MongoCollection<Document> inbox) implements D
 
   @Override
   public void create() {
-    if (!exists() && inbox.find().first() != null) {
+    if (exists()) { // a consumer may lack the privilege createIndex
+      return;
+    } else if (inbox.find().first() != null) {
       throw Failure.foreign(StoredForm.INBOX);
     }
     inbox.createIndex(

@@ -97,9 +97,10 @@ class MongoOutboxCollections implements Definition {
   @Override
   public String script() {
     return """
-        // For mongosh. Writers need insert on %1$s; find, insert and update on %1$s_counters; and find on %1$s_state.
+        // For mongosh. Writers need insert and listIndexes on %1$s; find, insert and update on %1$s_counters; and find on %1$s_state.
         // Relays need find, update and changeStream on %1$s; and find, insert, update and remove on %1$s_state.
-        // outboxctl and the monitor also need listIndexes on %1$s and inbox.
+        // outboxctl and the monitor also need listIndexes on %1$s and inbox, and cleanup needs remove on %1$s.
+        // install needs createCollection and createIndex, and uninstall dropCollection, on all collections.
         db["%1$s"].createIndex({sequence: 1, pending: 1}, {name: "%2$s", partialFilterExpression: {pending: {$gte: 0}}});
         db["%1$s"].createIndex({expires_at: 1}, {name: "%3$s", sparse: true, expireAfterSeconds: 0});
         db.createCollection("%1$s_counters");

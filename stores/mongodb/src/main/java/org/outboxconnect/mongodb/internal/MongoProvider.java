@@ -2,6 +2,7 @@ package org.outboxconnect.mongodb.internal;
 
 import com.mongodb.ConnectionString;
 import com.mongodb.MongoClientSettings;
+import com.mongodb.MongoCommandException;
 import com.mongodb.MongoException;
 import com.mongodb.MongoNodeIsRecoveringException;
 import com.mongodb.MongoNotPrimaryException;
@@ -19,6 +20,8 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.outboxconnect.document.internal.Address;
 import org.outboxconnect.document.internal.Database;
 import org.outboxconnect.document.internal.DocumentProvider;
@@ -30,6 +33,10 @@ public final class MongoProvider extends DocumentProvider {
 
   /** A collection, or the index of a hint. */
   private static final Set<Integer> MISSING = Set.of(2, 26);
+
+  private static final int NO_REPLICA_SET = 123;
+  private static final Pattern LAST_CAUSE =
+      Pattern.compile("(?s).*(?:caused by |exception=)\\{[\\w.]+: ([^{}]+)}.*");
 
   /** Called by {@link java.util.ServiceLoader}. */
   public MongoProvider() {
@@ -85,9 +92,29 @@ public final class MongoProvider extends DocumentProvider {
     return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
   }
 
+  /** The driver's messages include the server's whole answer, or the state of the cluster. */
+  @Override
+  protected String messageOf(RuntimeException failure) {
+    String message = super.messageOf(failure);
+    if (failure instanceof MongoCommandException refused) {
+      return refused.getCode() == NO_REPLICA_SET
+          ? "The MongoDB server is standalone. [Hint: start it with --replSet, and run rs.initiate()]"
+          : refused
+              .getErrorMessage()
+              .replaceFirst("(?s)( to execute command) \\{ (\\w+).*", "$1 $2");
+    } else if (failure instanceof MongoTimeoutException) {
+      Matcher cause = LAST_CAUSE.matcher(message);
+      return "No primary has answered in time"
+          + (cause.matches() ? " (" + cause.group(1) + ")" : "");
+    }
+    return message;
+  }
+
   @Override
   protected Failure classify(RuntimeException failure) {
-    if (failure instanceof MongoSecurityException) {
+    if (failure instanceof MongoSecurityException
+        || (failure instanceof MongoServerException
+            && String.valueOf(failure.getMessage()).contains("requires authentication"))) {
       return Failure.LOGIN;
     } else if (failure instanceof MongoSocketException
         || failure instanceof MongoTimeoutException

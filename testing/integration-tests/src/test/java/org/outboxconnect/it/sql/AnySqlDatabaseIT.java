@@ -278,8 +278,9 @@ abstract class AnySqlDatabaseIT {
       assertThat(reader.awaitKey("b")).hasSize(1);
       List<String> discarded = List.of(parked.list(null, 1).get(0).id());
       parked.discard(discarded);
-      assertThat(replayable(null)).isEmpty();
-      assertThat(replayable(discarded)).containsValue(1L);
+      assertThat(replayOf(null).remaining()).isEmpty();
+      assertThat(replayOf(null).discarded()).isOne();
+      assertThat(replayOf(discarded).remaining()).containsValue(1L);
       assertThat(
               reader.await(3_000).stream()
                   .filter(record -> TopicReader.key(record).equals("a"))
@@ -289,13 +290,12 @@ abstract class AnySqlDatabaseIT {
     }
   }
 
-  private Map<String, Long> replayable(List<String> ids) {
+  private OutboxAdmin.Replay replayOf(List<String> ids) {
     return database
         .admin
         .outbox("outbox")
         .replay(
-            new OutboxAdmin.Selection(ids, null, null, "A", null, null), UUID.randomUUID(), null)
-        .remaining();
+            new OutboxAdmin.Selection(ids, null, null, "A", null, null), UUID.randomUUID(), null);
   }
 
   @Test
