@@ -109,6 +109,12 @@
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>
     </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>connect-transforms</artifactId>
+      <version>${kafka.version}</version>
+      <scope>test</scope>
+    </dependency>
     <!-- Annotations of pgjdbc's classes, in the version that it asks for; javac warns without them. -->
     <dependency>
       <groupId>org.checkerframework</groupId>

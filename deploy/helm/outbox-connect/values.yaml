@@ -65,7 +65,7 @@ connector:
   # How the workers read the same password. Default: ${dir:/mnt/outbox/secrets:<passwordKey>}, which matches
   # deploy/strimzi/kafka-connect.yaml.
   passwordReference: ""
-  # low-latency, high-throughput, exactly-once, wal-message or no-overrides. Polling has only no-overrides.
+  # low-latency, high-throughput, exactly-once, wal-message, direct or no-overrides. Polling has only no-overrides.
   preset: ""
   # The topic names. Default: ${aggregate_type}.events.
   topicPattern: ""

@@ -19,8 +19,9 @@ import org.outboxconnect.connect.internal.delivery.RestartChannel;
 import org.outboxconnect.relay.internal.plugin.PluginVersion;
 
 /**
- * Relays outbox events from a replication slot. Debezium's PostgreSQL connector decodes the WAL;
- * this class owns the settings, the checks and the resume position that delivery depends on.
+ * Relays outbox events from a replication slot. Debezium's PostgreSQL connector or the direct
+ * reader decodes the WAL; this class owns the settings, the checks and the resume position that
+ * delivery depends on.
  */
 public final class OutboxCdcSource extends SourceConnector {
 
@@ -73,6 +74,11 @@ public final class OutboxCdcSource extends SourceConnector {
       archive. With another version, or your own `driver.socketFactory`, `sourceinfo.struct.maker`, \
       `queue.provider.type` or `poll.dispatch.interval.ms`, the task logs the reason when it starts \
       and uses Debezium's plain path. The records are the same.
+
+      **Direct reader.** With `reader=direct` the connector decodes the WAL itself, and gives the \
+      same records and offsets. It rejects Debezium's keys, except `database.*` for the address, \
+      login and TLS, `topic.heartbeat.*` and those on this page that do not concern Debezium's \
+      reader. See [when to choose it](../guides/connectors.md#the-direct-reader).
 
       **Status.** Each heartbeat tells [`outbox_status`](sql.md#outbox_status) how far Kafka has \
       acknowledged the stream, so `relay_delay` does not depend on the worker's offset flush, \

@@ -18,7 +18,8 @@ cdc:
     a second of latency per event. [A lower value is faster but uses more CPU when idle](../development/rationale.md#why-pollintervalms75-and-maxbatchsize8).
   max.batch.size: >-
     The most events that the task takes at once. With exactly-once, it is the maximum size of a Kafka transaction. The fast path
-    raises it to at least 1,024. Without the fast path it must be below `max.queue.size`, by default 8192.
+    and the direct reader raise it to at least 1,024. Otherwise it must be below `max.queue.size`, by default 8192.
+  reader: Decodes the WAL without Debezium's connector, [which takes less CPU time](../guides/connectors.md#the-direct-reader).
   producer.override.enable.idempotence: Connect disables idempotence by default. A request that is retried after a lost response would then be stored twice.
   producer.override.linger.ms: >-
     The producer's default adds up to 5 ms of latency. Waiting longer sends fewer, larger requests; during a backlog,

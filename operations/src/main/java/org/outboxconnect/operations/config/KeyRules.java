@@ -88,7 +88,8 @@ final class KeyRules {
       case CDC -> {
         setup.rejected(
             "connector-value",
-            CdcValidation.validateOffline(resolved(setup, new OutboxCdcSource().config())));
+            CdcValidation.validateOffline(
+                resolved(setup, new OutboxCdcSource().config()), DEBEZIUM_KEYS));
         checkSpelling(setup);
       }
       case POLLING -> {

@@ -25,6 +25,12 @@ public final class CdcConfig {
   static final String PUBLICATION = "publication.name";
   static final String MAX_BACKOFF = "retriable.restart.connector.wait.ms";
   static final String HEARTBEAT_INTERVAL = "heartbeat.interval.ms";
+  private static final String READER = "reader";
+  private static final String DIRECT = "direct";
+  private static final String STATUS_INTERVAL = "status.update.interval.ms";
+  private static final String BATCH_RECORDS = "max.batch.size";
+  private static final String BATCH_BYTES = "max.queue.size.in.bytes";
+  private static final long MAX_BATCH_BYTES = 16 << 20;
   private static final String PROBES = "probes.enabled";
   private static final String PORT = "database.port";
   private static final String TOPIC_PREFIX = "topic.prefix";
@@ -82,11 +88,23 @@ public final class CdcConfig {
 
     Group tuning = new Group(database.keys, "Tuning", Importance.LOW);
     tuning.add(
+        READER,
+        ConfigDef.Type.STRING,
+        "debezium",
+        ConfigDef.ValidString.in("debezium", DIRECT),
+        "What decodes the WAL: Debezium's connector, or the [direct reader](../guides/connectors.md#the-direct-reader).");
+    tuning.add(
         HEARTBEAT_INTERVAL,
         ConfigDef.Type.INT,
         5_000,
         Range.atLeast(100),
         "How often the connector repeats its checks and writes a heartbeat row.");
+    tuning.add(
+        STATUS_INTERVAL,
+        ConfigDef.Type.INT,
+        10_000,
+        Range.atLeast(1),
+        "How often the reader tells the server that it is alive. Keep it below `wal_sender_timeout`.");
     tuning.add(
         MAX_BACKOFF,
         ConfigDef.Type.LONG,
@@ -112,17 +130,17 @@ public final class CdcConfig {
         Range.atLeast(1),
         "Without the fast path: how long Debezium waits when no change is available. Lower values use more idle CPU.");
     tuning.add(
-        "max.batch.size",
+        BATCH_RECORDS,
         ConfigDef.Type.INT,
         8,
         Range.atLeast(1),
-        "The maximum number of events in a batch. The fast path raises it to at least 1,024. Without the fast path, a smaller batch waits for `poll.interval.ms`.");
+        "The maximum number of events in a batch. The fast path and the direct reader raise it to at least 1,024. Without the fast path, a smaller batch waits for `poll.interval.ms`.");
     tuning.add(
-        "max.queue.size.in.bytes",
+        BATCH_BYTES,
         ConfigDef.Type.LONG,
         134_217_728L,
         Range.atLeast(0),
-        "Limits the memory of Debezium's queue while Kafka is slow. The fast path uses at most 16 MiB.");
+        "Limits the memory of Debezium's queue while Kafka is slow. The fast path and the direct reader use at most 16 MiB.");
     tuning.add(
         "extended.headers.enabled",
         ConfigDef.Type.BOOLEAN,
@@ -231,6 +249,33 @@ public final class CdcConfig {
 
   Duration maxBackoff() {
     return Duration.ofMillis(parsed.getLong(MAX_BACKOFF));
+  }
+
+  boolean isDirect() {
+    return isDirect(given);
+  }
+
+  static boolean isDirect(Map<String, String> settings) {
+    return String.valueOf(settings.get(READER)).strip().equals(DIRECT);
+  }
+
+  Duration statusInterval() {
+    return Duration.ofMillis(parsed.getInt(STATUS_INTERVAL));
+  }
+
+  /** For a reader that hands over a batch as soon as the socket is empty, as are the next two. */
+  int batchRecords() {
+    return Math.max(1_024, parsed.getInt(BATCH_RECORDS));
+  }
+
+  long batchBytes() {
+    long limit = parsed.getLong(BATCH_BYTES);
+    return limit == 0 ? MAX_BATCH_BYTES : Math.min(limit, MAX_BATCH_BYTES);
+  }
+
+  /** The longest that a poll waits for a change. */
+  Duration idleWait() {
+    return Duration.ofMillis(Math.min(500, heartbeatInterval().toMillis() / 4));
   }
 
   boolean wantsFastPath() {

@@ -41,7 +41,7 @@ public final class CdcTask extends SourceTask {
   private CdcConfig config;
   private PayloadFormats formats;
   private String cloudEventsSource = "";
-  private boolean fast;
+  private Session.Reader reader;
   private volatile @Nullable Delivery delivery;
   private volatile @Nullable Session session;
   private Duration backoff = FIRST_BACKOFF;
@@ -66,7 +66,7 @@ public final class CdcTask extends SourceTask {
     }
     formats = new PayloadFormats(settings);
     cloudEventsSource = new Chain(settings).cloudEventsSource();
-    fast = FastPath.isUsable(config);
+    reader = reader();
     TaskMetrics.register(progress.counters, context);
     Connections connections = () -> connect(config);
     delivery =
@@ -79,6 +79,15 @@ public final class CdcTask extends SourceTask {
                 new Reports(connections, config.slot()),
                 new RestartChannel(settings, connections)));
     connect();
+  }
+
+  private Session.Reader reader() {
+    if (config.isDirect()) {
+      LOG.info("Slot [{}] is read by the direct reader", config.slot());
+      return (database, origin) -> DirectStream.start(config, origin);
+    }
+    boolean fast = FastPath.isUsable(config);
+    return (database, origin) -> DebeziumStream.start(config, fast, context, database, origin);
   }
 
   @Override
@@ -151,7 +160,7 @@ public final class CdcTask extends SourceTask {
     try {
       Session opened = new Session(config, context, progress, requireNonNull(delivery).gate());
       session = opened;
-      opened.start(fast);
+      opened.start(reader);
       progress.sessions.increment();
     } catch (SQLException | RuntimeException e) {
       retryOrFail(e);
@@ -217,7 +226,7 @@ public final class CdcTask extends SourceTask {
   }
 
   @Override
-  public void commit() throws InterruptedException {
+  public void commit() {
     Delivery started = delivery;
     if (started != null) {
       started.gate().committed();

@@ -34,7 +34,7 @@ public final class CdcValidation {
       if (isValid(values)) {
         databaseProblems(config).forEach(problem -> report(values, problem.key(), problem.text()));
       }
-      if (isValid(values)) {
+      if (isValid(values) && !config.isDirect()) {
         addDebeziumErrors(config, values);
       }
     }
@@ -42,9 +42,9 @@ public final class CdcValidation {
   }
 
   /** The part of {@link #validate} that needs neither a database nor Debezium. */
-  public static Config validateOffline(Map<String, String> settings) {
+  public static Config validateOffline(Map<String, String> settings, Set<String> debeziumKeys) {
     Map<String, ConfigValue> values = CdcConfig.definition().validateAll(settings);
-    return report(values, settingProblems(settings));
+    return report(values, settingProblems(settings, debeziumKeys));
   }
 
   /** Checks only the order and predicates of the SMTs. It also suits Debezium's own class. */
@@ -62,12 +62,17 @@ public final class CdcValidation {
   }
 
   static List<Problem> settingProblems(CdcConfig config) {
-    return settingProblems(config.given());
+    return settingProblems(
+        config.given(), config.isDirect() ? DebeziumStream.connector().config().names() : Set.of());
   }
 
-  private static List<Problem> settingProblems(Map<String, String> settings) {
+  private static List<Problem> settingProblems(
+      Map<String, String> settings, Set<String> debeziumKeys) {
     List<Problem> problems = new ArrayList<>(OwnedSettings.problems(settings));
     problems.addAll(new Chain(settings).problems());
+    if (CdcConfig.isDirect(settings)) {
+      problems.addAll(DirectSettings.problems(settings, debeziumKeys));
+    }
     return problems;
   }
 

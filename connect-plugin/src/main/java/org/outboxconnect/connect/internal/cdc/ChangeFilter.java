@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.internal.message.LogicalMessage;
 import org.outboxconnect.smt.OutboxMessage;
 
-/** Decides what the SMT chain gets for each of Debezium's records. */
+/** Decides what the SMT chain gets for each change. */
 final class ChangeFilter {
 
   private static final List<String> EVENT_COLUMNS =
@@ -127,7 +127,7 @@ final class ChangeFilter {
   SourceRecord heartbeat(Position position) {
     return new SourceRecord(
         config.sourcePartition(),
-        position.offset(),
+        position,
         config.heartbeatTopic(),
         0,
         HEARTBEAT_KEY,

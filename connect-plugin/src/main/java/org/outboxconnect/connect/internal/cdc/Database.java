@@ -12,7 +12,7 @@ import org.outboxconnect.postgresql.internal.Jdbc.RowMapper;
 
 /**
  * The connector's own connection, in autocommit. It never reconnects, so everything that is read
- * through it describes one server.
+ * through it describes one server. Threads may share it.
  */
 final class Database implements AutoCloseable {
 
@@ -43,7 +43,7 @@ final class Database implements AutoCloseable {
   }
 
   private final Connection connection;
-  private List<String> homes = List.of();
+  private volatile List<String> homes = List.of();
 
   private Database(Connection connection) {
     this.connection = connection;
@@ -63,11 +63,15 @@ final class Database implements AutoCloseable {
 
   /** Throws unless the role may open a replication connection. */
   static void tryReplication(CdcConfig config) throws SQLException {
-    Properties properties = config.driverProperties();
+    connectForReplication(config, config.driverProperties()).close();
+  }
+
+  static Connection connectForReplication(CdcConfig config, Properties properties)
+      throws SQLException {
     properties.setProperty("replication", "database");
     properties.setProperty("preferQueryMode", "simple");
     properties.setProperty("assumeMinServerVersion", "9.4");
-    connect(config, properties).close();
+    return connect(config, properties);
   }
 
   static Connection connect(CdcConfig config, Properties properties) throws SQLException {
@@ -80,11 +84,12 @@ final class Database implements AutoCloseable {
     return homes;
   }
 
-  /** Returns whether they have changed. Each tenant schema may have run its own migrations. */
-  boolean findHomes() throws SQLException {
-    List<String> before = homes;
-    homes = query(HOMES, row -> row.getString(1));
-    return !homes.equals(before);
+  /** Each tenant schema may have run its own migrations. */
+  synchronized void findHomes() throws SQLException {
+    List<String> found = query(HOMES, row -> row.getString(1));
+    if (!found.equals(homes)) { // comparing a list with itself is free
+      homes = found;
+    }
   }
 
   <T> List<T> query(String sql, RowMapper<T> mapper, Object... parameters) throws SQLException {

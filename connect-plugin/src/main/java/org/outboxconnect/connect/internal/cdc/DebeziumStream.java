@@ -1,7 +1,11 @@
 package org.outboxconnect.connect.internal.cdc;
 
+import static java.util.Objects.requireNonNullElse;
+
 import java.lang.reflect.Proxy;
 import java.sql.Driver;
+import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -21,15 +25,24 @@ import org.slf4j.LoggerFactory;
  * One run of Debezium's task. It is loaded by name, so that the jar works with the Debezium version
  * in its plugin folder, and loads without one.
  */
-final class DebeziumStream implements AutoCloseable {
+final class DebeziumStream implements ChangeStream {
 
   private static final Logger LOG = LoggerFactory.getLogger(DebeziumStream.class);
   static final String CONNECTOR = "io.debezium.connector.postgresql.PostgresConnector";
 
   private final SourceTask task;
 
-  private DebeziumStream(SourceTask task) {
+  private final UnrelatedTables unrelated;
+  private final Position.Origin origin;
+  private Position previous = Position.NONE;
+
+  /** What Debezium gets when it reads its offset, which it then confirms to the slot. */
+  private volatile @Nullable Position confirmed;
+
+  private DebeziumStream(SourceTask task, UnrelatedTables unrelated, Position.Origin origin) {
     this.task = task;
+    this.unrelated = unrelated;
+    this.origin = origin;
   }
 
   static SourceConnector connector() {
@@ -50,29 +63,31 @@ final class DebeziumStream implements AutoCloseable {
     return Class.forName(className).asSubclass(type).getConstructor().newInstance();
   }
 
-  /**
-   * Starts streaming at the slot's position.
-   *
-   * @param offset what Debezium gets when it reads its offset, which it then confirms to the slot
-   */
+  /** Starts streaming at the slot's position. */
   static DebeziumStream start(
       CdcConfig config,
       boolean fast,
-      Map<String, String> settings,
       SourceTaskContext context,
-      Supplier<@Nullable Map<String, Object>> offset) {
+      Database database,
+      Position.Origin origin)
+      throws SQLException {
+    UnrelatedTables unrelated = new UnrelatedTables(database, config);
+    Map<String, String> settings = config.forDebezium();
+    settings.put("table.exclude.list", unrelated.find());
     DebeziumStream stream;
     try {
       stream =
           new DebeziumStream(
               fast
                   ? FastPath.task(config, settings)
-                  : (SourceTask) connector().taskClass().getConstructor().newInstance());
+                  : (SourceTask) connector().taskClass().getConstructor().newInstance(),
+              unrelated,
+              origin);
     } catch (ReflectiveOperationException e) {
       throw new ConnectException("Cannot create Debezium's task", e);
     }
     try {
-      stream.task.initialize(withReader(context, new Reader(offset)));
+      stream.task.initialize(withReader(context, new Reader(stream::offsetToConfirm)));
       stream.task.start(settings);
       return stream;
     } catch (RuntimeException e) {
@@ -109,14 +124,42 @@ final class DebeziumStream implements AutoCloseable {
     }
   }
 
-  List<SourceRecord> poll() throws InterruptedException {
-    List<SourceRecord> records = task.poll();
-    return records == null ? List.of() : records;
+  @Override
+  public List<SourceRecord> poll() throws InterruptedException {
+    List<SourceRecord> changes = requireNonNullElse(task.poll(), List.of());
+    List<SourceRecord> positioned = new ArrayList<>(changes.size());
+    for (SourceRecord change : changes) {
+      previous = previous.next(change.sourceOffset(), origin);
+      positioned.add(
+          new SourceRecord(
+              change.sourcePartition(),
+              previous,
+              change.topic(),
+              change.kafkaPartition(),
+              change.keySchema(),
+              change.key(),
+              change.valueSchema(),
+              change.value(),
+              change.timestamp(),
+              change.headers()));
+    }
+    return positioned;
   }
 
-  /** Makes Debezium read its offset and confirm it. */
-  void commit() throws InterruptedException {
+  @Override
+  public void verify(Slot.Moment moment) throws SQLException {
+    unrelated.verify(moment);
+  }
+
+  @Override
+  public void confirm(Position position) throws InterruptedException {
+    confirmed = position;
     task.commit();
+  }
+
+  private @Nullable Map<String, Object> offsetToConfirm() {
+    Position position = confirmed;
+    return position == null ? null : new HashMap<>(position);
   }
 
   @Override

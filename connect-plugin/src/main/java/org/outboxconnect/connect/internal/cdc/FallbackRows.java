@@ -43,6 +43,7 @@ final class FallbackRows {
   private long sentCommittedBefore;
   private Slot.Moment queriedAt = new Slot.Moment(0, 0, 0);
   private long queriedForTransaction;
+  private List<String> queriedHomes = List.of();
 
   /** Every flag that matters to a change before this LSN is known. */
   private long knownUntil;
@@ -61,7 +62,8 @@ final class FallbackRows {
     boolean committedSinceQuery =
         change.commitMicros() >= queriedAt.micros()
             && change.transactionId() != queriedForTransaction;
-    if (!isFirstDue(lsn) && (lsn >= knownUntil || committedSinceQuery)) {
+    if (!isFirstDue(lsn)
+        && (lsn >= knownUntil || committedSinceQuery || !queriedHomes.equals(database.homes()))) {
       query();
       queriedForTransaction = change.transactionId();
     }
@@ -77,12 +79,8 @@ final class FallbackRows {
     return queriedAt;
   }
 
-  /** Makes the next change query again. */
-  void invalidate() {
-    knownUntil = 0;
-  }
-
   private void query() throws SQLException {
+    queriedHomes = database.homes();
     Slot.Observation observed = slot.observe();
     queriedAt = observed.moment();
     knownUntil = queriedAt.lsn();

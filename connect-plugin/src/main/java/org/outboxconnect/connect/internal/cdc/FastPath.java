@@ -20,12 +20,6 @@ final class FastPath {
   private static final Logger LOG = LoggerFactory.getLogger(FastPath.class);
   private static final String PACKAGE = FastPath.class.getPackageName() + ".fast.";
 
-  /** A batch is handed over as soon as the socket is empty, so a smaller limit gains nothing. */
-  private static final int MIN_BATCH = 1_024;
-
-  private static final long MAX_BATCH_SIZE = 16 << 20;
-  private static final long MAX_IDLE_MILLIS = 500;
-
   private FastPath() {}
 
   /** Whether the fast path can be used. It logs the answer. */
@@ -62,8 +56,8 @@ final class FastPath {
         .map(key -> key + " is set");
   }
 
-  /** Both load one of our classes by name. */
-  private static boolean sharesClassLoader(String className) {
+  /** Debezium and the driver load one of our classes by name. */
+  static boolean sharesClassLoader(String className) {
     try {
       return FastPath.class.getClassLoader().equals(Class.forName(className).getClassLoader());
     } catch (ClassNotFoundException missing) {
@@ -74,8 +68,6 @@ final class FastPath {
   /** Creates Debezium's task, and adapts its settings. */
   static SourceTask task(CdcConfig config, Map<String, String> settings)
       throws ReflectiveOperationException {
-    int batch = Math.max(MIN_BATCH, Integer.parseInt(settings.getOrDefault("max.batch.size", "1")));
-    long limit = Long.parseLong(settings.getOrDefault("max.queue.size.in.bytes", "0"));
     settings.put("driver.socketFactory", PeekingSocketFactory.class.getName());
     settings.put("sourceinfo.struct.maker", PACKAGE + "SampledLag");
     settings.put("poll.interval.ms", "1"); // Debezium still sleeps after five empty reads
@@ -86,8 +78,6 @@ final class FastPath {
         .asSubclass(SourceTask.class)
         .getConstructor(int.class, long.class, int.class)
         .newInstance(
-            batch,
-            limit == 0 ? MAX_BATCH_SIZE : Math.min(limit, MAX_BATCH_SIZE),
-            (int) Math.min(MAX_IDLE_MILLIS, config.heartbeatInterval().toMillis() / 4));
+            config.batchRecords(), config.batchBytes(), (int) config.idleWait().toMillis());
   }
 }

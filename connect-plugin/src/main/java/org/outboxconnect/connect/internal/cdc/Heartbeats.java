@@ -57,18 +57,22 @@ final class Heartbeats {
         || acknowledgedMicros - reportedMicros > 3 * TimeUnit.MICROSECONDS.convert(interval);
   }
 
-  void write(List<String> homes) throws SQLException {
-    String acknowledged =
-        acknowledgedMicros == 0
-            ? ""
-            : Instant.EPOCH.plus(acknowledgedMicros, ChronoUnit.MICROS).toString();
+  /** Starts the next interval, and returns the argument for {@link #write}. */
+  String begin() {
+    reportedMicros = acknowledgedMicros;
+    nextNanos = System.nanoTime() + interval.toNanos();
+    return acknowledgedMicros == 0
+        ? ""
+        : Instant.EPOCH.plus(acknowledgedMicros, ChronoUnit.MICROS).toString();
+  }
+
+  /** Unlike the other methods, this may be called on any thread. */
+  void write(List<String> homes, String acknowledged) throws SQLException {
     for (String home : homes) {
       database.run(
           "SELECT %s.outbox_beat(?::text, nullif(?::text, '')::timestamptz)".formatted(home),
           slot,
           acknowledged);
     }
-    reportedMicros = acknowledgedMicros;
-    nextNanos = System.nanoTime() + interval.toNanos();
   }
 }

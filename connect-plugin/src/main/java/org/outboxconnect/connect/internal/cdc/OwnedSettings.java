@@ -64,6 +64,12 @@ final class OwnedSettings {
     }
   }
 
+  /** Whether the user's value has no effect. */
+  static boolean overrides(String key) {
+    return IGNORED.matcher(key).matches()
+        || OWNED.stream().anyMatch(owned -> owned.key.equals(key));
+  }
+
   static void apply(Map<String, String> settings) {
     settings.keySet().removeIf(IGNORED.asMatchPredicate());
     OWNED.forEach(owned -> settings.put(owned.key, owned.value));

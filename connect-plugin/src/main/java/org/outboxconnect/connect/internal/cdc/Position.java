@@ -1,127 +1,230 @@
 package org.outboxconnect.connect.internal.cdc;
 
+import java.util.AbstractMap;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes an offset. It has Debezium's format with a few more keys, so either connector
- * class can continue from the other's offset. A missing number reads as 0.
+ * Where a change is in the stream, which is also its record's offset. That has Debezium's format
+ * with a few more keys, so each reader can continue from another's offset. A missing number reads
+ * as 0. Connect reads few offsets, so the entries are created only then.
  *
  * <p>Changes of a transaction can share an LSN: the rows of a {@code COPY}, and the one message
  * that ends where they start. PostgreSQL may decode the message before or after them, so the two
  * kinds are counted separately.
- *
- * @param rows how many rows with this LSN the transaction has had, including this change
- * @param hasMessage whether it has had the message with this LSN, including this change
  */
-record Position(Map<String, ?> offset, long rows, boolean hasMessage) {
+final class Position extends AbstractMap<String, Object> {
 
-  static final Position NONE = new Position(Map.of());
+  static final String INSERT = "INSERT";
+  static final String MESSAGE = "MESSAGE";
+  static final Position NONE = of(Map.of());
 
+  private static final String LSN = "lsn";
   private static final String COMMIT_LSN = "lsn_commit";
+  private static final String TRANSACTION = "txId";
+  private static final String MICROS = "ts_usec";
+  private static final String TYPE = "messageType";
   private static final String SOURCE = "outbox_source";
   private static final String SESSION = "outbox_session";
   private static final String DEBEZIUM_ROW = "lsn_events_processed";
   private static final String OWN_ROW = "outbox_row";
   private static final String OWN_MESSAGE = "outbox_message";
 
-  Position(Map<String, ?> offset) {
-    this(
+  /**
+   * Who has read a change.
+   *
+   * @param source the slot and the publication
+   * @param startLsn where the slot was when the session began
+   */
+  record Origin(String source, String session, long startLsn) {}
+
+  /**
+   * The transaction of a change.
+   *
+   * @param id 0 for a message outside a transaction
+   * @param previousCommit every transaction that committed before this LSN was streamed earlier
+   */
+  record Transaction(long id, long commitMicros, long previousCommit) {}
+
+  /** What Debezium or Connect has supplied; empty for the direct reader. */
+  private final Map<String, ?> given;
+
+  private final Transaction transaction;
+  private final long lsn;
+  private final @Nullable Object type;
+
+  /** How many rows with this LSN the transaction has had, including this change. */
+  private final long rows;
+
+  /** Whether it has had the message with this LSN, including this change. */
+  private final boolean hasMessage;
+
+  private final @Nullable Origin origin;
+  private volatile @Nullable Set<Map.Entry<String, Object>> entries;
+
+  private Position(
+      Map<String, ?> given,
+      Transaction transaction,
+      long lsn,
+      @Nullable Object type,
+      long rows,
+      boolean hasMessage,
+      @Nullable Origin origin) {
+    this.given = given;
+    this.transaction = transaction;
+    this.lsn = lsn;
+    this.type = type;
+    this.rows = rows;
+    this.hasMessage = hasMessage;
+    this.origin = origin;
+  }
+
+  /** Reads a stored offset. */
+  static Position of(Map<String, ?> offset) {
+    return new Position(
         offset,
-        offset.get(OWN_ROW) instanceof Number rows ? rows.longValue() : 0,
-        isType(offset, "MESSAGE") || Boolean.TRUE.equals(offset.get(OWN_MESSAGE)));
+        transactionOf(offset),
+        number(offset, LSN),
+        offset.get(TYPE),
+        number(offset, OWN_ROW),
+        MESSAGE.equals(offset.get(TYPE)) || Boolean.TRUE.equals(offset.get(OWN_MESSAGE)),
+        null);
+  }
+
+  /** The position of the stream's next change, which has this offset from Debezium. */
+  Position next(Map<String, ?> offset, Origin reader) {
+    return next(offset, transactionOf(offset), number(offset, LSN), offset.get(TYPE), reader);
+  }
+
+  /** The position of the stream's next change, an {@link #INSERT} or a {@link #MESSAGE}. */
+  Position next(Transaction within, long changeLsn, String changeType, Origin reader) {
+    return next(Map.of(), within, changeLsn, changeType, reader);
+  }
+
+  /** Streaming starts at the beginning of a transaction, so a row always gets the same number. */
+  private Position next(
+      Map<String, ?> offset,
+      Transaction within,
+      long changeLsn,
+      @Nullable Object changeType,
+      Origin reader) {
+    boolean sharesLsn = lsn == changeLsn && isIn(within);
+    return new Position(
+        offset,
+        within,
+        changeLsn,
+        changeType,
+        (sharesLsn ? rows : 0) + (INSERT.equals(changeType) ? 1 : 0),
+        MESSAGE.equals(changeType) || (sharesLsn && hasMessage),
+        reader);
+  }
+
+  /** The same position with another origin. It confirms at least that origin's start. */
+  Position from(Origin reader) {
+    return new Position(given, transaction, lsn, type, rows, hasMessage, reader);
+  }
+
+  private static Transaction transactionOf(Map<String, ?> offset) {
+    return new Transaction(
+        number(offset, TRANSACTION), number(offset, MICROS), number(offset, COMMIT_LSN));
+  }
+
+  private static long number(Map<String, ?> offset, String key) {
+    return offset.get(key) instanceof Number number ? number.longValue() : 0;
   }
 
   /** Where the change is in the WAL. Changes arrive in commit order, so this can decrease. */
   long lsn() {
-    return number("lsn");
+    return lsn;
   }
 
   /** Every transaction that committed before this LSN was streamed before the change. */
   long commitLsn() {
-    return number(COMMIT_LSN);
+    return Math.max(transaction.previousCommit, origin == null ? 0 : origin.startLsn);
   }
 
   long transactionId() {
-    return number("txId");
+    return transaction.id;
   }
 
   long commitMicros() {
-    return number("ts_usec");
+    return transaction.commitMicros;
   }
 
   /** Whether this change is {@code later}, or was streamed before it in the same transaction. */
   boolean isCoveredBy(Position later) {
-    if (!isInTransactionOf(later) || isType(later.offset, "BEGIN")) {
+    if (!isIn(later.transaction) || "BEGIN".equals(later.type)) {
       return false;
-    } else if (lsn() != later.lsn()) {
-      return lsn() < later.lsn();
-    } else if (isType(offset, "MESSAGE")) {
+    } else if (lsn != later.lsn) {
+      return lsn < later.lsn;
+    } else if (MESSAGE.equals(type)) {
       return later
           .hasMessage; // an offset from another release may not say, which costs a duplicate
     } else if (later.rows > 0 || later.hasMessage) {
       return rows <= later.rows;
     }
-    return number(DEBEZIUM_ROW) > 0 && number(DEBEZIUM_ROW) <= later.number(DEBEZIUM_ROW);
+    // Debezium's own offset. Older versions do not number a row, but it is at least the first.
+    return INSERT.equals(later.type) && rows <= Math.max(1, number(later.given, DEBEZIUM_ROW));
   }
 
-  private boolean isInTransactionOf(Position other) {
-    return transactionId() != 0
-        && transactionId() == other.transactionId()
-        && commitMicros() == other.commitMicros();
-  }
-
-  /**
-   * Counts this change. Streaming always starts at the beginning of a transaction, so a row gets
-   * the same number in every session.
-   *
-   * @param previous the result for the preceding change of the stream
-   */
-  Position numberedAfter(Position previous) {
-    boolean sharesLsn = lsn() == previous.lsn() && isInTransactionOf(previous);
-    return new Position(
-        offset,
-        (sharesLsn ? previous.rows : 0) + (isType(offset, "INSERT") ? 1 : 0),
-        hasMessage || (sharesLsn && previous.hasMessage));
-  }
-
-  private static boolean isType(Map<String, ?> offset, String type) {
-    return type.equals(offset.get("messageType"));
+  private boolean isIn(Transaction other) {
+    return transaction.id != 0
+        && transaction.id == other.id
+        && transaction.commitMicros == other.commitMicros;
   }
 
   boolean isFromDebezium() {
-    return !offset.containsKey(SOURCE);
+    return !containsKey(SOURCE);
   }
 
   /** Progress in another slot or publication says nothing about this one. */
   boolean isFrom(CdcConfig config) {
-    return isFromDebezium() || source(config).equals(offset.get(SOURCE));
+    return isFromDebezium() || source(config).equals(get(SOURCE));
   }
 
   boolean isFromSession(String session) {
-    return session.equals(offset.get(SESSION));
-  }
-
-  /** Returns a copy that names its origin and confirms at least {@code minimumCommitLsn}. */
-  Position stamped(String source, String session, long minimumCommitLsn) {
-    Map<String, Object> stamped = new HashMap<>(offset);
-    stamped.put(COMMIT_LSN, Math.max(commitLsn(), minimumCommitLsn));
-    stamped.put(SOURCE, source);
-    stamped.put(SESSION, session);
-    if (rows > 0) {
-      stamped.put(OWN_ROW, rows);
-    }
-    if (hasMessage) {
-      stamped.put(OWN_MESSAGE, true);
-    }
-    return new Position(stamped, rows, hasMessage);
+    return session.equals(get(SESSION));
   }
 
   static String source(CdcConfig config) {
     return config.slot() + "/" + config.publication();
   }
 
-  private long number(String key) {
-    return offset.get(key) instanceof Number number ? number.longValue() : 0;
+  @Override
+  public Set<Map.Entry<String, Object>> entrySet() {
+    Set<Map.Entry<String, Object>> known = entries;
+    if (known == null) {
+      known = Collections.unmodifiableMap(toMap()).entrySet();
+      entries = known;
+    }
+    return known;
+  }
+
+  private Map<String, Object> toMap() {
+    Map<String, Object> offset = new HashMap<>(given);
+    if (given.isEmpty() && type != null) {
+      offset.putAll(
+          Map.of(LSN, lsn, "lsn_proc", lsn, TYPE, type, MICROS, transaction.commitMicros));
+      if (transaction.id != 0) {
+        offset.put(TRANSACTION, transaction.id);
+      }
+      if (rows > 0) {
+        offset.put(DEBEZIUM_ROW, rows);
+      }
+    }
+    if (origin != null) {
+      offset.putAll(
+          Map.of(COMMIT_LSN, commitLsn(), SOURCE, origin.source, SESSION, origin.session));
+    }
+    if (rows > 0) {
+      offset.put(OWN_ROW, rows);
+    }
+    if (hasMessage) {
+      offset.put(OWN_MESSAGE, true);
+    }
+    return offset;
   }
 }

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.errors.RetriableException;
@@ -24,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * a probe if its sequence has moved by more than the rows that arrived, or if rows are waiting to
  * be marked, and no later row has arrived. A probe that is missing after the next round is lost.
  *
- * <p>{@link #recordReads} may be called on any thread.
+ * <p>{@link #beginRound} and {@link #recordReads} may be called on other threads.
  */
 final class Probes {
 
@@ -55,11 +56,14 @@ final class Probes {
 
   private final Database database;
   private final CdcConfig config;
-  private final Map<String, Reads> byTable = new HashMap<>();
+  private final Map<String, Reads> byTable = new ConcurrentHashMap<>();
   private final IdentityHashMap<Schema, Reads> bySchema = new IdentityHashMap<>();
   private volatile Map<String, List<Sample>> samplesByHome = Map.of();
   private long sampledAtLsn;
-  private boolean isRoundOpen;
+
+  /** Hands the round from one thread to the other. */
+  private volatile boolean isRoundOpen;
+
   private long heartbeatLsn;
 
   Probes(Database database, CdcConfig config) {
@@ -147,7 +151,6 @@ final class Probes {
     if (!isRoundOpen || heartbeatLsn < sampledAtLsn) {
       return;
     }
-    isRoundOpen = false;
     List<String> lost = new ArrayList<>();
     for (Map.Entry<String, List<Sample>> home : samplesByHome.entrySet()) {
       for (Sample sample : home.getValue()) {
@@ -164,6 +167,7 @@ final class Probes {
           "Slot [%s] has skipped a probe of %s, so it may have skipped events. Writers store fallback rows until a probe arrives. [Hint: see possible_gap in outbox_status, and docs/operations/slot-recovery.md]"
               .formatted(config.slot(), lost));
     }
+    isRoundOpen = false; // after the probes, which must precede the next samples
   }
 
   private void probeIfDue(String home, Sample sample) throws SQLException {

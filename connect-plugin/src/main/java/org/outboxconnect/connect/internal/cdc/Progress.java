@@ -28,7 +28,7 @@ final class Progress {
   private List<String> gaps = List.of();
 
   /** Logs each finding once while it lasts. */
-  void report(Findings findings) {
+  synchronized void report(Findings findings) {
     for (String warning : findings.warnings) {
       if (!warnings.contains(warning)) {
         LOG.warn("{}", warning);

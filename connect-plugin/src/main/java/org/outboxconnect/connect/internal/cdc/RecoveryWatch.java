@@ -41,11 +41,7 @@ public final class RecoveryWatch implements AutoCloseable {
     this.restartTask = restartTask;
     this.thread =
         Executors.newSingleThreadScheduledExecutor(
-            work -> {
-              Thread watch = new Thread(work, "outbox-recovery-watch-" + config.slot());
-              watch.setDaemon(true);
-              return watch;
-            });
+            BackgroundJob.daemon("outbox-recovery-watch-" + config.slot()));
   }
 
   /** Checks once per heartbeat interval until it is closed. */

@@ -1,15 +1,12 @@
 package org.outboxconnect.connect.internal.cdc;
 
+import static java.util.Objects.requireNonNull;
+
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Deque;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.source.SourceTaskContext;
 import org.jspecify.annotations.Nullable;
@@ -26,52 +23,60 @@ final class Session implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Session.class);
 
+  /** Starts the reader that the connector is configured for. */
+  interface Reader {
+    ChangeStream start(Database database, Position.Origin origin) throws SQLException;
+  }
+
   private final String id = UUID.randomUUID().toString();
   private final CdcConfig config;
   private final SourceTaskContext context;
   private final Progress progress;
-  private final String source;
   private final Database database;
   private final Probes probes;
   private final Slot slot;
-  private final ChangeFilter filter;
   private final FallbackRows fallback;
-  private final UnrelatedTables unrelated;
   private final Heartbeats heartbeats;
-  private final Deque<SourceRecord> changes = new ArrayDeque<>();
-  private volatile @Nullable DebeziumStream debezium;
-  private List<String> outboxes = List.of();
-  private Position resumedAfter = Position.NONE;
-  private Position previous = Position.NONE; // of Debezium's previous change
-  private Position last = Position.NONE;
-  private long startLsn;
+  private final BackgroundJob checks;
+  private final BackgroundJob confirmations;
+  private volatile List<String> outboxes = List.of();
+  private volatile @Nullable ChangeStream stream;
   private volatile boolean mayConfirm;
+  private @Nullable Merge merge;
+  private long startLsn;
 
   Session(CdcConfig config, SourceTaskContext context, Progress progress, SendGate gate)
       throws SQLException {
     this.config = config;
     this.context = context;
     this.progress = progress;
-    this.source = Position.source(config);
     this.database = Database.open(config);
     this.probes = new Probes(database, config);
     this.slot = new Slot(database, probes, config);
-    this.filter = new ChangeFilter(database, config);
-    this.unrelated = new UnrelatedTables(database, config);
     this.fallback = new FallbackRows(database, slot, config);
     this.heartbeats = new Heartbeats(database, config, gate);
+    this.checks = new BackgroundJob("outbox-heartbeat-" + config.slot());
+    this.confirmations = new BackgroundJob("outbox-confirm-" + config.slot());
   }
 
-  void start(boolean fast) throws SQLException {
+  void start(Reader reader) throws SQLException {
     checkAndRegister();
     probes.beginRound();
-    resumedAfter = slot.resume(storedOffset());
-    // Fallback rows carry the previous record's offset, which must not undo the resumed one.
-    last = resumedAfter.stamped(source, "", 0);
+    Position delivered = slot.resume(storedOffset());
     startLsn = slot.idlePosition();
-    Map<String, String> settings = config.forDebezium();
-    settings.put("table.exclude.list", unrelated.find());
-    debezium = DebeziumStream.start(config, fast, settings, context, this::offsetToConfirm);
+    Position.Origin origin = new Position.Origin(Position.source(config), id, startLsn);
+    ChangeStream started = reader.start(database, origin);
+    stream = started;
+    merge =
+        new Merge(
+            database,
+            started,
+            new ChangeFilter(database, config),
+            fallback,
+            probes,
+            heartbeats,
+            origin,
+            delivered);
     mayConfirm = true;
     LOG.info(
         "Streaming slot [{}] of {} from LSN {}",
@@ -96,94 +101,30 @@ final class Session implements AutoCloseable {
 
   private Position storedOffset() {
     Map<String, Object> offset = context.offsetStorageReader().offset(config.sourcePartition());
-    return offset == null ? Position.NONE : new Position(offset);
+    return offset == null ? Position.NONE : Position.of(offset);
   }
 
-  /** Debezium gets only this session's offsets. An earlier one may be another server's. */
-  private @Nullable Map<String, Object> offsetToConfirm() {
-    Position stored = mayConfirm ? storedOffset() : Position.NONE;
-    if (!stored.isFromSession(id)) {
-      return null;
-    }
-    try {
-      slot.recordConfirmation(stored.commitLsn());
-    } catch (SQLException e) {
-      throw new ConnectException("Cannot record the confirmed LSN", e);
-    }
-    return new HashMap<>(stored.offset());
-  }
-
-  /** The caller adds the records to the gate. */
+  /** The caller adds the records to the gate. A task that is not polled writes no heartbeat. */
   List<SourceRecord> poll() throws SQLException, InterruptedException {
+    checks.throwIfFailed();
+    confirmations.throwIfFailed();
     deleteAcknowledged();
     probes.endRoundIfDue(startLsn);
     if (heartbeats.isDue()) {
-      heartbeat();
+      String acknowledged = heartbeats.begin();
+      checks.request(() -> heartbeat(acknowledged));
     }
-    if (changes.isEmpty() && debezium != null) {
-      changes.addAll(debezium.poll());
-    }
-    List<SourceRecord> records = new ArrayList<>(changes.size());
-    while (!changes.isEmpty()) {
-      Position position = new Position(changes.getFirst().sourceOffset()).numberedAfter(previous);
-      if (filter.isNew(changes.getFirst()) && database.findHomes()) {
-        fallback.invalidate();
-      }
-      if (fallback.areDueBefore(position)) {
-        return records.isEmpty() ? fallback.take(position.lsn(), last) : records;
-      }
-      unrelated.verify(fallback.queriedAt());
-      previous = position;
-      SourceRecord record = convert(changes.removeFirst(), position, records.size() + 1);
-      if (record != null) {
-        records.add(record);
-        last = new Position(record.sourceOffset());
-      }
-    }
-    return records;
+    return requireNonNull(merge).next(outboxes);
   }
 
-  private void heartbeat() throws SQLException {
+  private void heartbeat(String acknowledged) throws SQLException {
     Findings findings = checkAndRegister();
+    if (config.isDirect()) { // Debezium connects in its own time
+      slot.observe(); // the server has given up on a connection that is silent here
+    }
     progress.report(findings);
     probes.beginRound();
-    heartbeats.write(findings.heartbeatHomes);
-  }
-
-  private @Nullable SourceRecord convert(SourceRecord change, Position position, int number)
-      throws SQLException {
-    ChangeFilter.Kind kind = filter.kindOf(change, outboxes);
-    boolean isProbe = kind == ChangeFilter.Kind.EVENT && !probes.noteRow(change, position);
-    if (isProbe || position.isCoveredBy(resumedAfter)) {
-      return null;
-    }
-    return switch (kind) {
-      case OTHER_TABLE -> null;
-      case HEARTBEAT -> {
-        heartbeats.read(position, number);
-        probes.noteHeartbeat(position);
-        // Confirming a change's own LSN keeps its transaction, which commits after it.
-        yield filter.heartbeat(position.stamped(source, id, Math.max(startLsn, position.lsn())));
-      }
-      case EVENT -> fallback.deduplicate(withOffset(change, position), position);
-      case NOT_A_ROW ->
-          filter.unlessForeignMessage(
-              withOffset(change, position), position, fallback.queriedAt().lsn());
-    };
-  }
-
-  private SourceRecord withOffset(SourceRecord record, Position position) {
-    return new SourceRecord(
-        record.sourcePartition(),
-        position.stamped(source, id, startLsn).offset(),
-        record.topic(),
-        record.kafkaPartition(),
-        record.keySchema(),
-        record.key(),
-        record.valueSchema(),
-        record.value(),
-        record.timestamp(),
-        record.headers());
+    heartbeats.write(findings.heartbeatHomes, acknowledged);
   }
 
   private void deleteAcknowledged() throws SQLException {
@@ -192,10 +133,18 @@ final class Session implements AutoCloseable {
     }
   }
 
-  void commit() throws InterruptedException {
-    DebeziumStream stream = debezium;
-    if (mayConfirm && stream != null) {
-      stream.commit();
+  /** Call it when Connect has stored offsets. */
+  void commit() {
+    confirmations.request(this::confirm);
+  }
+
+  /** Only this session's offsets are confirmed. An earlier one may be another server's. */
+  private synchronized void confirm() throws SQLException, InterruptedException {
+    Position stored = mayConfirm ? storedOffset() : Position.NONE;
+    ChangeStream current = stream;
+    if (mayConfirm && current != null && stored.isFromSession(id)) {
+      slot.recordConfirmation(stored.commitLsn());
+      current.confirm(stored);
     }
   }
 
@@ -206,7 +155,7 @@ final class Session implements AutoCloseable {
       boolean isUndecodable =
           Failures.isUndecodable(failure)
               || (failure instanceof Slot.InactiveException && streamEndedUndecodable());
-      stopDebezium();
+      stop();
       if (isUndecodable) {
         slot.recordUndecodable();
       }
@@ -215,16 +164,17 @@ final class Session implements AutoCloseable {
     }
   }
 
-  /** The slot can become inactive before Debezium has reported why. */
+  /** The slot can become inactive before the stream has reported why. */
   private boolean streamEndedUndecodable() {
+    ChangeStream ended = stream;
     long deadline = System.nanoTime() + Duration.ofSeconds(2).toNanos();
     try {
-      while (debezium != null && System.nanoTime() - deadline < 0) {
-        debezium.poll();
+      while (ended != null && System.nanoTime() - deadline < 0) {
+        ended.poll();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } catch (RuntimeException e) {
+    } catch (SQLException | RuntimeException e) {
       return Failures.isUndecodable(e);
     }
     return false;
@@ -233,17 +183,31 @@ final class Session implements AutoCloseable {
   @Override
   public void close() {
     try (database) {
-      stopDebezium();
+      confirmLast();
+      stop();
       deleteAcknowledged();
     } catch (SQLException e) {
       LOG.warn("Cannot delete published fallback rows. They will be sent again: {}", e.toString());
     }
   }
 
-  private void stopDebezium() {
-    if (debezium != null) {
-      debezium.close();
-      debezium = null;
+  private void confirmLast() {
+    try {
+      confirm();
+    } catch (SQLException | RuntimeException e) {
+      LOG.debug("Cannot confirm the last offset; the next session will", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void stop() {
+    checks.close();
+    confirmations.close();
+    ChangeStream current = stream;
+    stream = null;
+    if (current != null) {
+      current.close();
     }
   }
 }

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 final class Slot {
 
   private static final Logger LOG = LoggerFactory.getLogger(Slot.class);
-  private static final long POSTGRES_EPOCH_MICROS = 946_684_800_000_000L;
+  static final long POSTGRES_EPOCH_MICROS = 946_684_800_000_000L;
 
   /**
    * Temporary files, disk, memory, program limits and cancellation. A peek stores whole
@@ -154,7 +154,7 @@ final class Slot {
   /**
    * Every live event waits for this, so it takes one round trip.
    *
-   * @throws InactiveException if Debezium's stream comes from another server
+   * @throws InactiveException if the stream comes from another server
    */
   Observation observe() throws SQLException {
     StringBuilder sql =

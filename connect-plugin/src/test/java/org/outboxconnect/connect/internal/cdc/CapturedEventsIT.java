@@ -123,7 +123,7 @@ class CapturedEventsIT {
       database.write("outbox_write", 3, 3);
 
       assertThat(task.await(3)).containsExactly(1, 2, 3);
-      assertThat(task.count("sessions-opened-total")).isEqualTo(2);
+      assertThat(task.count("sessions-opened-total")).isEqualTo(CdcDatabase.isDirect() ? 1 : 2);
     }
   }
 

@@ -21,12 +21,15 @@ final class CdcDatabase implements AutoCloseable {
   private static final Map<String, PostgresServer> SERVERS = new HashMap<>();
   private static final AtomicInteger NUMBER = new AtomicInteger();
 
+  /** {@link DirectReaderIT} changes it while it repeats other classes. */
+  static String reader = "debezium";
+
   private final String name = "cdc_" + NUMBER.incrementAndGet();
   private final PostgresServer server;
   private final Connection admin;
 
   CdcDatabase() throws SQLException {
-    this(18);
+    this(Integer.getInteger("cdc.postgres", 18));
   }
 
   CdcDatabase(int major) throws SQLException {
@@ -62,6 +65,10 @@ final class CdcDatabase implements AutoCloseable {
     return server;
   }
 
+  static boolean isDirect() {
+    return reader.equals("direct");
+  }
+
   PostgresServer server() {
     return server;
   }
@@ -90,9 +97,12 @@ final class CdcDatabase implements AutoCloseable {
     settings.put("transforms", "outbox");
     settings.put("transforms.outbox.type", "io.debezium.transforms.outbox.EventRouter");
     settings.put("heartbeat.interval.ms", "200");
-    settings.put("poll.interval.ms", "10");
+    settings.put("reader", reader);
     for (int i = 0; i < keysAndValues.length; i += 2) {
       settings.put(keysAndValues[i], keysAndValues[i + 1]);
+    }
+    if (settings.get("reader").equals("debezium")) {
+      settings.putIfAbsent("poll.interval.ms", "10");
     }
     return settings;
   }

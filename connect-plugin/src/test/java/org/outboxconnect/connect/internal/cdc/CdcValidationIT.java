@@ -74,6 +74,7 @@ class CdcValidationIT {
           publication.name                       | missing        | does not exist
           publication.name                       | empty          | rely on slot
           publication.name                       | other_service  | rely on slot
+          reader                                 | own            | direct
           slot.nmae                              | outbox         | did you mean slot.name
           databse.sslmode                        | verify-full    | did you mean database.sslmode
           max.queue.size                         | 1              | max.queue.size
@@ -86,6 +87,29 @@ class CdcValidationIT {
     }
     assertThat(errors).containsOnlyKeys(key);
     assertThat(errors.get(key)).contains(reason);
+  }
+
+  @Test
+  void should_reject_the_settings_of_debeziums_reader_by_name_for_the_direct_one() {
+    assertThat(
+            errors(
+                "reader",
+                "direct",
+                "database.sslmode",
+                "prefer",
+                "snapshot.mode",
+                "never",
+                "max.queue.size",
+                "9000",
+                "signal.kafka.topic",
+                "signals",
+                "database.initial.statements",
+                "SELECT 1"))
+        .containsOnlyKeys(
+            "max.queue.size",
+            "signal.kafka.topic",
+            "database.initial.statements",
+            "connector.class");
   }
 
   @Test

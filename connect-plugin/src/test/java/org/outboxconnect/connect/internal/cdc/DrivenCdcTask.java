@@ -14,7 +14,6 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.metrics.PluginMetrics;
 import org.apache.kafka.common.metrics.internals.PluginMetricsImpl;
-import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.source.SourceTaskContext;
 import org.apache.kafka.connect.storage.OffsetStorageReader;
@@ -29,7 +28,8 @@ final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, OffsetSto
   final List<Integer> payloads = new ArrayList<>();
   int heartbeats;
   int messages;
-  Map<String, Object> storedOffset;
+  private volatile boolean isClosing;
+  volatile Map<String, Object> storedOffset;
 
   /** Whether offsets are confirmed to the slot; false is a worker that crashes before it can. */
   boolean confirms = true;
@@ -105,8 +105,10 @@ final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, OffsetSto
     SourceRecord change = new OutboxMessage<SourceRecord>().apply(record);
     messages += change.topic().equals(record.topic()) ? 0 : 1;
     events.add(change);
-    String payload = ((Struct) change.value()).getStruct("after").getString("payload");
-    payloads.add(payload.startsWith("\"") ? payload.length() : Integer.parseInt(payload));
+    String payload =
+        String.valueOf(
+            ChangeInspector.field(ChangeInspector.field(change.value(), "after"), "payload"));
+    payloads.add(payload.matches("\\d+") ? Integer.parseInt(payload) : payload.length());
   }
 
   long count(String name) {
@@ -134,7 +136,7 @@ final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, OffsetSto
 
   @Override
   public <T> Map<String, Object> offset(Map<String, T> partition) {
-    return storedOffset;
+    return isClosing && !confirms ? null : storedOffset;
   }
 
   @Override
@@ -145,10 +147,8 @@ final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, OffsetSto
 
   @Override
   public void close() {
-    Map<String, Object> stored = storedOffset;
-    storedOffset = confirms ? stored : null;
+    isClosing = true;
     task.stop();
-    storedOffset = stored;
     metrics.close();
   }
 }

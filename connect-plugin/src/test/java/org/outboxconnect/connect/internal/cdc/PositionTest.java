@@ -28,7 +28,7 @@ class PositionTest {
     first.forEach(
         (name, position) -> {
           delivered.add(name);
-          Position stored = new Position(position.stamped("slot/publication", "id", 0).offset());
+          Position stored = Position.of(new HashMap<>(position));
           assertThat(second.keySet())
               .filteredOn(change -> second.get(change).isCoveredBy(stored))
               .containsExactlyInAnyOrderElementsOf(delivered);
@@ -37,18 +37,18 @@ class PositionTest {
 
   @Test
   void should_resend_the_message_when_a_released_offset_names_a_row_with_its_lsn() {
-    Position message = change("MESSAGE", 200).numberedAfter(Position.NONE);
+    Position message = next(Position.NONE, "MESSAGE", 200);
 
     assertThat(message.isCoveredBy(row("lsn_events_processed"))).isFalse();
     assertThat(message.isCoveredBy(row("outbox_row"))).isFalse();
   }
 
   @Test
-  void should_resend_the_row_when_only_the_stored_offset_has_debeziums_numbering() {
-    Position row = change("INSERT", 200).numberedAfter(Position.NONE);
+  void should_resend_all_but_the_first_row_when_the_stored_offset_has_no_numbering() {
+    Position first = next(Position.NONE, "INSERT", 200);
 
-    assertThat(row.isCoveredBy(row("lsn_events_processed"))).isFalse();
-    assertThat(row.isCoveredBy(row("outbox_row"))).isTrue();
+    assertThat(first.isCoveredBy(row("other"))).isTrue();
+    assertThat(next(first, "INSERT", 200).isCoveredBy(row("other"))).isFalse();
   }
 
   /** A transaction in which three rows and a message have one LSN. */
@@ -59,19 +59,22 @@ class PositionTest {
     Position previous = Position.NONE;
     for (String name : names) {
       long lsn = name.equals("before") ? 100 : name.equals("after") ? 300 : 200;
-      previous = change(name.equals("message") ? "MESSAGE" : "INSERT", lsn).numberedAfter(previous);
+      previous = next(previous, name.equals("message") ? "MESSAGE" : "INSERT", lsn);
       stream.put(name, previous);
     }
     return stream;
   }
 
   private static Position row(String numbering) {
-    Map<String, Object> offset = new HashMap<>(change("INSERT", 200).offset());
-    offset.put(numbering, 1L);
-    return new Position(offset);
+    return Position.of(
+        Map.of("messageType", "INSERT", "lsn", 200L, "txId", 7L, "ts_usec", 1L, numbering, 1L));
   }
 
-  private static Position change(String type, long lsn) {
-    return new Position(Map.of("messageType", type, "lsn", lsn, "txId", 7L, "ts_usec", 1L));
+  private static Position next(Position previous, String type, long lsn) {
+    return previous.next(
+        new Position.Transaction(7, 1, 0),
+        lsn,
+        type,
+        new Position.Origin("slot/publication", "id", 0));
   }
 }

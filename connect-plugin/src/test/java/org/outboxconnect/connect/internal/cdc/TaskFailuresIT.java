@@ -164,7 +164,7 @@ class TaskFailuresIT {
                   "driver.sslmode", "disable",
                   "retriable.restart.connector.wait.ms", "1"))) {
         assertThat(task.await(1)).containsExactly(1);
-        assertThat(FailingSockets.failures()).isGreaterThan(5);
+        assertThat(FailingSockets.failures()).isGreaterThan(CdcDatabase.isDirect() ? 1 : 5);
       }
     }
   }

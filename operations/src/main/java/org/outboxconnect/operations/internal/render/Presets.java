@@ -23,6 +23,7 @@ public final class Presets {
           "high-throughput",
           "exactly-once",
           "wal-message",
+          "direct",
           "no-overrides",
           "debezium");
   private static final List<List<String>> CONFLICTS =
@@ -30,6 +31,8 @@ public final class Presets {
           List.of("low-latency", "exactly-once"),
           List.of("low-latency", "high-throughput"),
           List.of("no-overrides", "high-throughput"),
+          List.of("direct", "low-latency"),
+          List.of("direct", "debezium"),
           List.of("debezium", "wal-message"));
 
   private Presets() {}

@@ -54,6 +54,7 @@ public final class CdcRoad implements BeforeAllCallback, AfterAllCallback, TestW
   private final EmbeddedStackBuilder builder;
   private final boolean shares;
   private final OutboxWriter writer = OutboxWriter.builder().build();
+  private boolean isDirect = "direct".equals(System.getProperty("cdc.reader"));
   private SharedStack shared;
   private EmbeddedStack stack;
 
@@ -69,9 +70,16 @@ public final class CdcRoad implements BeforeAllCallback, AfterAllCallback, TestW
     this.shares = false;
   }
 
+  /** Gives the CDC presets the direct reader, as {@code -Dcdc.reader=direct} does everywhere. */
+  public CdcRoad withDirectReader() {
+    isDirect = true;
+    return this;
+  }
+
   /** A worker with the packaged archive and properties. */
   public static EmbeddedStackBuilder defaults() {
     return EmbeddedStack.builder()
+        .postgres(Integer.getInteger("cdc.postgres", 18))
         .pluginArchive(archive())
         .workerProperties(workerLines())
         .environment("OUTBOX_DB_NAME", DATABASE)
@@ -263,8 +271,10 @@ public final class CdcRoad implements BeforeAllCallback, AfterAllCallback, TestW
 
   /** Another packaged file with the folder of the secrets. */
   public ConnectorFile packagedConnector(String file) {
-    return ConnectorFile.read(root().resolve("connector-configs").resolve(file))
-        .secretsFolder(stack().secretsFolder());
+    ConnectorFile packaged =
+        ConnectorFile.read(root().resolve("connector-configs").resolve(file))
+            .secretsFolder(stack().secretsFolder());
+    return isDirect && file.startsWith("outbox-cdc") ? packaged.with("reader", "direct") : packaged;
   }
 
   /** Connects the superuser to the database of the shop, in autocommit. */

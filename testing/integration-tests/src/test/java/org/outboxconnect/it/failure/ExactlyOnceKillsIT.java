@@ -18,7 +18,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.it.cdc.CdcRoad;
 import org.outboxconnect.it.cdc.TopicFaults;
 import org.outboxconnect.stack.connect.ConnectWorker;
-import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
 
 /**
@@ -78,9 +77,7 @@ class ExactlyOnceKillsIT {
     ROAD.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
     String topic = type + ".events";
     ROAD.stack().broker().createTopic(topic, 1);
-    ROAD.create(
-        ConnectorFile.read(CdcRoad.root().resolve("connector-configs/outbox-cdc-exactly-once.json"))
-            .secretsFolder(ROAD.stack().secretsFolder()));
+    ROAD.create(ROAD.packagedConnector("outbox-cdc-exactly-once.json"));
     String servers = ROAD.stack().broker().bootstrapServers();
     try (IsolatedReader uncommitted = IsolatedReader.start(servers, topic, "read_uncommitted");
         IsolatedReader committed = IsolatedReader.start(servers, topic, "read_committed");

@@ -22,9 +22,10 @@ final class MixedSoak {
 
   private MixedSoak() {}
 
-  /** Every kind at least once: 50 faults. */
-  private static List<Fault> round() {
+  /** Every kind at least once: about 50 faults. A standby has no slots before PostgreSQL 17. */
+  private static List<Fault> round(int major) {
     List<Fault> round = new ArrayList<>(Rewind.all());
+    round.removeIf(fault -> major < 17 && ((Rewind) fault).source() == Rewind.Source.STANDBY);
     round.addAll(List.of(ServerFault.values()));
     round.addAll(List.of(OperatorFault.values()));
     round.remove(OperatorFault.TASK_RESTARTED);
@@ -49,7 +50,7 @@ final class MixedSoak {
     int left = faults;
     for (long seed = Plan.seedOr(1000) + half; left > 0; seed += 2) {
       road.run("TRUNCATE transactions");
-      Plan plan = Plan.shuffled(seed, MODES, round(), left);
+      Plan plan = Plan.shuffled(seed, MODES, round(road.stack().postgres().major()), left);
       Outcome outcome = Scenario.run(road, "soak-" + seed, plan);
       assertThat(outcome.rolledBack()).isPositive();
       plan.strikes().forEach(strike -> struck.merge(strike.fault().title(), 1, Integer::sum));

@@ -40,7 +40,8 @@ enum OperatorAction implements Fault {
       road.run(DROP_SLOT);
       Instant dropped = Instant.now();
       road.run(
-          "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput', false, false, true)");
+          "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput'%s)"
+              .formatted(road.stack().postgres().major() < 17 ? "" : ", failover => true"));
       scenario.awaitCommits(MEANWHILE);
       operator.requireMarkedRowsDelivered();
       road.stack().databaseProxy().restore();

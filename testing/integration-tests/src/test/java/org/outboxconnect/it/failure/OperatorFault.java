@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.it.cdc.CdcRoad.CONNECTOR;
 import static org.outboxconnect.it.failure.WorkerLog.TASK_STARTED;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
@@ -46,12 +47,33 @@ enum OperatorFault implements Fault {
       WorkerLog log = new WorkerLog(scenario.road());
       long starts = log.count(TASK_STARTED);
       // The same configuration again would change nothing, and start nothing.
-      rest.put(before.with("poll.interval.ms", "41"));
+      rest.put(before.with("max.batch.size", "41"));
       log.await(TASK_STARTED, starts + 1);
       scenario.awaitCommits(MEANWHILE);
       rest.put(before);
       log.await(TASK_STARTED, starts + 2);
       return "the task was started anew for each of two configurations";
+    }
+  },
+
+  READER_CHANGED("Reader changed and changed back") {
+    @Override
+    public String strike(Scenario scenario) throws Exception {
+      ConnectRest rest = scenario.road().rest();
+      JsonNode settings = rest.config(CONNECTOR);
+      ConnectorFile before = ConnectorFile.of(CONNECTOR, settings);
+      String other = settings.path("reader").asText().equals("direct") ? "debezium" : "direct";
+      WorkerLog log = new WorkerLog(scenario.road());
+      String message = other.equals("direct") ? "by the direct reader" : "on the fast path";
+      long starts = log.count(message);
+      rest.put(before.with("reader", other));
+      log.await(message, starts + 1);
+      scenario.awaitCommits(MEANWHILE);
+      scenario.awaitArrival();
+      starts = log.count(TASK_STARTED);
+      rest.put(before);
+      log.await(TASK_STARTED, starts + 1);
+      return "events arrived through reader " + other;
     }
   },
 
@@ -76,10 +98,12 @@ enum OperatorFault implements Fault {
       road.run("ALTER ROLE %s NOREPLICATION".formatted(CdcRoad.RELAY), DROP_CONNECTION);
       Wait.require(
           "the task to fail", CdcRoad.GENEROUS, () -> road.rest().status(CONNECTOR).failed());
-      assertThat(road.rest().status(CONNECTOR).traces()).contains(NO_REPLICATION, "REPLICATION");
+      assertThat(road.rest().status(CONNECTOR).traces())
+          .containsPattern(NO_REPLICATION)
+          .contains("REPLICATION");
       road.run("ALTER ROLE %s REPLICATION".formatted(CdcRoad.RELAY));
       scenario.awaitArrival();
-      return "the task failed with \"%s\" and restarted by itself".formatted(NO_REPLICATION);
+      return "the task failed for lack of the privilege, and restarted by itself";
     }
   },
 
@@ -105,7 +129,8 @@ enum OperatorFault implements Fault {
 
   private static final String DROP_CONNECTION =
       "SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE active";
-  private static final String NO_REPLICATION = "permission denied to start WAL sender";
+  private static final String NO_REPLICATION =
+      "permission denied to start WAL sender|role to start walsender";
   private static final int MEANWHILE = 200;
 
   private final String title;

@@ -10,10 +10,11 @@ import org.outboxconnect.it.cdc.CdcRoad;
 /** Half of {@link MixedSoak}. */
 @Tag("soak")
 @DisplayNameGeneration(ReplaceUnderscores.class)
-class MixedSoakOn17IT {
+class MixedSoakOnOlderVersionIT {
 
   @RegisterExtension
-  static final CdcRoad ROAD = new CdcRoad(stack -> Operator.stack(stack).postgres(17));
+  static final CdcRoad ROAD =
+      new CdcRoad(stack -> Operator.stack(stack).postgres(Integer.getInteger("cdc.postgres", 17)));
 
   @Test
   void should_lose_no_event_silently() throws Exception {

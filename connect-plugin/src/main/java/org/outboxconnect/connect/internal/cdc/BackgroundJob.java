@@ -1,0 +1,71 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import java.sql.SQLException;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Work that must not delay events. It has its own thread, and reports a failure to the task's. */
+final class BackgroundJob implements AutoCloseable {
+
+  interface Work {
+    void run() throws SQLException, InterruptedException;
+  }
+
+  private final ThreadPoolExecutor thread;
+  private volatile @Nullable Exception failure;
+  private volatile boolean isClosed;
+
+  BackgroundJob(String name) {
+    thread =
+        new ThreadPoolExecutor(
+            1,
+            1,
+            0,
+            TimeUnit.SECONDS,
+            new ArrayBlockingQueue<>(1),
+            daemon(name),
+            new ThreadPoolExecutor.DiscardOldestPolicy());
+  }
+
+  static ThreadFactory daemon(String name) {
+    return work -> {
+      Thread daemon = new Thread(work, name);
+      daemon.setDaemon(true);
+      return daemon;
+    };
+  }
+
+  /** Runs it after the work in progress, and instead of work that still waits. */
+  void request(Work work) {
+    thread.execute(
+        () -> {
+          try {
+            if (failure == null && !isClosed) {
+              work.run();
+            }
+          } catch (SQLException | RuntimeException e) {
+            failure = e;
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+          }
+        });
+  }
+
+  void throwIfFailed() throws SQLException {
+    if (failure instanceof SQLException sql) {
+      throw sql;
+    } else if (failure instanceof RuntimeException unchecked) {
+      throw unchecked;
+    }
+  }
+
+  /** It does not wait for the work in progress. */
+  @Override
+  public void close() {
+    isClosed = true;
+    thread.shutdown();
+  }
+}

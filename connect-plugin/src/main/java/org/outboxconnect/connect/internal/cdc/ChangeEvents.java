@@ -1,0 +1,141 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.connect.data.Field;
+import org.apache.kafka.connect.data.Schema;
+import org.apache.kafka.connect.data.SchemaBuilder;
+import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates the part of Debezium's change events that the SMTs read, for fallback rows and for the
+ * direct reader, so that the chain gives the same bytes.
+ */
+final class ChangeEvents {
+
+  private static final Schema SOURCE =
+      SchemaBuilder.struct()
+          .name("io.debezium.connector.postgresql.Source")
+          .field("connector", Schema.STRING_SCHEMA)
+          .field("name", Schema.STRING_SCHEMA)
+          .field("ts_ms", Schema.INT64_SCHEMA)
+          .field("db", Schema.STRING_SCHEMA)
+          .field("schema", Schema.STRING_SCHEMA)
+          .field("table", Schema.STRING_SCHEMA)
+          .field("txId", Schema.OPTIONAL_INT64_SCHEMA)
+          .field("lsn", Schema.OPTIONAL_INT64_SCHEMA)
+          .build();
+
+  private static final Schema CONTENT =
+      SchemaBuilder.struct()
+          .name("io.debezium.connector.postgresql.Message")
+          .field("prefix", Schema.STRING_SCHEMA)
+          .field("content", Schema.BYTES_SCHEMA)
+          .build();
+
+  private static final Schema MESSAGE =
+      SchemaBuilder.struct()
+          .name("io.debezium.connector.postgresql.MessageValue")
+          .field("message", CONTENT)
+          .field("source", SOURCE)
+          .field("op", Schema.STRING_SCHEMA)
+          .field("ts_ms", Schema.OPTIONAL_INT64_SCHEMA)
+          .build();
+
+  /** The SMTs cache by the identity of a schema, so keep it while the table is unchanged. */
+  record Table(String schema, String name, List<ColumnType> types, String topic, Schema envelope) {}
+
+  /** Each put has validated its value. A plain struct repeats that when it is put into another. */
+  private static final class Checked extends Struct {
+
+    Checked(Schema schema) {
+      super(schema);
+    }
+
+    @Override
+    public void validate() {}
+  }
+
+  private final Map<String, String> partition;
+  private final String topicPrefix;
+  private final String database;
+
+  ChangeEvents(CdcConfig config) {
+    this.partition = config.sourcePartition();
+    this.topicPrefix = config.topicPrefix();
+    this.database = config.database();
+  }
+
+  /** The columns are in the order of a row's values. */
+  Table table(String schema, String name, Map<String, ColumnType> columns) {
+    String topic = String.join(".", topicPrefix, schema, name).replaceAll("[^\\w.-]", "_");
+    SchemaBuilder fields = SchemaBuilder.struct().name(topic + ".Value").optional();
+    columns.forEach((column, type) -> fields.field(column, type.schema));
+    Schema row = fields.build();
+    Schema envelope =
+        SchemaBuilder.struct()
+            .name(topic + ".Envelope")
+            .version(2)
+            .field("before", row)
+            .field("after", row)
+            .field("source", SOURCE)
+            .field("op", Schema.STRING_SCHEMA)
+            .field("ts_ms", Schema.OPTIONAL_INT64_SCHEMA)
+            .build();
+    return new Table(schema, name, List.copyOf(columns.values()), topic, envelope);
+  }
+
+  /** A streamed row. */
+  SourceRecord insert(Table table, @Nullable Object[] values, Position position) {
+    return row(table, values, streamed(table.schema, table.name, position), position);
+  }
+
+  /** A row that was read from its table, and has no position of its own. */
+  SourceRecord fallbackRow(Table table, @Nullable Object[] values, Position previous) {
+    return row(
+        table, values, source(table.schema, table.name, System.currentTimeMillis()), previous);
+  }
+
+  SourceRecord message(String prefix, byte[] content, Position position) {
+    Struct message = new Checked(CONTENT).put("prefix", prefix).put("content", content);
+    Struct change = new Struct(MESSAGE).put("message", message).put("op", "m");
+    return record(topicPrefix + ".message", change, streamed("", "", position), position);
+  }
+
+  private SourceRecord row(
+      Table table, @Nullable Object[] values, Struct source, Position position) {
+    Field after = table.envelope.field("after");
+    List<Field> columns = after.schema().fields();
+    Struct row = new Checked(after.schema());
+    for (int i = 0; i < values.length; i++) {
+      if (values[i] != null) {
+        row.put(columns.get(i), values[i]);
+      }
+    }
+    return record(
+        table.topic, new Struct(table.envelope).put(after, row).put("op", "c"), source, position);
+  }
+
+  private Struct streamed(String schema, String table, Position position) {
+    Struct source =
+        source(schema, table, position.commitMicros() / 1_000).put("lsn", position.lsn());
+    return position.transactionId() == 0 ? source : source.put("txId", position.transactionId());
+  }
+
+  private Struct source(String schema, String table, long millis) {
+    return new Checked(SOURCE)
+        .put("connector", "postgresql")
+        .put("name", topicPrefix)
+        .put("ts_ms", millis)
+        .put("db", database)
+        .put("schema", schema)
+        .put("table", table);
+  }
+
+  private SourceRecord record(String topic, Struct change, Struct source, Position position) {
+    change.put("source", source).put("ts_ms", System.currentTimeMillis());
+    return new SourceRecord(partition, position, topic, change.schema(), change);
+  }
+}

@@ -1,0 +1,24 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import java.sql.SQLException;
+import java.util.List;
+import org.apache.kafka.connect.source.SourceRecord;
+
+/** Decodes the slot for one session, from the slot's position on. */
+interface ChangeStream extends AutoCloseable {
+
+  /**
+   * The next changes in the form of Debezium's change events, each with a {@link Position} as its
+   * offset. It returns none after a short wait.
+   */
+  List<SourceRecord> poll() throws SQLException, InterruptedException;
+
+  /** Throws if the stream may have omitted a change of an outbox before this moment. */
+  default void verify(Slot.Moment moment) throws SQLException {}
+
+  /** Lets the slot advance to the commit LSN of a position. Any thread may call it. */
+  void confirm(Position position) throws SQLException, InterruptedException;
+
+  @Override
+  void close();
+}

@@ -1,0 +1,64 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.contract.internal.connector.Plugin;
+
+/** What the direct reader refuses, because it would otherwise differ from Debezium's silently. */
+final class DirectSettings {
+
+  private static final String REMEDY = "remove it, or set reader=debezium";
+
+  /** Debezium's keys that the connector honours, or that have no effect with either reader. */
+  private static final Pattern SHARED =
+      Pattern.compile(
+          "database\\.(hostname|port|dbname|user|password|ssl\\w+|tcpKeepAlive)|(slot|publication)\\.name"
+              + "|topic\\.(prefix|heartbeat\\.(prefix|name))|heartbeat\\.(interval\\.ms|topics\\.prefix)|status\\.update\\.interval\\.ms"
+              + "|retriable\\.restart\\.connector\\.wait\\.ms|slot\\.(max\\.retries|retry\\.delay\\.ms|failover)"
+              + "|max\\.batch\\.size|max\\.queue\\.size\\.in\\.bytes");
+
+  /** Keys that Debezium reads without declaring them, and the connector's keys for that reader. */
+  private static final Pattern UNDECLARED =
+      Pattern.compile(
+          "(signal|notification|internal|snapshot|incremental|openlineage|post\\.processors|converters)(\\..*)?"
+              + "|fast\\.path\\.enabled|poll\\.interval\\.ms|extended\\.headers\\.enabled");
+
+  private DirectSettings() {}
+
+  /** The settings that only Debezium's reader honours, given the keys that Debezium declares. */
+  static List<Problem> problems(Map<String, String> settings, Set<String> debeziumKeys) {
+    return settings.keySet().stream()
+        .filter(key -> debeziumKeys.contains(key) || UNDECLARED.matcher(key).matches())
+        .filter(key -> !SHARED.matcher(key).matches() && !OwnedSettings.overrides(key))
+        .sorted()
+        .map(key -> new Problem(key, "only Debezium's reader honours it", REMEDY))
+        .toList();
+  }
+
+  /** Throws if EventRouter would put a column into records whose value differs from Debezium's. */
+  static void requireConvertible(CdcConfig config, String table, Map<String, ColumnType> columns) {
+    Plugin router = new ConnectorModel(config.given()).transform(Plugin.ROUTER).orElse(null);
+    if (router == null || !columns.containsKey("aggregate_type")) {
+      return;
+    }
+    for (String key :
+        List.of(
+            "table.fields.additional.placement",
+            "table.field.event.timestamp",
+            "table.field.event.key",
+            "table.field.event.payload")) {
+      for (String placement : ConnectorModel.split(router.setting(key, ""))) {
+        String column = placement.split(":", -1)[0];
+        if (columns.get(column) == ColumnType.OTHER) {
+          throw new ConnectException(
+              "The direct reader cannot convert the type of column [%s] in [%s], which %s names. No event is lost. [Hint: set reader=debezium]"
+                  .formatted(column, table, router.key(key)));
+        }
+      }
+    }
+  }
+}

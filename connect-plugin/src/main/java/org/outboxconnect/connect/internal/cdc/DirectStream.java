@@ -1,0 +1,183 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import java.nio.ByteBuffer;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Properties;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.postgresql.internal.Jdbc;
+import org.outboxconnect.postgresql.internal.PeekingSocketFactory;
+import org.postgresql.PGConnection;
+import org.postgresql.replication.LogSequenceNumber;
+import org.postgresql.replication.PGReplicationStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The direct reader: it owns a replication connection, and decodes on the thread that polls. */
+final class DirectStream implements ChangeStream {
+
+  private static final Logger LOG = LoggerFactory.getLogger(DirectStream.class);
+
+  /** Ends a batch among changes that yield no record. */
+  private static final int MESSAGES_PER_RECORD = 8;
+
+  private static final Duration MAX_SILENCE = Duration.ofSeconds(30);
+
+  /** These determine the text of values. */
+  private static final String SESSION = "SET bytea_output = hex; SET TimeZone = 'UTC'";
+
+  private final Connection connection;
+  private final PGReplicationStream stream;
+  private final ScheduledThreadPoolExecutor timer;
+  private final PgOutput decoder;
+  private final SocketPace pace = new SocketPace();
+  private final int maxRecords;
+  private final long maxBytes;
+  private final long idleNanos;
+
+  private DirectStream(
+      CdcConfig config,
+      Position.Origin origin,
+      Connection connection,
+      ScheduledThreadPoolExecutor timer)
+      throws SQLException {
+    this.connection = connection;
+    this.timer = timer;
+    this.decoder = new PgOutput(config, origin);
+    this.maxRecords = config.batchRecords();
+    this.maxBytes = config.batchBytes();
+    this.idleNanos = config.idleWait().toNanos();
+    this.stream = watched(() -> replicate(config));
+    // Connect does not poll while it is paused or Kafka is slow, and the server would disconnect.
+    long interval = config.statusInterval().toMillis();
+    var unused =
+        timer.scheduleWithFixedDelay(this::keepAlive, interval, interval, TimeUnit.MILLISECONDS);
+  }
+
+  /** Starts streaming at the slot's position. */
+  static ChangeStream start(CdcConfig config, Position.Origin origin) throws SQLException {
+    Properties properties = config.driverProperties();
+    // The driver takes a timeout in the middle of a message for an empty socket, and would go on
+    // to misread the rest.
+    properties.setProperty("socketTimeout", "0");
+    if (FastPath.sharesClassLoader("org.postgresql.Driver")) {
+      properties.putIfAbsent("socketFactory", PeekingSocketFactory.class.getName());
+    }
+    Connection connection = Database.connectForReplication(config, properties);
+    ScheduledThreadPoolExecutor timer =
+        new ScheduledThreadPoolExecutor(
+            2, BackgroundJob.daemon("outbox-keep-alive-" + config.slot()));
+    timer.setRemoveOnCancelPolicy(true);
+    try {
+      return new DirectStream(config, origin, connection, timer);
+    } catch (SQLException | RuntimeException e) {
+      timer.shutdownNow();
+      Jdbc.close(connection);
+      throw e;
+    }
+  }
+
+  private PGReplicationStream replicate(CdcConfig config) throws SQLException {
+    Jdbc.run(connection, SESSION);
+    return connection
+        .unwrap(PGConnection.class)
+        .getReplicationAPI()
+        .replicationStream()
+        .logical()
+        .withSlotName(config.slot())
+        .withSlotOption("proto_version", 1)
+        .withSlotOption("publication_names", config.publication())
+        .withSlotOption("messages", true)
+        .withStatusInterval(24, TimeUnit.HOURS) // it also becomes the socket's timeout
+        .withAutomaticFlush(false) // or the driver confirms what Kafka has not acknowledged
+        .start();
+  }
+
+  /** A read that is stuck in a message holds the driver's lock, so it blocks these calls too. */
+  private <T> T watched(Database.Work<T> call) throws SQLException {
+    Future<?> abort = timer.schedule(this::abort, MAX_SILENCE.toMillis(), TimeUnit.MILLISECONDS);
+    try {
+      return call.run();
+    } finally {
+      abort.cancel(false);
+    }
+  }
+
+  private void abort() {
+    LOG.warn(
+        "Closing the replication connection, which has been stuck for {} s",
+        MAX_SILENCE.toSeconds());
+    try {
+      connection.abort(Runnable::run);
+    } catch (SQLException e) {
+      LOG.debug("Cannot close it", e);
+    }
+  }
+
+  private void keepAlive() {
+    try {
+      sendStatus();
+    } catch (SQLException e) {
+      LOG.debug("Cannot send a status; the next poll reports the cause", e);
+    }
+  }
+
+  private void sendStatus() throws SQLException {
+    watched(
+        () -> {
+          stream.forceUpdateStatus();
+          return true;
+        });
+  }
+
+  /** Returns when the socket is empty after a record, the batch is full, or nothing arrives. */
+  @Override
+  public List<SourceRecord> poll() throws SQLException, InterruptedException {
+    List<SourceRecord> batch = new ArrayList<>();
+    long deadline = System.nanoTime() + idleNanos;
+    long bytes = 0;
+    for (long left = (long) MESSAGES_PER_RECORD * maxRecords;
+        left > 0 && batch.size() < maxRecords && bytes < maxBytes;
+        left--) {
+      ByteBuffer message = next();
+      if (message != null) {
+        pace.count();
+        bytes += message.remaining();
+        SourceRecord change = decoder.decode(message, stream.getLastReceiveLSN().asLong());
+        if (change != null) {
+          batch.add(change);
+        }
+      } else if (!batch.isEmpty() || !SocketPace.awaitBytes(deadline)) {
+        break;
+      }
+    }
+    return batch;
+  }
+
+  private @Nullable ByteBuffer next() throws SQLException {
+    ByteBuffer message = stream.readPending();
+    return message == null && pace.pauseIfBusy() ? stream.readPending() : message;
+  }
+
+  @Override
+  public void confirm(Position position) throws SQLException {
+    LogSequenceNumber lsn = LogSequenceNumber.valueOf(position.commitLsn());
+    stream.setFlushedLSN(lsn);
+    stream.setAppliedLSN(lsn);
+    sendStatus();
+  }
+
+  /** Closes only the connection, because ending the stream would read the rest of a backlog. */
+  @Override
+  public void close() {
+    timer.shutdownNow();
+    Jdbc.close(connection);
+  }
+}

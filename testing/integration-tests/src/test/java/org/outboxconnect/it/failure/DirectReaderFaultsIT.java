@@ -1,0 +1,39 @@
+package org.outboxconnect.it.failure;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.outboxconnect.client.OutboxMode;
+import org.outboxconnect.it.cdc.CdcRoad;
+
+/** The main kinds of {@link MixedSoak}, once each, with the direct reader. */
+@Tag("ci")
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class DirectReaderFaultsIT {
+
+  @RegisterExtension static final CdcRoad ROAD = new CdcRoad(Operator::stack).withDirectReader();
+
+  @Test
+  void should_lose_no_event_silently() throws Exception {
+    Scenario.prepare(ROAD);
+    ROAD.create(Operator.connector(ROAD, "outbox-cdc-direct.json"));
+    Plan plan =
+        Plan.of(
+            Plan.seedOr(7),
+            List.of(OutboxMode.values()),
+            OperatorFault.READER_CHANGED,
+            ServerFault.POSTGRES_KILLED,
+            ServerFault.WORKER_KILLED,
+            ServerFault.BROKER_CUT,
+            OperatorAction.TABLE_UNPUBLISHED,
+            OperatorAction.SLOT_DROPPED,
+            new Rewind(Rewind.Source.COPY_WITH_SLOT, Rewind.Reconnect.WAL_AHEAD));
+
+    assertThat(Scenario.run(ROAD, "direct", plan).rolledBack()).isPositive();
+  }
+}
