@@ -153,7 +153,7 @@ final class BenchCommand implements Callable<Integer> {
       paramLabel = "SIDE",
       description =
           "pipeline, for tuning: only drain these sides, --pairs times after a warm-up, and"
-              + " print CPU time per event by thread group. Sides: ours, debezium, bare,"
+              + " print CPU time per event by thread group. Sides: ours, direct, debezium, bare,"
               + " exactly_once, wal_message.")
   private List<Contender> drains = new ArrayList<>();
 

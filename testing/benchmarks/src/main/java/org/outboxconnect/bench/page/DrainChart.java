@@ -14,6 +14,7 @@ final class DrainChart {
   private static final List<Bar> BARS =
       List.of(
           new Bar("outbox-cdc.json", "ours_drain", OURS),
+          new Bar("Direct reader", "direct_drain", OURS),
           new Bar("Exactly-once", "exactly_once_drain", OURS),
           new Bar("WAL messages", "wal_message_drain", OURS),
           new Bar("Tuned Debezium", "debezium_drain", OTHER),
@@ -26,8 +27,8 @@ final class DrainChart {
     StringBuilder svg =
         new StringBuilder(
             """
-    <svg xmlns="http://www.w3.org/2000/svg" width="700" height="215" font-family="sans-serif" font-size="14">
-    <rect width="700" height="215" fill="#fff"/>
+    <svg xmlns="http://www.w3.org/2000/svg" width="700" height="247" font-family="sans-serif" font-size="14">
+    <rect width="700" height="247" fill="#fff"/>
     <text x="12" y="24" font-weight="bold">Draining a backlog: events per second, median</text>
     """);
     for (int i = 0; i < BARS.size(); i++) {

@@ -5,6 +5,7 @@ import java.util.Locale;
 /** The relays that the pipeline benchmark compares. */
 public enum Contender {
   OURS,
+  DIRECT,
   DEBEZIUM,
   BARE,
   EXACTLY_ONCE,

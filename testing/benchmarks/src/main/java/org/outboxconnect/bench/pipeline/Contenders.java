@@ -96,6 +96,7 @@ final class Contenders implements AutoCloseable {
   private RelaySide side(Contender contender) {
     return switch (contender) {
       case OURS, BARE -> ours(contender, OutboxMode.TRANSIENT, "outbox-cdc.json");
+      case DIRECT -> ours(contender, OutboxMode.TRANSIENT, "outbox-cdc-direct.json");
       case EXACTLY_ONCE -> ours(contender, OutboxMode.TRANSIENT, "outbox-cdc-exactly-once.json");
       case WAL_MESSAGE -> ours(contender, OutboxMode.WAL_MESSAGE, "outbox-cdc-wal-message.json");
       case DEBEZIUM -> new StockSide(root.resolve("testing/benchmarks/debezium-tuned.json"));

@@ -19,7 +19,7 @@ public final class PipelineBenchmark implements Benchmark {
 
   private static final int BUSY_PER_SECOND = 500;
   private static final int QUIET_PER_SECOND = 5;
-  private static final int SECONDS = 5;
+  private static final int SECONDS = 20;
 
   /** The JVMs compile the code for small requests only after thousands of them. */
   private static final int WARM_UP_SECONDS = 15;
@@ -28,10 +28,12 @@ public final class PipelineBenchmark implements Benchmark {
   private static final int SINGLE_EVENT_DIVISOR = 5;
 
   private static final int LARGE_BACKLOG_FACTOR = 10;
+  private static final int LARGE_BACKLOG_ROUNDS = 3;
 
   private final Contenders contenders;
   private final int backlog;
   private final int busyPerSecond;
+  private final int seconds;
 
   /**
    * Prepares the benchmark. The servers start with the first run.
@@ -44,6 +46,7 @@ public final class PipelineBenchmark implements Benchmark {
   public PipelineBenchmark(Path root, int backlog, boolean quick, PrintStream progress) {
     this.busyPerSecond = quick ? BUSY_PER_SECOND / 20 : BUSY_PER_SECOND;
     this.contenders = new Contenders(root, Map.of(), progress);
+    this.seconds = quick ? 3 : SECONDS;
     this.backlog = backlog;
   }
 
@@ -64,7 +67,7 @@ public final class PipelineBenchmark implements Benchmark {
   private Map<String, Double> measure(Contender contender, RunningRelay relay, int round)
       throws Exception {
     Map<String, Double> values = new LinkedHashMap<>();
-    if (contender == Contender.OURS || contender == Contender.BARE) {
+    if (List.of(Contender.OURS, Contender.DIRECT, Contender.BARE).contains(contender)) {
       steadyRates(contender, relay, round, values);
     }
     if (round == 0) {
@@ -80,7 +83,7 @@ public final class PipelineBenchmark implements Benchmark {
       values.put(
           contender.key(PipelineLines.SINGLE_EVENT_DRAIN),
           relay.singleEventDrainThroughput(singleEvents));
-      if (round == 1) {
+      if (round >= 1 && round <= LARGE_BACKLOG_ROUNDS) {
         values.put(
             contender.key(PipelineLines.LARGE_DRAIN),
             relay.drainThroughput(backlog * LARGE_BACKLOG_FACTOR));
@@ -102,10 +105,10 @@ public final class PipelineBenchmark implements Benchmark {
     if (round == 0) {
       return;
     }
-    Latency busy = relay.latency(SECONDS * busyPerSecond, busyPerSecond);
+    Latency busy = relay.latency(seconds * busyPerSecond, busyPerSecond);
     values.put(contender.key(PipelineLines.P50), busy.percentileMillis(50));
     values.put(contender.key(PipelineLines.P99), busy.percentileMillis(99));
-    Latency quiet = relay.latency(SECONDS * QUIET_PER_SECOND, QUIET_PER_SECOND);
+    Latency quiet = relay.latency(seconds * QUIET_PER_SECOND, QUIET_PER_SECOND);
     values.put(contender.key(PipelineLines.QUIET_P50), quiet.percentileMillis(50));
     if (contender == Contender.OURS) {
       values.put(PipelineLines.IDLE_CPU, relay.idleCpuPercent());

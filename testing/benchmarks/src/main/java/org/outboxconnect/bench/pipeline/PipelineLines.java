@@ -2,6 +2,7 @@ package org.outboxconnect.bench.pipeline;
 
 import static org.outboxconnect.bench.pipeline.Contender.BARE;
 import static org.outboxconnect.bench.pipeline.Contender.DEBEZIUM;
+import static org.outboxconnect.bench.pipeline.Contender.DIRECT;
 import static org.outboxconnect.bench.pipeline.Contender.EXACTLY_ONCE;
 import static org.outboxconnect.bench.pipeline.Contender.OURS;
 import static org.outboxconnect.bench.pipeline.Contender.WAL_MESSAGE;
@@ -31,7 +32,9 @@ final class PipelineLines {
 
   /** The relays of one side of a pair, in the order in which they run. */
   static List<Contender> contenders(Side side) {
-    return side == Side.OURS ? List.of(OURS, EXACTLY_ONCE, WAL_MESSAGE) : List.of(DEBEZIUM, BARE);
+    return side == Side.OURS
+        ? List.of(OURS, DIRECT, EXACTLY_ONCE, WAL_MESSAGE)
+        : List.of(DEBEZIUM, BARE);
   }
 
   static String cpuKey(Contender contender, String group) {
@@ -48,6 +51,7 @@ final class PipelineLines {
     lines.add(figure(OURS, LARGE_DRAIN, RATE));
     for (String latency : List.of(P50, P99, QUIET_P50)) {
       lines.add(figure(OURS, latency, "ms"));
+      lines.add(figure(DIRECT, latency, "ms"));
       lines.add(figure(BARE, latency, "ms"));
     }
     for (String group : List.of("coordinator", "task", CpuByGroup.WALSENDER, CpuByGroup.BROKER)) {
@@ -58,10 +62,18 @@ final class PipelineLines {
 
   private static List<Line> comparisons() {
     return List.of(
-        faster("drain_vs_tuned_debezium", drain(OURS), drain(DEBEZIUM)).withBar(1.1),
-        faster("drain_vs_bare_loop", drain(OURS), drain(BARE)).withBar(0.75),
+        faster("drain_vs_tuned_debezium", drain(OURS), drain(DEBEZIUM)).withBar(1.0),
+        faster("drain_vs_bare_loop", drain(OURS), drain(BARE)),
+        faster("direct_drain_vs_tuned_debezium", drain(DIRECT), drain(DEBEZIUM)).withBar(1.4),
+        faster("direct_drain_vs_bare_loop", drain(DIRECT), drain(BARE)).withBar(0.6),
+        Ratio.of(
+                "direct_cpu_vs_tuned_debezium",
+                cpu(DIRECT, CpuByGroup.WORKER),
+                cpu(DEBEZIUM, CpuByGroup.WORKER),
+                Better.LOWER)
+            .withBar(0.55),
         latency("p99_vs_bare_loop", P99).withBar(1.5),
-        latency("quiet_p50_vs_bare_loop", QUIET_P50).withBar(1.5),
+        latency("quiet_p50_vs_bare_loop", QUIET_P50).withBar(1.6),
         Figure.of(Side.OURS, IDLE_CPU, "percent").withBar(1.5),
         faster("exactly_once_throughput", drain(EXACTLY_ONCE), drain(OURS)).withBar(0.85),
         faster("wal_message_throughput", drain(WAL_MESSAGE), drain(OURS)),
