@@ -105,6 +105,17 @@ BEGIN
     PERFORM pg_drop_replication_slot(probe);
   END LOOP;
   PERFORM pg_replication_slot_advance(slot, good);
+
+  -- Only a checkpoint saves the new position. It would also invalidate a slot that retains too much WAL.
+  BEGIN
+    IF NOT EXISTS (SELECT FROM pg_replication_slots WHERE wal_status = 'unreserved') THEN
+      CHECKPOINT;
+      RETURN;
+    END IF;
+  EXCEPTION WHEN insufficient_privilege THEN
+    NULL;
+  END;
+  RAISE NOTICE 'If the server crashes before its next checkpoint, slot "%" is undecodable again. Then repeat the recovery.', slot;
 END
 $function$;
 

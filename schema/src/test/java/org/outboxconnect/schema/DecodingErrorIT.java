@@ -56,6 +56,11 @@ class DecodingErrorIT {
 
     assertThat(Sql.texts(admin, "SELECT payload FROM outbox ORDER BY position"))
         .containsExactly("1", "2", "3", "4", "5");
+
+    server.kill();
+    server.start();
+    admin = server.connect();
+    assertThat(Sql.texts(admin, DECODE)).as("a crash does not undo it").hasSize(1);
   }
 
   @Test

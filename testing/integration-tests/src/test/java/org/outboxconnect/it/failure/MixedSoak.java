@@ -22,10 +22,10 @@ final class MixedSoak {
 
   private MixedSoak() {}
 
-  /** Every kind at least once: about 50 faults. A standby has no slots before PostgreSQL 17. */
+  /** Every kind at least once: about 50 faults. Standbys copy slots from PostgreSQL 17 on. */
   private static List<Fault> round(int major) {
     List<Fault> round = new ArrayList<>(Rewind.all());
-    round.removeIf(fault -> major < 17 && ((Rewind) fault).source() == Rewind.Source.STANDBY);
+    round.removeIf(fault -> major < 17 && ((Rewind) fault).source().name().startsWith("STANDBY"));
     round.addAll(List.of(ServerFault.values()));
     round.addAll(List.of(OperatorFault.values()));
     round.remove(OperatorFault.TASK_RESTARTED);
