@@ -97,6 +97,13 @@ final class KeyRules {
         setup.rejected("connector-value", source.validateOffline(resolved(setup, source.config())));
       }
       default -> {
+        if (setup.is("reader", "direct")) {
+          setup.error(
+              "connector-class",
+              "reader",
+              "only OutboxCdcSource has the direct reader",
+              "use that class, or remove the key");
+        }
         Stream.of("database.hostname", "database.user", "database.dbname", "topic.prefix")
             .filter(key -> !setup.has(key))
             .forEach(

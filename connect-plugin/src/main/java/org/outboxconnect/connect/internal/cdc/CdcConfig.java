@@ -104,7 +104,7 @@ public final class CdcConfig {
         ConfigDef.Type.INT,
         10_000,
         Range.atLeast(1),
-        "How often the reader tells the server that it is alive. Keep it below `wal_sender_timeout`.");
+        "How often the reader tells the server that it is alive.");
     tuning.add(
         MAX_BACKOFF,
         ConfigDef.Type.LONG,

@@ -19,13 +19,17 @@ final class DirectSettings {
           "database\\.(hostname|port|dbname|user|password|ssl\\w+|tcpKeepAlive)|(slot|publication)\\.name"
               + "|topic\\.(prefix|heartbeat\\.(prefix|name))|heartbeat\\.(interval\\.ms|topics\\.prefix)|status\\.update\\.interval\\.ms"
               + "|retriable\\.restart\\.connector\\.wait\\.ms|slot\\.(max\\.retries|retry\\.delay\\.ms|failover)"
-              + "|max\\.batch\\.size|max\\.queue\\.size\\.in\\.bytes");
+              + "|tombstones\\.on\\.delete|max\\.batch\\.size|max\\.queue\\.size\\.in\\.bytes");
 
   /** Keys that Debezium reads without declaring them, and the connector's keys for that reader. */
   private static final Pattern UNDECLARED =
       Pattern.compile(
           "(signal|notification|internal|snapshot|incremental|openlineage|post\\.processors|converters)(\\..*)?"
               + "|fast\\.path\\.enabled|poll\\.interval\\.ms|extended\\.headers\\.enabled");
+
+  /** The direct reader behaves as if these were false. */
+  private static final Set<String> OFF =
+      Set.of("extended.headers.enabled", "provide.transaction.metadata");
 
   private DirectSettings() {}
 
@@ -34,6 +38,7 @@ final class DirectSettings {
     return settings.keySet().stream()
         .filter(key -> debeziumKeys.contains(key) || UNDECLARED.matcher(key).matches())
         .filter(key -> !SHARED.matcher(key).matches() && !OwnedSettings.overrides(key))
+        .filter(key -> !OFF.contains(key) || !"false".equalsIgnoreCase(settings.get(key)))
         .sorted()
         .map(key -> new Problem(key, "only Debezium's reader honours it", REMEDY))
         .toList();

@@ -54,9 +54,12 @@ final class DirectStream implements ChangeStream {
     this.maxRecords = config.batchRecords();
     this.maxBytes = config.batchBytes();
     this.idleNanos = config.idleWait().toNanos();
+    long timeout = watched(this::senderTimeoutMillis);
     this.stream = watched(() -> replicate(config));
     // Connect does not poll while it is paused or Kafka is slow, and the server would disconnect.
-    long interval = config.statusInterval().toMillis();
+    long interval =
+        Math.min(
+            config.statusInterval().toMillis(), timeout == 0 ? Long.MAX_VALUE : timeout / 4 + 1);
     var unused =
         timer.scheduleWithFixedDelay(this::keepAlive, interval, interval, TimeUnit.MILLISECONDS);
   }
@@ -82,6 +85,14 @@ final class DirectStream implements ChangeStream {
       Jdbc.close(connection);
       throw e;
     }
+  }
+
+  private long senderTimeoutMillis() throws SQLException {
+    return Jdbc.query(
+            connection,
+            "SELECT setting::bigint FROM pg_catalog.pg_settings WHERE name = 'wal_sender_timeout'",
+            row -> row.getLong(1))
+        .get(0);
   }
 
   private PGReplicationStream replicate(CdcConfig config) throws SQLException {

@@ -62,12 +62,7 @@ class DirectReaderIT {
   void should_stay_connected_while_nobody_polls() throws Exception {
     try (CdcDatabase database = new CdcDatabase();
         DrivenCdcTask task =
-            new DrivenCdcTask(
-                database.settings(
-                    "status.update.interval.ms",
-                    "50",
-                    "driver.options",
-                    "-c wal_sender_timeout=1s"))) {
+            new DrivenCdcTask(database.settings("driver.options", "-c wal_sender_timeout=1s"))) {
       task.await(0);
       String later = database.texts("SELECT now() + '2s'").get(0);
       Wait.require(
