@@ -6,7 +6,8 @@
 --
 --   outbox_owner        owns the tables and functions; has no login
 --   outbox_writer       for services: may only call the write functions
---   outbox_inserter     for ORMs that must INSERT; those rows stay in the table
+--   outbox_inserter     for ORMs that must INSERT; those rows stay in the table. For RETURNING, it reads id, created_at,
+--                       published_at and position
 --   outbox_relay        for the CDC connector's login role, which also needs REPLICATION
 --   outbox_poller       for the polling connector's login role, which does not need REPLICATION
 --   outbox_monitor      for monitoring: reads aggregate_type, created_at, published_at and position, and the reasons
@@ -200,7 +201,7 @@ BEGIN
     END IF;
   END LOOP;
 
-  EXECUTE format('GRANT INSERT ON %s TO outbox_inserter%2$s', outbox, suffix);
+  EXECUTE format('GRANT INSERT, SELECT (id, created_at, published_at, position) ON %s TO outbox_inserter%2$s', outbox, suffix);
   EXECUTE format('GRANT SELECT ON %s TO outbox_relay%2$s', outbox, suffix);
   EXECUTE format('GRANT SELECT, UPDATE (published_at) ON %s TO outbox_poller%2$s', outbox, suffix);
   EXECUTE format('GRANT SELECT (aggregate_type, created_at, published_at, position) ON %s TO outbox_monitor%2$s', outbox, suffix);

@@ -312,6 +312,19 @@ ALTER ROUTINE inbox_first_id(timestamp with time zone) OWNER TO postgres;
 COMMENT ON ROUTINE inbox_first_id(timestamp with time zone) IS 'Returns the smallest UUIDv7 with this timestamp.';
 GRANT EXECUTE ON ROUTINE inbox_first_id(timestamp with time zone) TO PUBLIC;
 
+CREATE OR REPLACE FUNCTION public.inbox_first_time(consumer text, message_id uuid)
+ RETURNS boolean
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'public', 'pg_temp'
+AS $function$
+BEGIN
+  RETURN (SELECT count(*) = 0 FROM inbox_record(consumer, ARRAY[message_id]));
+END
+$function$;
+ALTER ROUTINE inbox_first_time(text,uuid) OWNER TO postgres;
+COMMENT ON ROUTINE inbox_first_time(text,uuid) IS 'Records that the consumer applies this message. Returns true the first time, and false for a duplicate. Call it in the transaction that applies the message.';
+GRANT EXECUTE ON ROUTINE inbox_first_time(text,uuid) TO PUBLIC;
+
 CREATE OR REPLACE FUNCTION public.inbox_id_time(id uuid)
  RETURNS timestamp with time zone
  LANGUAGE sql

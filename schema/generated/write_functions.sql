@@ -102,6 +102,26 @@ BEGIN
 END
 $function$;
 
+CREATE OR REPLACE FUNCTION public.outbox_write(ids text[], aggregate_types character varying[], aggregate_ids character varying[], event_types character varying[], payloads character varying[], headers character varying[])
+ RETURNS uuid[]
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_write(ids::uuid[], aggregate_types::text[], aggregate_ids::text[], event_types::text[], payloads::text[], headers::text[]);
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION public.outbox_write(aggregate_type text, aggregate_id uuid, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS uuid
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_write(aggregate_type, aggregate_id::text, event_type, payload, headers, id);
+END
+$function$;
+
 CREATE OR REPLACE FUNCTION public.outbox_write(aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
  RETURNS uuid
  LANGUAGE plpgsql
@@ -112,6 +132,16 @@ BEGIN
   RETURN (public.outbox_write(
     ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text],
     ARRAY[headers::text]))[1];
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION public.outbox_write(aggregate_type text, aggregate_id bigint, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS uuid
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_write(aggregate_type, aggregate_id::text, event_type, payload, headers, id);
 END
 $function$;
 
@@ -158,6 +188,26 @@ BEGIN
 END
 $function$;
 
+CREATE OR REPLACE FUNCTION public.outbox_emit(ids text[], aggregate_types character varying[], aggregate_ids character varying[], event_types character varying[], payloads character varying[], headers character varying[])
+ RETURNS uuid[]
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_emit(ids::uuid[], aggregate_types::text[], aggregate_ids::text[], event_types::text[], payloads::text[], headers::text[]);
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION public.outbox_emit(aggregate_type text, aggregate_id uuid, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS uuid
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_emit(aggregate_type, aggregate_id::text, event_type, payload, headers, id);
+END
+$function$;
+
 CREATE OR REPLACE FUNCTION public.outbox_emit(aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
  RETURNS uuid
  LANGUAGE plpgsql
@@ -168,6 +218,16 @@ BEGIN
   RETURN (public.outbox_emit(
     ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text],
     ARRAY[headers::text]))[1];
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION public.outbox_emit(aggregate_type text, aggregate_id bigint, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS uuid
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_emit(aggregate_type, aggregate_id::text, event_type, payload, headers, id);
 END
 $function$;
 
@@ -233,6 +293,26 @@ BEGIN
 END
 $function$;
 
+CREATE OR REPLACE FUNCTION public.outbox_append(ids text[], aggregate_types character varying[], aggregate_ids character varying[], event_types character varying[], payloads character varying[], headers character varying[])
+ RETURNS bigint[]
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_append(ids::uuid[], aggregate_types::text[], aggregate_ids::text[], event_types::text[], payloads::text[], headers::text[]);
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION public.outbox_append(aggregate_type text, aggregate_id uuid, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS bigint
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_append(aggregate_type, aggregate_id::text, event_type, payload, headers, id);
+END
+$function$;
+
 CREATE OR REPLACE FUNCTION public.outbox_append(aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
  RETURNS bigint
  LANGUAGE plpgsql
@@ -243,6 +323,16 @@ BEGIN
   RETURN (public.outbox_append(
     ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text],
     ARRAY[headers::text]))[1];
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION public.outbox_append(aggregate_type text, aggregate_id bigint, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS bigint
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_append(aggregate_type, aggregate_id::text, event_type, payload, headers, id);
 END
 $function$;
 

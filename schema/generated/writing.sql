@@ -43,11 +43,11 @@ GRANT SELECT ON SEQUENCE outbox_position_seq TO outbox_housekeeper, outbox_polle
 GRANT DELETE ON outbox TO outbox_housekeeper;
 GRANT INSERT ON outbox TO outbox_inserter;
 GRANT SELECT ON outbox TO outbox_poller, outbox_relay;
-GRANT SELECT ("position") ON outbox TO outbox_housekeeper, outbox_monitor;
+GRANT SELECT ("position") ON outbox TO outbox_housekeeper, outbox_inserter, outbox_monitor;
 GRANT SELECT (aggregate_type) ON outbox TO outbox_monitor;
-GRANT SELECT (created_at) ON outbox TO outbox_housekeeper, outbox_monitor;
-GRANT SELECT (id) ON outbox TO outbox_housekeeper;
-GRANT SELECT (published_at) ON outbox TO outbox_housekeeper, outbox_monitor;
+GRANT SELECT (created_at) ON outbox TO outbox_housekeeper, outbox_inserter, outbox_monitor;
+GRANT SELECT (id) ON outbox TO outbox_housekeeper, outbox_inserter;
+GRANT SELECT (published_at) ON outbox TO outbox_housekeeper, outbox_inserter, outbox_monitor;
 GRANT UPDATE (published_at) ON outbox TO outbox_housekeeper, outbox_poller;
 
 CREATE OR REPLACE FUNCTION public.outbox_accepts_binary(entry outbox_registry)
@@ -81,6 +81,41 @@ $function$;
 ALTER ROUTINE outbox_allow_binary(regclass) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_allow_binary(regclass) IS 'Accepts binary payloads and tombstones before a connector with OutboxConverter has started. Returns false if a registered relay has declared that it cannot carry them.';
 
+CREATE OR REPLACE FUNCTION public.outbox_allow_untyped(outbox regclass DEFAULT 'outbox'::regclass)
+ RETURNS void
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+DECLARE
+  mode text;
+BEGIN
+  PERFORM public.outbox_check_arguments('outbox_allow_untyped'::text, 1, outbox);
+  PERFORM public.outbox_regenerate(outbox);
+  FOREACH mode IN ARRAY '{_write, _append, _emit}'::text[] LOOP
+    -- Without names, so that no call in named notation finds it.
+    PERFORM public.outbox_create_overload(
+      outbox, mode, 'text, text, text, jsonb, jsonb, uuid'::text, 'text, text, text, text, text, text'::text,
+      'text, text, text, text, text, text'::text, '$1, $2, $3, $4::jsonb, $5::jsonb, $6::uuid'::text,
+      'The row form for six untyped arguments.'::text);
+  END LOOP;
+END
+$function$;
+ALTER ROUTINE outbox_allow_untyped(regclass) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_allow_untyped(regclass) IS 'Lets the write functions of an outbox take six positional arguments without any cast. Afterwards, a call that casts none of the last three passes them as text, which matters to drivers that encode by the inferred type.';
+
+CREATE OR REPLACE FUNCTION public.outbox_append(aggregate_type text, aggregate_id bigint, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS bigint
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_append(aggregate_type, aggregate_id::text, event_type, payload, headers, id);
+END
+$function$;
+ALTER ROUTINE outbox_append(text,bigint,text,jsonb,jsonb,uuid) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_append(text,bigint,text,jsonb,jsonb,uuid) IS 'The same with an aggregate ID that is converted to text.';
+GRANT EXECUTE ON ROUTINE outbox_append(text,bigint,text,jsonb,jsonb,uuid) TO outbox_writer;
+
 CREATE OR REPLACE FUNCTION public.outbox_append(aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
  RETURNS bigint
  LANGUAGE plpgsql
@@ -96,6 +131,32 @@ $function$;
 ALTER ROUTINE outbox_append(text,text,text,jsonb,jsonb,uuid) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_append(text,text,text,jsonb,jsonb,uuid) IS 'Writes one event. RETAINED: the row stays. Returns the position, or an array of positions. A NULL ID becomes a UUIDv7, and NULL headers become {}.';
 GRANT EXECUTE ON ROUTINE outbox_append(text,text,text,jsonb,jsonb,uuid) TO outbox_writer;
+
+CREATE OR REPLACE FUNCTION public.outbox_append(aggregate_type text, aggregate_id uuid, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS bigint
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_append(aggregate_type, aggregate_id::text, event_type, payload, headers, id);
+END
+$function$;
+ALTER ROUTINE outbox_append(text,uuid,text,jsonb,jsonb,uuid) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_append(text,uuid,text,jsonb,jsonb,uuid) IS 'The same with an aggregate ID that is converted to text.';
+GRANT EXECUTE ON ROUTINE outbox_append(text,uuid,text,jsonb,jsonb,uuid) TO outbox_writer;
+
+CREATE OR REPLACE FUNCTION public.outbox_append(ids text[], aggregate_types character varying[], aggregate_ids character varying[], event_types character varying[], payloads character varying[], headers character varying[])
+ RETURNS bigint[]
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_append(ids::uuid[], aggregate_types::text[], aggregate_ids::text[], event_types::text[], payloads::text[], headers::text[]);
+END
+$function$;
+ALTER ROUTINE outbox_append(text[],character varying[],character varying[],character varying[],character varying[],character varying[]) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_append(text[],character varying[],character varying[],character varying[],character varying[],character varying[]) IS 'The array form with IDs as text.';
+GRANT EXECUTE ON ROUTINE outbox_append(text[],character varying[],character varying[],character varying[],character varying[],character varying[]) TO outbox_writer;
 
 CREATE OR REPLACE FUNCTION public.outbox_append(ids uuid[], aggregate_types text[], aggregate_ids text[], event_types text[], payloads text[], headers text[])
  RETURNS bigint[]
@@ -292,6 +353,45 @@ $function$;
 ALTER ROUTINE outbox_create_function(regclass,text,regtype,text,text,text,text,regprocedure,text) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_create_function(regclass,text,regtype,text,text,text,text,regprocedure,text) IS 'Part of outbox_create.';
 
+CREATE OR REPLACE FUNCTION public.outbox_create_overload(outbox regclass, mode text, wrapped_types text, parameters text, types text, arguments text, purpose text)
+ RETURNS void
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+DECLARE
+  made_here CONSTANT text := '-- Made by outbox_create; a change is lost when it is called again.';
+  name CONSTANT text := (SELECT format('%s.%I', relnamespace::regnamespace, relname || mode) FROM pg_class WHERE oid = outbox);
+  signature CONSTANT text := format('%s(%s)', name, types);
+  wrapped CONSTANT pg_proc := (
+    SELECT pg_proc FROM pg_proc WHERE oid = to_regprocedure(format('%s(%s)', name, wrapped_types)) AND starts_with(prosrc, made_here));
+  grantee text;
+BEGIN
+  IF wrapped.oid IS NULL OR to_regprocedure(signature) IS NOT NULL THEN
+    RETURN; -- it only forwards, so it never has to be replaced
+  END IF;
+
+  EXECUTE format(
+    'CREATE FUNCTION %s(%s) RETURNS %s LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS %L',
+    name, parameters, wrapped.prorettype::regtype, format(E'%s\nBEGIN\n  RETURN %s(%s);\nEND\n', made_here, name, arguments));
+  EXECUTE format('COMMENT ON FUNCTION %s IS %L', signature, purpose);
+  EXECUTE format('ALTER FUNCTION %s OWNER TO %s', signature, wrapped.proowner::regrole);
+  FOR grantee IN
+    SELECT CASE privilege.grantee WHEN 0 THEN 'PUBLIC' ELSE privilege.grantee::regrole::text END
+    FROM pg_proc, aclexplode(coalesce(proacl, acldefault('f', proowner))) AS privilege
+    WHERE oid = signature::regprocedure AND privilege.grantee <> proowner
+  LOOP
+    EXECUTE format('REVOKE ALL ON FUNCTION %s FROM %s', signature, grantee);
+  END LOOP;
+  FOR grantee IN
+    SELECT CASE privilege.grantee WHEN 0 THEN 'PUBLIC' ELSE privilege.grantee::regrole::text END FROM aclexplode(wrapped.proacl) AS privilege
+  LOOP
+    EXECUTE format('GRANT EXECUTE ON FUNCTION %s TO %s', signature, grantee);
+  END LOOP;
+END
+$function$;
+ALTER ROUTINE outbox_create_overload(regclass,text,text,text,text,text,text) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_create_overload(regclass,text,text,text,text,text,text) IS 'Private: part of outbox_regenerate.';
+
 CREATE OR REPLACE FUNCTION public.outbox_create_wrapper(outbox regclass, mode text, suffix text, parameters text, arguments text, purpose text)
  RETURNS void
  LANGUAGE plpgsql
@@ -346,6 +446,19 @@ $function$;
 ALTER ROUTINE outbox_create_wrapper(regclass,text,text,text,text,text) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_create_wrapper(regclass,text,text,text,text,text) IS 'Private: part of outbox_regenerate.';
 
+CREATE OR REPLACE FUNCTION public.outbox_emit(aggregate_type text, aggregate_id bigint, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS uuid
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_emit(aggregate_type, aggregate_id::text, event_type, payload, headers, id);
+END
+$function$;
+ALTER ROUTINE outbox_emit(text,bigint,text,jsonb,jsonb,uuid) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_emit(text,bigint,text,jsonb,jsonb,uuid) IS 'The same with an aggregate ID that is converted to text.';
+GRANT EXECUTE ON ROUTINE outbox_emit(text,bigint,text,jsonb,jsonb,uuid) TO outbox_writer;
+
 CREATE OR REPLACE FUNCTION public.outbox_emit(aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
  RETURNS uuid
  LANGUAGE plpgsql
@@ -361,6 +474,32 @@ $function$;
 ALTER ROUTINE outbox_emit(text,text,text,jsonb,jsonb,uuid) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_emit(text,text,text,jsonb,jsonb,uuid) IS 'Writes one event. WAL_MESSAGE: a logical decoding message if the relay reads them, the outbox has one shard and its constraints use only the standard columns. Otherwise a row, which stays if the outbox is partitioned. Returns the event ID, or an array of IDs. A message is not checked for a duplicate ID. A NULL ID becomes a UUIDv7, and NULL headers become {}.';
 GRANT EXECUTE ON ROUTINE outbox_emit(text,text,text,jsonb,jsonb,uuid) TO outbox_writer;
+
+CREATE OR REPLACE FUNCTION public.outbox_emit(aggregate_type text, aggregate_id uuid, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS uuid
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_emit(aggregate_type, aggregate_id::text, event_type, payload, headers, id);
+END
+$function$;
+ALTER ROUTINE outbox_emit(text,uuid,text,jsonb,jsonb,uuid) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_emit(text,uuid,text,jsonb,jsonb,uuid) IS 'The same with an aggregate ID that is converted to text.';
+GRANT EXECUTE ON ROUTINE outbox_emit(text,uuid,text,jsonb,jsonb,uuid) TO outbox_writer;
+
+CREATE OR REPLACE FUNCTION public.outbox_emit(ids text[], aggregate_types character varying[], aggregate_ids character varying[], event_types character varying[], payloads character varying[], headers character varying[])
+ RETURNS uuid[]
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_emit(ids::uuid[], aggregate_types::text[], aggregate_ids::text[], event_types::text[], payloads::text[], headers::text[]);
+END
+$function$;
+ALTER ROUTINE outbox_emit(text[],character varying[],character varying[],character varying[],character varying[],character varying[]) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_emit(text[],character varying[],character varying[],character varying[],character varying[],character varying[]) IS 'The array form with IDs as text.';
+GRANT EXECUTE ON ROUTINE outbox_emit(text[],character varying[],character varying[],character varying[],character varying[],character varying[]) TO outbox_writer;
 
 CREATE OR REPLACE FUNCTION public.outbox_emit(ids uuid[], aggregate_types text[], aggregate_ids text[], event_types text[], payloads text[], headers text[])
  RETURNS uuid[]
@@ -445,6 +584,7 @@ CREATE OR REPLACE FUNCTION public.outbox_generate_functions(entry outbox_registr
 AS $function$
 DECLARE
   mode text;
+  id_type text;
 BEGIN
   -- First, because <table>_emit copies the constraints.
   PERFORM public.outbox_relax_constraints(entry.outbox_table);
@@ -463,6 +603,21 @@ BEGIN
       $sql$headers jsonb DEFAULT '{}', id uuid DEFAULT NULL$sql$::text,
       $sql$'null'::jsonb, coalesce(headers, '{}') || '{"__connect.outbox.payload": "tombstone"}'$sql$::text,
       'Writes one event whose record value is null.'::text);
+    FOREACH id_type IN ARRAY '{bigint, uuid}'::text[] LOOP
+      PERFORM public.outbox_create_overload(
+        entry.outbox_table, mode, 'text, text, text, jsonb, jsonb, uuid'::text,
+        format($sql$aggregate_type text, aggregate_id %s, event_type text, payload jsonb, headers jsonb DEFAULT '{}', id uuid DEFAULT NULL$sql$, id_type),
+        format('text, %s, text, jsonb, jsonb, uuid', id_type),
+        'aggregate_type, aggregate_id::text, event_type, payload, headers, id'::text,
+        'The same with an aggregate ID that is converted to text.'::text);
+    END LOOP;
+    -- With varchar, a call that leaves only the IDs untyped still fits the form with uuid[] better.
+    PERFORM public.outbox_create_overload(
+      entry.outbox_table, mode, 'uuid[], text[], text[], text[], text[], text[]'::text,
+      'ids text[], aggregate_types varchar[], aggregate_ids varchar[], event_types varchar[], payloads varchar[], headers varchar[]'::text,
+      'text[], varchar[], varchar[], varchar[], varchar[], varchar[]'::text,
+      'ids::uuid[], aggregate_types::text[], aggregate_ids::text[], event_types::text[], payloads::text[], headers::text[]'::text,
+      'The array form with IDs as text.'::text);
   END LOOP;
 END
 $function$;
@@ -910,6 +1065,19 @@ $function$;
 ALTER ROUTINE outbox_uuidv7() OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_uuidv7() IS 'Returns a new event ID: a UUIDv7 with microsecond resolution.';
 
+CREATE OR REPLACE FUNCTION public.outbox_write(aggregate_type text, aggregate_id bigint, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS uuid
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_write(aggregate_type, aggregate_id::text, event_type, payload, headers, id);
+END
+$function$;
+ALTER ROUTINE outbox_write(text,bigint,text,jsonb,jsonb,uuid) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_write(text,bigint,text,jsonb,jsonb,uuid) IS 'The same with an aggregate ID that is converted to text.';
+GRANT EXECUTE ON ROUTINE outbox_write(text,bigint,text,jsonb,jsonb,uuid) TO outbox_writer;
+
 CREATE OR REPLACE FUNCTION public.outbox_write(aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
  RETURNS uuid
  LANGUAGE plpgsql
@@ -925,6 +1093,32 @@ $function$;
 ALTER ROUTINE outbox_write(text,text,text,jsonb,jsonb,uuid) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_write(text,text,text,jsonb,jsonb,uuid) IS 'Writes one event. TRANSIENT: the row is deleted at once if a CDC relay will read it from the WAL, and stays otherwise. Returns the event ID, or an array of IDs. A NULL ID becomes a UUIDv7, and NULL headers become {}.';
 GRANT EXECUTE ON ROUTINE outbox_write(text,text,text,jsonb,jsonb,uuid) TO outbox_writer;
+
+CREATE OR REPLACE FUNCTION public.outbox_write(aggregate_type text, aggregate_id uuid, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS uuid
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_write(aggregate_type, aggregate_id::text, event_type, payload, headers, id);
+END
+$function$;
+ALTER ROUTINE outbox_write(text,uuid,text,jsonb,jsonb,uuid) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_write(text,uuid,text,jsonb,jsonb,uuid) IS 'The same with an aggregate ID that is converted to text.';
+GRANT EXECUTE ON ROUTINE outbox_write(text,uuid,text,jsonb,jsonb,uuid) TO outbox_writer;
+
+CREATE OR REPLACE FUNCTION public.outbox_write(ids text[], aggregate_types character varying[], aggregate_ids character varying[], event_types character varying[], payloads character varying[], headers character varying[])
+ RETURNS uuid[]
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_write(ids::uuid[], aggregate_types::text[], aggregate_ids::text[], event_types::text[], payloads::text[], headers::text[]);
+END
+$function$;
+ALTER ROUTINE outbox_write(text[],character varying[],character varying[],character varying[],character varying[],character varying[]) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_write(text[],character varying[],character varying[],character varying[],character varying[],character varying[]) IS 'The array form with IDs as text.';
+GRANT EXECUTE ON ROUTINE outbox_write(text[],character varying[],character varying[],character varying[],character varying[],character varying[]) TO outbox_writer;
 
 CREATE OR REPLACE FUNCTION public.outbox_write(ids uuid[], aggregate_types text[], aggregate_ids text[], event_types text[], payloads text[], headers text[])
  RETURNS uuid[]

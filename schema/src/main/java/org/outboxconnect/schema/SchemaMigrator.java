@@ -38,7 +38,8 @@ public final class SchemaMigrator {
               "outbox_replay_queue",
               "outbox_allow_binary",
               "outbox_find_problem",
-              "outbox_adoption_held"),
+              "outbox_adoption_held",
+              "outbox_allow_untyped"),
           SchemaScripts.INBOX,
           List.of(
               "inbox_consumer_not_blank",
@@ -46,7 +47,8 @@ public final class SchemaMigrator {
               "inbox_progress",
               "inbox_first_id",
               "inbox_record",
-              "inbox_record_local"));
+              "inbox_record_local",
+              "inbox_first_time"));
 
   private static final String INSTALLED =
       """

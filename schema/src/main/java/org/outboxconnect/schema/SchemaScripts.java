@@ -32,7 +32,8 @@ public enum SchemaScripts {
       "V10__replay.sql",
       "V11__binary_payloads.sql",
       "V12__delivery_checks.sql",
-      "V13__adoption_checks.sql"),
+      "V13__adoption_checks.sql",
+      "V14__driver_types.sql"),
 
   /** Table {@code inbox}, its housekeeping and the tables of the consumer, for its database. */
   INBOX(
@@ -42,7 +43,8 @@ public enum SchemaScripts {
       "V3__consumer.sql",
       "V4__partitions.sql",
       "V5__record.sql",
-      "V6__record_checks.sql"),
+      "V6__record_checks.sql",
+      "V7__first_time.sql"),
 
   /**
    * Roles, publication and replication slot; needs the rights of a database administrator and runs

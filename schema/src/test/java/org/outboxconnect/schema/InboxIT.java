@@ -30,6 +30,18 @@ class InboxIT {
     }
   }
 
+  @Test
+  void should_say_whether_it_is_the_first_time_and_forget_a_rolled_back_one() throws SQLException {
+    String call = "SELECT public.inbox_first_time('shipping', '%s')".formatted(ID);
+    try (TestDatabase database = TestDatabase.empty(18)) {
+      SchemaScripts.INBOX.apply(database.admin());
+      database.run("SET search_path = ''", "BEGIN", call, "ROLLBACK");
+
+      assertThat(database.texts(call)).containsExactly("t");
+      assertThat(database.texts(call)).containsExactly("f");
+    }
+  }
+
   @ParameterizedTest
   @CsvSource({"14, false", "14, true", "18, false", "18, true"})
   void should_return_of_a_batch_what_was_recorded_before(int version, boolean byDay)

@@ -131,9 +131,9 @@ class RolesIT {
   @Test
   void should_let_an_inserter_insert_rows_that_stay() throws Exception {
     try (Connection orm = database.connectAs("orm")) {
-      Sql.run(orm, INSERT);
-      assertDenied(orm, INSERT + " RETURNING id");
-      assertDenied(orm, "SELECT id FROM outbox");
+      Sql.run(orm, INSERT + " RETURNING id, created_at, published_at, position");
+      assertDenied(orm, "SELECT payload FROM outbox");
+      assertDenied(orm, "SELECT headers FROM outbox");
       assertDenied(orm, UPDATE);
       assertDenied(orm, WRITE);
     }

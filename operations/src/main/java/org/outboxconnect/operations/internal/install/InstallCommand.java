@@ -53,6 +53,14 @@ public final class InstallCommand extends Subcommand {
   private List<String> writers = new ArrayList<>();
 
   @Option(
+      names = "--inserter",
+      paramLabel = "ROLE",
+      order = 40,
+      description =
+          "An existing role that may write events with a plain INSERT, as an ORM does. Such rows stay until cleanup.")
+  private List<String> inserters = new ArrayList<>();
+
+  @Option(
       names = "--inbox",
       order = 41,
       description = "Install the inbox too. An existing one in the same schema is always upgraded.")
@@ -163,7 +171,8 @@ public final class InstallCommand extends Subcommand {
         && (options.relay != null
             || options.table != null
             || adoption.isRequested()
-            || !writers.isEmpty())) {
+            || !writers.isEmpty()
+            || !inserters.isEmpty())) {
       throw CommandException.usage(
           "--inbox-only installs no outbox", "use --inbox to install both");
     } else if (!options
@@ -175,7 +184,7 @@ public final class InstallCommand extends Subcommand {
       throw CommandException.usage(
           "The database name of --url is too long", "use the 63 bytes that PostgreSQL has kept");
     }
-    for (String role : Stream.concat(writers.stream(), consumers.stream()).toList()) {
+    for (String role : Stream.of(writers, inserters, consumers).flatMap(List::stream).toList()) {
       if (!database.holds("SELECT true FROM pg_roles WHERE rolname = ?", role)) {
         throw CommandException.usage("Role [%s] does not exist".formatted(role), "create it first");
       }
@@ -233,6 +242,9 @@ public final class InstallCommand extends Subcommand {
     if (!writers.isEmpty()) {
       requireAdmin(context, roles, "writer");
     }
+    if (!inserters.isEmpty()) {
+      requireAdmin(context, roles, "inserter");
+    }
     if (setup.needsRecovery()) {
       setup.planGapNote();
       return false;
@@ -242,6 +254,12 @@ public final class InstallCommand extends Subcommand {
             plan.sql(
                 "Allow %s to write events".formatted(role),
                 List.of("GRANT %s TO %s;".formatted(roles.name("writer"), Sql.identifier(role)))));
+    inserters.forEach(
+        role ->
+            plan.sql(
+                "Allow %s to insert events".formatted(role),
+                List.of(
+                    "GRANT %s TO %s;".formatted(roles.name("inserter"), Sql.identifier(role)))));
     Deployment deployment =
         context.hasConnect() && !printSql ? new Deployment(context, options, target) : null;
     boolean creates = deployment != null && deployment.createsConnector();

@@ -101,6 +101,8 @@ class InstallDatabaseIT {
                 "--publication=p.x-1",
                 "--writer",
                 role,
+                "--inserter",
+                role,
                 "--consumer",
                 role)
             .exits(0)
@@ -121,7 +123,9 @@ class InstallDatabaseIT {
             .start();
 
     assertThat(psql.waitFor()).as(Files.readString(log)).isZero();
-    assertThat(script).doesNotContain("hunter2");
+    assertThat(script)
+        .doesNotContain("hunter2")
+        .containsPattern("GRANT \\S*outbox_inserter\\S* TO");
     shop.run(
         "SELECT \"Odd 's?\".outbox_allow_binary(outbox_table) FROM \"Odd 's?\".outbox_registry",
         "SET ROLE " + Sql.identifier(role),
