@@ -46,13 +46,16 @@
         <include>deploy/prometheus/*.yml</include>
         <include>deploy/systemd/**</include>
         <include>docs/**</include>
+        <include>examples/node/**</include>
         <include>examples/orders/**</include>
+        <include>examples/python/**</include>
         <include>replication-slot-monitor/*.yaml</include>
         <include>schema/**/*.sql</include>
         <include>testing/benchmarks/*.json</include>
       </includes>
       <excludes>
         <exclude>**/target/**</exclude>
+        <exclude>**/node_modules/**</exclude>
         <exclude>**/src/**/*.md</exclude>
         <exclude>release/**</exclude>
         <exclude>schema/src/**</exclude>
