@@ -118,8 +118,11 @@ class OutboxCreateIT {
       throws Exception {
     SchemaScripts.ADMIN.apply(database.admin());
     database.run(
-        "DROP FUNCTION outbox_emit(text, text, text, jsonb, jsonb, uuid)",
-        "DROP FUNCTION outbox_emit(uuid[], text[], text[], text[], text[], text[])",
+        "DROP FUNCTION "
+            + database
+                .texts(
+                    "SELECT string_agg(oid::regprocedure::text, ',') FROM pg_proc WHERE proname = 'outbox_emit'")
+                .get(0),
         "DROP ROLE IF EXISTS \"Next Migrator\"",
         "CREATE ROLE \"Next Migrator\" LOGIN IN ROLE outbox_owner");
     try (Connection migrator = database.connectAs("\"Next Migrator\"")) {
@@ -129,7 +132,7 @@ class OutboxCreateIT {
     assertThat(
             database.texts(
                 "SELECT proowner::regrole, proacl FROM pg_proc WHERE proname = 'outbox_emit'"))
-        .hasSize(2)
+        .hasSize(5)
         .containsOnly("outbox_owner|{outbox_owner=X/outbox_owner}");
     database.run("DROP ROLE \"Next Migrator\"");
   }
