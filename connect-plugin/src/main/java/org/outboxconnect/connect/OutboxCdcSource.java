@@ -28,8 +28,7 @@ public final class OutboxCdcSource extends SourceConnector {
   static final String OVERVIEW_DOC =
       """
       Relays the outboxes of a publication from a replication slot. It runs Debezium's PostgreSQL \
-      connector and accepts Debezium's keys, such as `database.sslmode` and `max.queue.size`. \
-      Start from [`outbox-cdc.json`](../../connector-configs/outbox-cdc.json).
+      connector and accepts Debezium's keys, such as `database.sslmode` and `max.queue.size`.
 
       **Settings.** The connector supplies every value that delivery depends on, and rejects a \
       value that would drop or alter events. It also rejects `errors.tolerance=all`, \

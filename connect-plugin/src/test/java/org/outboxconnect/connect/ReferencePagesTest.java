@@ -2,11 +2,18 @@ package org.outboxconnect.connect;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.testing.ReferencePage;
 
 /** Compares the committed reference page with the code, or writes it when asked to. */
@@ -17,20 +24,35 @@ class ReferencePagesTest {
       "mvn test -pl connect-plugin -am -Dtest=ReferencePagesTest"
           + " -Dsurefire.failIfNoSpecifiedTests=false -Doutbox.regenerate=true";
 
-  private static final ReferencePage PAGE =
-      new ReferencePage(
-          PollingOutboxSource.class,
-          "Source connector",
-          PollingOutboxSource.OVERVIEW_DOC,
-          PollingConfig.CONFIG_DEF);
+  private static final Path ROOT = Path.of(System.getProperty("outbox.root"));
 
-  static List<ReferencePage> pages() {
+  private static final String EXAMPLE =
+      """
+      ```shell
+      outboxctl install --relay %1$s --url postgres://admin@db/shop --connect http://localhost:8083
+      ```
+
+      This [installs the outbox](../guides/install.md) and creates a connector from [`outbox-%1$s.json`](../../connector-configs/outbox-%1$s.json), with the database's address and login filled in. To create it yourself, [give the workers the variables and the password file](../guides/connectors.md#worker-properties), and post that file to Connect:
+
+      ```json
+      %2$s```
+
+      [Connector presets](connector-presets.md) explains each key. See also [`OutboxConverter`](OutboxConverter.md) and [`OutboxInterceptor`](OutboxInterceptor.md).
+      """;
+
+  static List<ReferencePage> pages() throws IOException {
     return List.of(
-        PAGE,
+        new ReferencePage(
+            PollingOutboxSource.class,
+            "Source connector",
+            PollingOutboxSource.OVERVIEW_DOC,
+            EXAMPLE.formatted("polling", preset("polling")),
+            PollingConfig.CONFIG_DEF),
         new ReferencePage(
             OutboxCdcSource.class,
             "Source connector",
             OutboxCdcSource.OVERVIEW_DOC,
+            EXAMPLE.formatted("cdc", preset("cdc")),
             new OutboxCdcSource().config(),
             "Other keys are passed to Debezium. A key that looks like a misspelling of a known one is refused."));
   }
@@ -43,5 +65,23 @@ class ReferencePagesTest {
         .exists()
         .content()
         .isEqualTo(page.markdown());
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {OutboxConverter.class, OutboxInterceptor.class})
+  void should_show_the_keys_of_the_presets_when_a_plugin_has_no_settings(Class<?> plugin)
+      throws IOException {
+    Path page = ROOT.resolve("docs/reference/" + plugin.getSimpleName() + ".md");
+    Map<String, String> shown = ReferencePage.propertiesIn(Files.readString(page));
+
+    assertThat(shown).containsValue(plugin.getName());
+    for (String relay : List.of("cdc", "polling")) {
+      JsonNode config = new ObjectMapper().readTree(preset(relay)).path("config");
+      shown.forEach((key, value) -> assertThat(config.path(key).asText()).isEqualTo(value));
+    }
+  }
+
+  private static String preset(String relay) throws IOException {
+    return Files.readString(ROOT.resolve("connector-configs/outbox-" + relay + ".json"));
   }
 }

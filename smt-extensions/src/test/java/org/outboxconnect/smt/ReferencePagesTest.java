@@ -1,10 +1,13 @@
 package org.outboxconnect.smt;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.stream.Stream;
+import org.apache.kafka.common.Configurable;
 import org.apache.kafka.common.metrics.Monitorable;
 import org.apache.kafka.connect.transforms.Transformation;
 import org.apache.kafka.connect.transforms.predicates.Predicate;
@@ -29,21 +32,25 @@ class ReferencePagesTest {
             OutboxGuard.class,
             "Transformation",
             OutboxGuard.OVERVIEW_DOC,
+            ReferenceExamples.guard(),
             new OutboxGuard<>().config()),
         new ReferencePage(
             OutboxHeaders.class,
             "Transformation",
             OutboxHeaders.OVERVIEW_DOC,
+            ReferenceExamples.headers(),
             new OutboxHeaders<>().config()),
         new ReferencePage(
             OutboxMessage.class,
             "Transformation",
             OutboxMessage.OVERVIEW_DOC,
+            ReferenceExamples.MESSAGE,
             new OutboxMessage<>().config()),
         new ReferencePage(
             IsOutboxInsert.class,
             "Predicate",
             IsOutboxInsert.OVERVIEW_DOC,
+            ReferenceExamples.PREDICATE,
             new IsOutboxInsert<>().config()));
   }
 
@@ -55,6 +62,15 @@ class ReferencePagesTest {
         .exists()
         .content()
         .isEqualTo(page.markdown());
+  }
+
+  @ParameterizedTest
+  @MethodSource("pages")
+  void should_show_settings_that_the_plugin_accepts(ReferencePage page) throws Exception {
+    Configurable plugin = (Configurable) page.plugin().getConstructor().newInstance();
+    Map<String, String> settings = ReferenceExamples.settings(page.example(), page.plugin());
+
+    assertThatCode(() -> plugin.configure(settings)).doesNotThrowAnyException();
   }
 
   @Test

@@ -6,6 +6,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.jspecify.annotations.Nullable;
@@ -15,15 +18,23 @@ import org.jspecify.annotations.Nullable;
  *
  * @param plugin plugin class
  * @param kind what it is to Connect
- * @param overview Markdown text on what it does
+ * @param overview Markdown text on what it does; the example follows its first paragraph
+ * @param example Markdown text on how to use it
  * @param settings its keys
  * @param unknownKeys what happens to other keys
  */
 public record ReferencePage(
-    Class<?> plugin, String kind, String overview, ConfigDef settings, String unknownKeys) {
+    Class<?> plugin,
+    String kind,
+    String overview,
+    String example,
+    ConfigDef settings,
+    String unknownKeys) {
 
   private static final Path FOLDER =
       Path.of(System.getProperty("outbox.root"), "docs", "reference");
+
+  private static final Pattern PROPERTIES = Pattern.compile("(?s)```properties\n(.*?)```");
 
   private static final String PAGE =
       """
@@ -34,14 +45,27 @@ public record ReferencePage(
       %s, class `%s`.
 
       %s
+
+      ## Example
+
+      %s
+      ## Behaviour
+
+      %s
       ## Settings
 
       %s""";
 
   /** The page of a plugin that refuses every unknown key. */
-  public ReferencePage(Class<?> plugin, String kind, String overview, ConfigDef settings) {
+  public ReferencePage(
+      Class<?> plugin, String kind, String overview, String example, ConfigDef settings) {
     this(
-        plugin, kind, overview, settings, "An unknown key is refused, with the nearest known one.");
+        plugin,
+        kind,
+        overview,
+        example,
+        settings,
+        "An unknown key is refused, with the nearest known one.");
   }
 
   /**
@@ -61,7 +85,25 @@ public record ReferencePage(
 
   /** What the page has to say. */
   public String markdown() {
-    return PAGE.formatted(plugin.getSimpleName(), kind, plugin.getName(), overview, settingsText());
+    String[] parts = overview.split("\n\n", 2);
+    return PAGE.formatted(
+        plugin.getSimpleName(),
+        kind,
+        plugin.getName(),
+        parts[0],
+        example,
+        parts[1],
+        settingsText());
+  }
+
+  /** The keys and values in the {@code properties} blocks of a Markdown text. */
+  public static Map<String, String> propertiesIn(String markdown) {
+    return PROPERTIES
+        .matcher(markdown)
+        .results()
+        .flatMap(block -> block.group(1).lines())
+        .map(line -> line.split("=", 2))
+        .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
   }
 
   private String settingsText() {
