@@ -16,6 +16,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.junit.jupiter.api.Test;
@@ -63,10 +67,38 @@ class ConnectorCheckTest {
         .containsExactlyInAnyOrderElementsOf(
             ConnectorModel.split(Objects.requireNonNullElse(expected, "")));
     assertThat(findings.toString()).doesNotContain("hunter2");
-    String page = Files.readString(ROOT.resolve("docs/reference/connector-check.md"));
-    assertThat(findings)
-        .map(finding -> "`" + finding.rule() + "`")
-        .allMatch(page::contains, "is on the reference page");
+    Map<String, String> levels = documentedLevels();
+    for (Finding finding : findings) {
+      assertThat(levels.get(finding.rule()))
+          .as("level of %s on the reference page", finding.rule())
+          .isIn("either", finding.severity() == Severity.REFUSED ? "error" : "warning");
+    }
+  }
+
+  @Test
+  void should_give_a_meaning_to_exactly_the_rules_of_the_code() throws IOException {
+    // In this package, only the names of rules are strings of hyphenated words.
+    Pattern name = Pattern.compile("\"([a-z]+(?:-[a-z]+)+)\"");
+    Set<String> rules = new TreeSet<>();
+    try (Stream<Path> sources =
+        Files.list(ROOT.resolve("operations/src/main/java/org/outboxconnect/operations/config"))) {
+      for (Path source : sources.toList()) {
+        name.matcher(Files.readString(source)).results().forEach(rule -> rules.add(rule.group(1)));
+      }
+    }
+
+    assertThat(documentedLevels().keySet())
+        .as("rules in docs/reference/connector-check.md")
+        .isNotEmpty()
+        .containsExactlyInAnyOrderElementsOf(rules);
+  }
+
+  /** The level of each rule that has a row with a meaning on the reference page. */
+  private static Map<String, String> documentedLevels() throws IOException {
+    return Pattern.compile("(?m)^\\| `([a-z-]+)` \\| (error|warning|either) \\| \\S.* \\|$")
+        .matcher(Files.readString(ROOT.resolve("docs/reference/connector-check.md")))
+        .results()
+        .collect(Collectors.toMap(row -> row.group(1), row -> row.group(2)));
   }
 
   @ParameterizedTest
