@@ -37,6 +37,7 @@ import picocli.CommandLine.ScopeType;
     sortOptions = false,
     abbreviateSynopsis = true,
     usageHelpWidth = 100,
+    resourceBundle = "org.outboxconnect.operations.internal.examples",
     description = "Installs, diagnoses and repairs an outbox.",
     subcommands = {
       InstallCommand.class,
@@ -101,9 +102,7 @@ public final class Outboxctl extends RootCommand {
       subcommands = {RenderCommand.class, CheckCommand.class})
   static final class Config {}
 
-  @Command(
-      name = "completion",
-      description = "Print a completion script for Bash or Zsh: source <(outboxctl completion)")
+  @Command(name = "completion", description = "Print a completion script for Bash or Zsh.")
   static final class Completion extends AutoComplete.GenerateCompletion {}
 
   static final class Version implements IVersionProvider {

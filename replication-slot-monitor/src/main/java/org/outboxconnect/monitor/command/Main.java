@@ -39,6 +39,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
     sortOptions = false,
     abbreviateSynopsis = true,
     usageHelpWidth = 90,
+    resourceBundle = "org.outboxconnect.monitor.command.examples",
     subcommands = {CheckCommand.class, WatchCommand.class},
     description = {"Monitors PostgreSQL outboxes, replication slots and their connectors.", ""},
     commandListHeading = "%nCommands (default: run):%n",

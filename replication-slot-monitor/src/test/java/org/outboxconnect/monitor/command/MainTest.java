@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayNameGeneration;
@@ -23,6 +25,10 @@ class MainTest {
       Path.of(
           System.getProperty("outbox.root", ".."),
           "replication-slot-monitor/src/test/resources/usage.txt");
+  private static final Path COMMANDS_PAGE =
+      Path.of(
+          System.getProperty("outbox.root", ".."),
+          "docs/reference/replication-slot-monitor-api.md");
   private static final String COMMAND =
       "mvn test -pl replication-slot-monitor -am -Dtest=MainTest"
           + " -Dsurefire.failIfNoSpecifiedTests=false -Doutbox.regenerate=true";
@@ -38,6 +44,19 @@ class MainTest {
       Files.writeString(USAGE, text);
     }
     assertThat(USAGE).as("write it again with: %s", COMMAND).content().isEqualTo(text);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "run", "check", "watch"})
+  void should_show_a_valid_example_in_the_help_and_on_the_reference_page(String command) {
+    Matcher shown = Pattern.compile("(?s)\nExample:\n(.*?\n)\n").matcher(help(command));
+    assertThat(shown.find()).isTrue();
+    String example = shown.group(1).replaceAll("(?m)^  ", "");
+    String arguments = example.replace("\\\n", "").replace("replication-slot-monitor ", "").strip();
+
+    assertThat(arguments).startsWith(command.isEmpty() ? "--" : command);
+    assertThat(programs.run((arguments + " --check-config").split(" +", -1))).isZero();
+    assertThat(COMMANDS_PAGE).content().contains(example);
   }
 
   private String help(String command) {

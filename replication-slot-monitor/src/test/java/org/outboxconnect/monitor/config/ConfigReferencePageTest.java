@@ -26,7 +26,8 @@ class ConfigReferencePageTest {
 
       <!-- Generated from the code by ConfigReferencePageTest: change it there. -->
 
-      One database needs no configuration file. These options work with `run`, `check` and `watch`:
+      One database needs no configuration file. These options work with
+      [`run`, `check` and `watch`](replication-slot-monitor-api.md):
 
       ```sh
       replication-slot-monitor check --url postgres://monitor@db.example.com/orders \\
