@@ -31,7 +31,7 @@
     <module>stores/contract</module>
     <module>schema</module>
     <module>client</module>
-    <module>client-micrometer</module>
+    <module>integrations/client-micrometer</module>
     <module>stores/document</module>
     <module>stores/mongodb</module>
     <module>stores/dynamodb</module>
@@ -43,6 +43,7 @@
     <module>stores/archives</module>
     <module>integrations/test-kit</module>
     <module>database-url</module>
+    <module>scan</module>
     <module>operations</module>
     <module>replication-slot-monitor</module>
     <module>demo</module>
@@ -304,6 +305,11 @@
       <dependency>
         <groupId>org.outboxconnect</groupId>
         <artifactId>outbox-database-url</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.outboxconnect</groupId>
+        <artifactId>outbox-scan</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

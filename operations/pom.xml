@@ -95,8 +95,8 @@
       <optional>true</optional>
     </dependency>
     <dependency>
-      <groupId>com.github.javaparser</groupId>
-      <artifactId>javaparser-core</artifactId>
+      <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-scan</artifactId>
       <optional>true</optional>
     </dependency>
     <dependency>

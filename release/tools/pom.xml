@@ -56,8 +56,8 @@
       <artifactId>progressbar</artifactId>
     </dependency>
     <dependency>
-      <groupId>com.github.javaparser</groupId>
-      <artifactId>javaparser-core</artifactId>
+      <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-scan</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

@@ -180,6 +180,11 @@
     </dependency>
     <dependency>
       <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-scan</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-client-micrometer</artifactId>
       <scope>test</scope>
       <exclusions>

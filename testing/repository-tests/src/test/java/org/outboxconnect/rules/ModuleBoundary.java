@@ -111,7 +111,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.apache.kafka.common..",
               "org.postgresql.."),
           of(
-              "client-micrometer",
+              "integrations/client-micrometer",
               "org.outboxconnect.micrometer..",
               "org.outboxconnect.client.consumer..",
               "io.micrometer.core.instrument.."),
@@ -178,6 +178,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
                           SHARED_WITH_SMTS))
                   .toList()),
           of("database-url", "org.outboxconnect.internal.."),
+          of("scan", "org.outboxconnect.scan..", "com.github.javaparser.."),
           of(
               "operations",
               "org.outboxconnect.operations..",
@@ -194,7 +195,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.apache.kafka.connect..",
               "org.postgresql..",
               "org.snakeyaml.engine..",
-              "com.github.javaparser..",
+              "org.outboxconnect.scan..",
               "me.tongfei.progressbar..",
               "org.apache.commons.codec.digest..",
               "picocli..",

@@ -6,6 +6,8 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import org.outboxconnect.operations.internal.cli.Json;
 import org.outboxconnect.operations.internal.cli.Output;
+import org.outboxconnect.scan.internal.DualWrite;
+import org.outboxconnect.scan.internal.Scan;
 
 /** A scan in SARIF 2.1.0, for code review tools. Paths are relative to the scanned directory. */
 final class Sarif {

@@ -8,7 +8,14 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Output;
+import org.outboxconnect.operations.internal.cli.Progress;
 import org.outboxconnect.operations.internal.cli.Subcommand;
+import org.outboxconnect.operations.internal.cli.TextFile;
+import org.outboxconnect.scan.internal.AdoptionReport;
+import org.outboxconnect.scan.internal.DualWrite;
+import org.outboxconnect.scan.internal.Scan;
+import org.outboxconnect.scan.internal.ScanException;
+import org.outboxconnect.scan.internal.SourceTree;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -52,7 +59,7 @@ public final class ScanCommand extends Subcommand {
           "--sarif and --report have the same destination", "give each a file");
     }
     Output output = context.output();
-    Scan scan = Scan.of(directory, output);
+    Scan scan = scan(output);
     if (scan.files() == 0 && scan.skipped().isEmpty()) {
       throw CommandException.usage(
           "[%s] has no source files".formatted(directory),
@@ -71,6 +78,21 @@ public final class ScanCommand extends Subcommand {
       write(report, AdoptionReport.of(scan), output);
     }
     return scan.dualWrites().isEmpty() ? ExitCode.OK : ExitCode.FINDINGS;
+  }
+
+  private Scan scan(Output output) throws IOException {
+    try {
+      SourceTree tree = new SourceTree(directory);
+      try (Progress progress = output.progress("Scanning", tree.size())) {
+        return Scan.of(tree, ScanCommand::read, () -> progress.advance(1));
+      }
+    } catch (ScanException refused) {
+      throw CommandException.usage(String.valueOf(refused.getMessage()), refused.hint());
+    }
+  }
+
+  private static String read(Path file) throws IOException {
+    return TextFile.text(Files.readAllBytes(file));
   }
 
   private void print(Scan scan, Output output) {

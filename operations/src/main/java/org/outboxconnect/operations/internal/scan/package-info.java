@@ -1,7 +1,4 @@
-/**
- * Static analysis that finds dual writes. Every language is reduced to {@code Routine}s and their
- * calls, so one {@code Analysis} serves all of them.
- */
+/** The command {@code scan} and its SARIF output. The analysis is in the module {@code scan}. */
 @NullMarked
 package org.outboxconnect.operations.internal.scan;
 

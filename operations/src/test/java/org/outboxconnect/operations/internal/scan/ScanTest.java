@@ -105,13 +105,13 @@ class ScanTest {
     assertThat(report)
         .content()
         .contains(
-            "Write: billing/invoices.py:27",
-            "Write: shop/Orders.java:57",
-            "Hand-written: shop/Orders.java:84")
+            "Write: billing/invoices.py:28",
+            "Write: shop/Orders.java:58",
+            "Hand-written: shop/Orders.java:85")
         .contains(
             "CDC: deploy/\\[a\\]\\_b.json:4",
             "Declared: deploy/",
-            "detects duplicates: shop/Orders.java:61")
+            "detects duplicates: shop/Orders.java:62")
         .contains("## Cleanup\n\n**Not determined", "## Alerting\n\n**Not determined");
   }
 

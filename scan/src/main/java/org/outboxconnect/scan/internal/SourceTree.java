@@ -1,4 +1,4 @@
-package org.outboxconnect.operations.internal.scan;
+package org.outboxconnect.scan.internal;
 
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
@@ -9,10 +9,9 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
-import org.outboxconnect.operations.internal.cli.CommandException;
 
 /** The source and configuration files below a directory, without tests and third-party code. */
-final class SourceTree extends SimpleFileVisitor<Path> {
+public final class SourceTree extends SimpleFileVisitor<Path> {
 
   private static final int MAX_FILES = 200_000;
   private static final long MAX_BYTES = 1 << 20;
@@ -37,13 +36,23 @@ final class SourceTree extends SimpleFileVisitor<Path> {
   /** Paths that could not be scanned, with the reason. */
   final Map<String, String> skipped = new TreeMap<>();
 
-  SourceTree(Path directory) throws IOException {
+  /**
+   * Lists the files.
+   *
+   * @throws ScanException if the path is not a directory, or holds too many files
+   */
+  public SourceTree(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
-      throw CommandException.usage(
+      throw new ScanException(
           "[%s] is not a directory".formatted(directory), "give the root of a source tree");
     }
     this.root = directory.toRealPath();
     Files.walkFileTree(root, this);
+  }
+
+  /** The number of files that a scan reads. */
+  public int size() {
+    return files.size();
   }
 
   @Override
@@ -71,7 +80,7 @@ final class SourceTree extends SimpleFileVisitor<Path> {
       skipped.put(relative(file), "it is larger than 1 MiB");
     }
     if (files.size() > MAX_FILES) {
-      throw CommandException.usage(
+      throw new ScanException(
           "The directory has more than 200,000 source files", "scan one service at a time");
     }
     return FileVisitResult.CONTINUE;

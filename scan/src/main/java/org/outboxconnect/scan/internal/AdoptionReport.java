@@ -1,4 +1,4 @@
-package org.outboxconnect.operations.internal.scan;
+package org.outboxconnect.scan.internal;
 
 import java.util.Collection;
 import java.util.List;
@@ -6,16 +6,17 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import org.outboxconnect.operations.internal.scan.Evidence.Kind;
+import org.outboxconnect.scan.internal.Evidence.Kind;
 
 /** The Markdown summary of a scan. */
-final class AdoptionReport {
+public final class AdoptionReport {
 
   private final StringBuilder text = new StringBuilder("# Outbox adoption\n");
 
   private AdoptionReport() {}
 
-  static String of(Scan scan) {
+  /** Returns the summary. */
+  public static String of(Scan scan) {
     AdoptionReport report = new AdoptionReport();
     report.dualWrites(scan);
     report.pipeline(scan.analysis(), scan.evidence());

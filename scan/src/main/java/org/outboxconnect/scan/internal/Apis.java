@@ -1,4 +1,4 @@
-package org.outboxconnect.operations.internal.scan;
+package org.outboxconnect.scan.internal;
 
 import java.util.Locale;
 import java.util.Objects;
@@ -6,13 +6,14 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.outboxconnect.operations.internal.scan.Routine.Call;
-import org.outboxconnect.operations.internal.scan.Routine.Scope;
+import org.outboxconnect.scan.internal.Routine.Call;
+import org.outboxconnect.scan.internal.Routine.Scope;
 
 /** What the scanner knows about the libraries that publish messages and write to databases. */
 final class Apis {
 
   static final String SQL_WRITE = "<sql>";
+  static final String ASSIGNMENT = "<assignment>";
 
   private static final Pattern BROKER =
       words(
@@ -40,7 +41,28 @@ final class Apis {
   private static final Pattern MAPPER_WRITE =
       words("(insert|delete|update(?!.*(from|entity|dto))).*");
   private static final Pattern NOT_A_STORE =
-      words(".*(consumer|producer|kafka|reader|redis|cache|http|image|file).*");
+      words(
+          ".*(consumer|producer|kafka|reader|redis|cache|http|image|file).*"
+              + "|(jms|queue|topic|amqp|stomp|websocket|client)_?session|jmscontext");
+  private static final Pattern SESSION = words(".*session");
+
+  private static final Pattern MAY_WRITE =
+      words(
+          "(save|insert|update|upsert|delete|remove|persist|merge|store|write|flush|exec|mark|batch|bulk).*|create.*");
+  private static final Pattern NEVER_STORED =
+      words(
+          "_?(log|logger|logging|console|out|err|mdc|span)|.*(counter|timer|meter|metrics?|registry|latch|future|builder|headers)"
+              + "|atomic.*|(array|linked|hash|tree)*(list|map|set)|objects|optional|collections|string.*");
+  private static final Pattern QUERY =
+      Pattern.compile(
+          "_?(get|find|is|has|count|exists)(?!.*(?i:or_?(create|add|new|init)|and_?(set|inc)))([A-Z_].*)?");
+  private static final Pattern ONLY_READS =
+      words(
+          "(get|find|is|has|to|from|of|count|exists|read|load|fetch|select|query|list|validate|require|assert|log)((?-i)[A-Z_].*)?"
+              + "|for_?each.*|if_?present.*|or_?else.*|map|flatMap|filter|stream|peek|close|join|sleep|print.*|when.*|then.*|addCallback|subscribe|new|build"
+              + "|equals.*|compare.*|contains.*|(starts|ends)With|matches|cast|(int|long|double)Value|writeValueAs.*|interrupt"
+              + "|create.*(query|builder)|set(Parameter|Hint|MaxResults|FirstResult|FetchSize)"
+              + "|if|for|while|when|try|else|return|catch");
 
   private static final Pattern SQL =
       Pattern.compile(
@@ -90,6 +112,9 @@ final class Apis {
     if (call.receiver().isEmpty() || receiverIs(NOT_A_STORE, call)) {
       return false;
     }
+    if (call.name().startsWith("create") && receiverIs(SESSION, call)) {
+      return false; // creates a producer, a message or a query
+    }
     boolean activeRecord =
         language != Language.JAVA && Character.isUpperCase(call.receiver().charAt(0));
     return is(ALWAYS_WRITE, call.name())
@@ -99,6 +124,36 @@ final class Apis {
         || (activeRecord
             && !call.receiver().equals("Object")
             && call.name().matches("create|update|destroy|upsert"));
+  }
+
+  /**
+   * Whether a call that the scanner cannot follow may change data in a transaction. That includes
+   * any command to an object, because an ORM stores changed entities at the commit.
+   */
+  static boolean mayChange(Call call) {
+    if (receiverIs(NEVER_STORED, call)
+        || (isBroker(call) && !receiverIs(STORE, call))
+        || scopeOf(call.type() + call.receiver(), call.name(), Scope.PLAIN) != Scope.PLAIN) {
+      return false;
+    }
+    boolean isMapper = call.type().endsWith("Mapper") && !call.type().contains("Object");
+    return !is(ONLY_READS, call.name())
+        && (is(MAY_WRITE, call.name()) || call.command() || isMapper || receiverIs(STORE, call));
+  }
+
+  /** Whether the name promises a query. */
+  static boolean isQuery(Call call) {
+    return is(QUERY, call.name());
+  }
+
+  /** Whether the receiver is named like the client of a broker. */
+  static boolean isBroker(Call call) {
+    return receiverIs(BROKER, call);
+  }
+
+  /** Whether broker clients have a method of this name. */
+  static boolean isSendMethod(String name) {
+    return is(ALWAYS_SEND, name);
   }
 
   /** Whether the call raises one of Spring's in-process events. */

@@ -1,4 +1,4 @@
-package org.outboxconnect.operations.internal.scan;
+package org.outboxconnect.scan.internal;
 
 import java.util.Optional;
 import java.util.regex.Pattern;

@@ -1,4 +1,4 @@
-package org.outboxconnect.operations.internal.scan;
+package org.outboxconnect.scan.internal;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -9,8 +9,8 @@ import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.operations.internal.scan.Routine.Call;
-import org.outboxconnect.operations.internal.scan.Routine.Scope;
+import org.outboxconnect.scan.internal.Routine.Call;
+import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
  * Reads Python, JavaScript, TypeScript, Kotlin and Go by patterns. A block ends where the
@@ -44,6 +44,10 @@ final class PatternReader {
   private static final Pattern RECEIVER =
       Pattern.compile("(?<![\\w$])([\\w$]++)(?:\\([^()]*\\))?[?!]*\\s*\\.$");
   private static final Pattern ORM_MODEL = Pattern.compile("\\b(prisma\\w*|tx|db)\\.\\w+\\.$");
+  private static final Pattern STATEMENT =
+      Pattern.compile("(?:await|(?:await )?[\\w$.?!]+\\.|.*\\bit\\.)?");
+  private static final Pattern FIELD_ASSIGNMENT =
+      Pattern.compile("[\\w$]+\\.[\\w$.]+ *[-+]?=(?!=)");
   private static final Pattern DECLARATION =
       Pattern.compile(
           "\\b(\\w++)(?:: *| *:?= *(?:new +|await +)?| +\\*?(?=\\w+\\.))(?:\\w+\\.)?(?:New)?([A-Z]\\w*)");
@@ -53,7 +57,9 @@ final class PatternReader {
   private final Program program;
   private final Deque<Block> blocks = new ArrayDeque<>();
   private final Map<String, String> types = new HashMap<>();
+  private final IndentedBranches branches;
   private String annotations = "";
+  private Branch branch = Branch.root();
 
   private record Block(int indent, String owner, @Nullable Routine routine, Scope scope) {}
 
@@ -61,6 +67,7 @@ final class PatternReader {
     this.path = path;
     this.language = language;
     this.program = program;
+    this.branches = new IndentedBranches(language);
   }
 
   static void read(String path, Language language, String text, Program program) {
@@ -92,7 +99,7 @@ final class PatternReader {
       Routine routine = blocks.getFirst().routine();
       String table = sqlTables.get(i + 1);
       if (routine != null && table != null) {
-        routine.calls.add(Call.sql(i + 1, table));
+        routine.calls.add(Call.sql(i + 1, table, branch));
       }
     }
   }
@@ -126,6 +133,7 @@ final class PatternReader {
   private void readLine(int number, String line, String chainedTo) {
     String code = line.strip();
     int indent = line.length() - line.stripLeading().length();
+    branch = branches.next(indent, code);
     while (blocks.getFirst().indent()
         >= indent + (code.startsWith(")") || code.startsWith("{") ? 1 : 0)) {
       blocks.pop();
@@ -141,6 +149,9 @@ final class PatternReader {
     Routine routine = block.routine();
     if (routine != null) {
       annotations = "";
+      if (FIELD_ASSIGNMENT.matcher(code).lookingAt()) {
+        routine.calls.add(Call.assignment(number, branch));
+      }
       String rest = chainedTo + code.substring(Math.max(0, body - indent));
       Scope inner = addCalls(routine, number, rest, chainedTo.length(), block.scope());
       if (inner != block.scope()) {
@@ -197,7 +208,15 @@ final class PatternReader {
         String before = code.substring(0, call.start()).stripTrailing();
         String receiver = receiverBefore(before);
         String type = ORM_MODEL.matcher(before).find() ? "model" : types.getOrDefault(receiver, "");
-        routine.calls.add(new Call(line, receiver, type, call.group(1), scope));
+        routine.calls.add(
+            new Call(
+                line,
+                receiver,
+                type,
+                call.group(1),
+                scope,
+                branch,
+                STATEMENT.matcher(before).matches()));
         scope = Apis.scopeOf(receiver, call.group(1), scope);
       }
     }

@@ -6,7 +6,7 @@
     <groupId>org.outboxconnect</groupId>
     <artifactId>outbox-parent</artifactId>
     <version>0.1.0-SNAPSHOT</version>
-    <relativePath>../pom.xml</relativePath>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
   <artifactId>outbox-client-micrometer</artifactId>

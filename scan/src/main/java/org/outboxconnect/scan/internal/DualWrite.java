@@ -1,4 +1,4 @@
-package org.outboxconnect.operations.internal.scan;
+package org.outboxconnect.scan.internal;
 
 import java.util.Locale;
 
@@ -7,11 +7,11 @@ import java.util.Locale;
  *
  * @param confidence {@code finding} for parsed Java, {@code candidate} for a match of patterns
  */
-record DualWrite(
+public record DualWrite(
     String file, int line, String rule, String confidence, String reason, String replacement) {
 
   /** The ways in which a publish and a write meet. */
-  enum Rule {
+  public enum Rule {
     BESIDE_WRITE("A crash between the write and the publish loses one of them."),
     IN_TRANSACTION("The message is sent even if the transaction rolls back."),
     AFTER_COMMIT("A crash after the commit loses the message.");
@@ -22,11 +22,13 @@ record DualWrite(
       this.risk = risk;
     }
 
-    String id() {
+    /** The name of the rule in reports. */
+    public String id() {
       return "publish-" + name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    String risk() {
+    /** What can go wrong, as a sentence. */
+    public String risk() {
       return risk;
     }
   }

@@ -1,4 +1,4 @@
-package org.outboxconnect.operations.internal.scan;
+package org.outboxconnect.scan.internal;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -20,12 +20,26 @@ final class Routine {
    *
    * @param receiver the last name before the dot; empty without a receiver
    * @param type the declared type of the receiver; empty if it is unknown
+   * @param command whether it is made for its effect on an object that may be stored: its result is
+   *     unused, and the routine did not create the receiver
    */
-  record Call(int line, String receiver, String type, String name, Scope scope) {
+  record Call(
+      int line,
+      String receiver,
+      String type,
+      String name,
+      Scope scope,
+      Branch branch,
+      boolean command) {
 
     /** Stands for an SQL statement that changes a table. */
-    static Call sql(int line, String table) {
-      return new Call(line, table, "", Apis.SQL_WRITE, Scope.PLAIN);
+    static Call sql(int line, String table, Branch branch) {
+      return new Call(line, table, "", Apis.SQL_WRITE, Scope.PLAIN, branch, true);
+    }
+
+    /** Stands for an assignment to a field, which an ORM may store at the commit. */
+    static Call assignment(int line, Branch branch) {
+      return new Call(line, "", "", Apis.ASSIGNMENT, Scope.PLAIN, branch, true);
     }
 
     @Override
@@ -48,5 +62,15 @@ final class Routine {
     this.language = language;
     this.owner = owner;
     this.name = name;
+  }
+
+  /** Whether one run of this routine can make both of two different calls. */
+  boolean mayMakeBoth(Call one, Call other) {
+    int first = calls.indexOf(one);
+    int second = calls.indexOf(other);
+    return first != second
+        && !(first < second
+            ? one.branch().excludes(other.branch())
+            : other.branch().excludes(one.branch()));
   }
 }

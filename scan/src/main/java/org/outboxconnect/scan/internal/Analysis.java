@@ -1,41 +1,48 @@
-package org.outboxconnect.operations.internal.scan;
+package org.outboxconnect.scan.internal;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
-import org.outboxconnect.operations.internal.scan.DualWrite.Rule;
-import org.outboxconnect.operations.internal.scan.Routine.Call;
-import org.outboxconnect.operations.internal.scan.Routine.Scope;
+import org.outboxconnect.scan.internal.DualWrite.Rule;
+import org.outboxconnect.scan.internal.Routine.Call;
+import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
  * Follows calls through a program to where a publish and a database write meet. Each dual write is
  * reported once, in the innermost routine that has both.
  */
-final class Analysis {
+public final class Analysis {
 
   private static final int MAX_DEPTH = 200;
 
   private final Program program;
-  private final Map<Routine, Effects> known = new HashMap<>();
+  private final Map<Routine, Set<Effect>> known = new HashMap<>();
   private final List<DualWrite> dualWrites = new ArrayList<>();
   private final List<DualWrite> inListeners = new ArrayList<>();
   private final Set<String> relays = new TreeSet<>();
   private final Set<String> outboxWrites = new TreeSet<>();
   private boolean raisesEventsWhileWriting;
 
-  /** What a routine does for its callers. A publish that is already reported does not count. */
-  private record Effects(boolean publishes, boolean writes, boolean raises) {
-    static final Effects NONE = new Effects(false, false, false);
-
-    Effects or(Effects other) {
-      return new Effects(
-          publishes || other.publishes, writes || other.writes, raises || other.raises);
-    }
+  /** What a routine or call does for its callers. */
+  private enum Effect {
+    /** Reaches a broker, or did so in a finding or a relay. */
+    SENDS,
+    /** Publishes a message that is not reported yet. */
+    PUBLISHES,
+    /** Such a publish is on one path with a possible change. */
+    PUBLISHES_WITH_CHANGE,
+    WRITES,
+    /** Writes, or does something that a transaction may turn into a write. */
+    MAY_CHANGE,
+    RAISES_EVENT
   }
 
   Analysis(Program program) {
@@ -61,44 +68,57 @@ final class Analysis {
     return outboxWrites;
   }
 
-  private Effects effectsOf(Routine routine, int depth) {
-    if (depth < MAX_DEPTH && known.putIfAbsent(routine, Effects.NONE) == null) { // ends recursion
+  private Set<Effect> effectsOf(Routine routine, int depth) {
+    if (depth < MAX_DEPTH && known.putIfAbsent(routine, Set.of()) == null) { // ends recursion
       known.put(routine, analyze(routine, depth));
     }
-    return known.getOrDefault(routine, Effects.NONE);
+    return known.getOrDefault(routine, Set.of());
   }
 
-  private Effects effectsOf(Routine caller, Call call, int depth) {
+  private Set<Effect> effectsOf(Routine caller, Call call, int depth) {
     List<Routine> targets = program.targets(caller, call);
-    Effects effects =
-        targets.stream().map(each -> effectsOf(each, depth + 1)).reduce(Effects.NONE, Effects::or);
+    Set<Effect> effects = EnumSet.noneOf(Effect.class);
+    targets.forEach(each -> effects.addAll(effectsOf(each, depth + 1)));
+    if (Apis.isQuery(call) && !effects.contains(Effect.WRITES)) {
+      effects.remove(Effect.MAY_CHANGE);
+    }
+    // A stand-in, such as a NullProducer, does not show that the real client is never called.
+    boolean onlyStandIns =
+        Apis.isBroker(call)
+            && !program.declares(call.type())
+            && !effects.contains(Effect.SENDS)
+            && !effects.contains(Effect.WRITES);
+    if ((targets.isEmpty() || onlyStandIns) && Apis.publishes(call, caller.language)) {
+      Collections.addAll(effects, Effect.SENDS, Effect.PUBLISHES);
+    } else if (targets.isEmpty() && Apis.mayChange(call)) {
+      effects.add(Effect.MAY_CHANGE);
+    }
     // A repository of the project often hides its writes in a driver or an ORM.
-    boolean publishes = targets.isEmpty() && Apis.publishes(call, caller.language);
-    return effects.or(
-        new Effects(
-            publishes,
-            Apis.writes(call, caller.language),
-            targets.isEmpty() && Apis.raisesEvent(call)));
+    if (Apis.writes(call, caller.language)) {
+      Collections.addAll(effects, Effect.WRITES, Effect.MAY_CHANGE);
+    }
+    if (targets.isEmpty() && Apis.raisesEvent(call)) {
+      effects.add(Effect.RAISES_EVENT);
+    }
+    return effects;
   }
 
-  private Effects analyze(Routine routine, int depth) {
-    List<Call> publishes = new ArrayList<>();
-    List<Call> writes = new ArrayList<>();
-    boolean raises = false;
+  private Set<Effect> analyze(Routine routine, int depth) {
+    Map<Effect, List<Call>> calls = new EnumMap<>(Effect.class);
     for (Call call : routine.calls) {
-      Effects effects = effectsOf(routine, call, depth);
-      if (effects.publishes() || effects.writes()) {
-        (effects.publishes() ? publishes : writes).add(call);
-      }
-      raises |= effects.raises();
-      raisesEventsWhileWriting |= effects.raises() && call.scope() == Scope.TRANSACTION;
+      effectsOf(routine, call, depth)
+          .forEach(effect -> calls.computeIfAbsent(effect, any -> new ArrayList<>()).add(call));
     }
-    raisesEventsWhileWriting |= raises && !writes.isEmpty();
+    List<Call> publishes = calls.getOrDefault(Effect.PUBLISHES, List.of());
+    List<Call> writes = calls.getOrDefault(Effect.WRITES, List.of());
+    raisesEventsWhileWriting |=
+        calls.getOrDefault(Effect.RAISES_EVENT, List.of()).stream()
+            .anyMatch(call -> call.scope() == Scope.TRANSACTION || !writes.isEmpty());
     boolean onlyOutbox =
         writes.stream().allMatch(Apis::isOutbox) && routine.calls.stream().anyMatch(Apis::isOutbox);
     if (!publishes.isEmpty() && (onlyOutbox || Apis.isOutbox(routine))) {
       relays.add(routine.path + ":" + publishes.get(0).line());
-      return Effects.NONE;
+      return Set.of(Effect.SENDS);
     }
     routine.calls.stream()
         .filter(
@@ -109,16 +129,32 @@ final class Analysis {
                             "(?i)<sql>|(append|publish|emit|save|insert|persist|create|add).*"))
         .filter(call -> !call.receiver().isEmpty() && !call.type().equals("OutboxEvent"))
         .forEach(call -> outboxWrites.add(routine.path + ":" + call.line()));
-    publishes.removeIf(call -> report(routine, call, writes));
-    return new Effects(!publishes.isEmpty(), !writes.isEmpty(), raises);
+    Set<Effect> effects = EnumSet.noneOf(Effect.class);
+    effects.addAll(calls.keySet());
+    effects.removeAll(Set.of(Effect.PUBLISHES, Effect.PUBLISHES_WITH_CHANGE));
+    for (Call publish : publishes) {
+      boolean withChange =
+          calls.getOrDefault(Effect.PUBLISHES_WITH_CHANGE, List.of()).contains(publish)
+              || calls.getOrDefault(Effect.MAY_CHANGE, List.of()).stream()
+                  .anyMatch(change -> routine.mayMakeBoth(publish, change));
+      List<Call> beside =
+          writes.stream().filter(write -> routine.mayMakeBoth(publish, write)).toList();
+      if (!report(routine, publish, beside, withChange)) {
+        effects.add(Effect.PUBLISHES);
+        if (withChange) {
+          effects.add(Effect.PUBLISHES_WITH_CHANGE);
+        }
+      }
+    }
+    return effects;
   }
 
   /** Returns whether the publish is a dual write here, and not only in a caller. */
-  private boolean report(Routine routine, Call publish, List<Call> writes) {
+  private boolean report(Routine routine, Call publish, List<Call> writes, boolean withChange) {
     if (publish.scope() == Scope.AFTER_COMMIT) {
       return dualWrites.add(
           finding(routine, publish, Rule.AFTER_COMMIT, "in an after-commit hook"));
-    } else if (publish.scope() == Scope.TRANSACTION) {
+    } else if (publish.scope() == Scope.TRANSACTION && withChange) {
       return dualWrites.add(finding(routine, publish, Rule.IN_TRANSACTION, "inside a transaction"));
     } else if (!writes.isEmpty()) {
       Call write =

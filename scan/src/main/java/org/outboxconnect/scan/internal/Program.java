@@ -1,4 +1,4 @@
-package org.outboxconnect.operations.internal.scan;
+package org.outboxconnect.scan.internal;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
-import org.outboxconnect.operations.internal.scan.Routine.Call;
+import org.outboxconnect.scan.internal.Routine.Call;
 
 /** The routines of a source tree, and which of them a call may reach. */
 final class Program {
@@ -31,6 +31,11 @@ final class Program {
 
   void addType(String name, List<String> parents) {
     supertypes.computeIfAbsent(name, any -> new HashSet<>()).addAll(parents);
+  }
+
+  /** Whether the source tree declares a Java type. */
+  boolean declares(String type) {
+    return supertypes.containsKey(type);
   }
 
   List<Routine> routines() {
@@ -70,7 +75,9 @@ final class Program {
     return resembles(target.owner, call.type())
         || resembles(target.owner, call.receiver())
         || (target.owner.isEmpty() && resembles(target.path, call.receiver()))
-        || (caller.language != Language.JAVA && !COMMON.matcher(call.name()).matches());
+        || (caller.language != Language.JAVA
+            && !COMMON.matcher(call.name()).matches()
+            && !Apis.isSendMethod(call.name()));
   }
 
   private static boolean resembles(String owner, String name) {

@@ -1,4 +1,4 @@
-package org.outboxconnect.operations.internal.scan;
+package org.outboxconnect.scan.internal;
 
 import java.util.EnumMap;
 import java.util.LinkedHashSet;
@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** The places in a source tree that show how far it has adopted the outbox pattern. */
-final class Evidence {
+public final class Evidence {
 
   /** What a line can show. */
   enum Kind {

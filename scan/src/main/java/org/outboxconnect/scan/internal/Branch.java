@@ -1,0 +1,69 @@
+package org.outboxconnect.scan.internal;
+
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A block in the control flow of a routine. Compared by identity. */
+final class Branch {
+
+  /** What a block is. */
+  enum Kind {
+    FUNCTION,
+    LOOP,
+    TRY,
+    FINALLY,
+    /** The parent of arms of which at most one runs. */
+    CHOICE,
+    ARM
+  }
+
+  private final @Nullable Branch parent;
+  private final Kind kind;
+
+  /** The enclosing block whose remainder does not run after this arm. */
+  private @Nullable Branch leaves;
+
+  private Branch(@Nullable Branch parent, Kind kind) {
+    this.parent = parent;
+    this.kind = kind;
+  }
+
+  static Branch root() {
+    return new Branch(null, Kind.FUNCTION);
+  }
+
+  Branch child(Kind childKind) {
+    return new Branch(this, childKind);
+  }
+
+  /** Notes that this block ends with a jump out of the nearest block of the given kind. */
+  void jumpsOutOf(Kind target) {
+    if (kind == Kind.ARM) {
+      leaves =
+          outwards()
+              .filter(each -> each.kind == target || each.kind == Kind.FUNCTION)
+              .findFirst()
+              .orElseThrow();
+    }
+  }
+
+  /** Whether code in this block rules out code that follows it in the other block. */
+  boolean excludes(Branch later) {
+    boolean runsAnyway =
+        later.outwards().anyMatch(each -> each.kind == Kind.FINALLY && !isIn(each));
+    return outwards()
+        .takeWhile(each -> !later.isIn(each))
+        .anyMatch(
+            each ->
+                (each.kind == Kind.ARM && later.isIn(each.parent))
+                    || (!runsAnyway && later.isIn(each.leaves)));
+  }
+
+  private boolean isIn(@Nullable Branch block) {
+    return outwards().anyMatch(each -> each == block);
+  }
+
+  private Stream<Branch> outwards() {
+    return parent == null ? Stream.of(this) : Stream.concat(Stream.of(this), parent.outwards());
+  }
+}

@@ -1,0 +1,91 @@
+package org.outboxconnect.scan.internal;
+
+import com.github.javaparser.ast.Node;
+import com.github.javaparser.ast.body.MethodDeclaration;
+import com.github.javaparser.ast.expr.ConditionalExpr;
+import com.github.javaparser.ast.expr.LambdaExpr;
+import com.github.javaparser.ast.nodeTypes.NodeWithBody;
+import com.github.javaparser.ast.nodeTypes.NodeWithStatements;
+import com.github.javaparser.ast.nodeTypes.SwitchNode;
+import com.github.javaparser.ast.stmt.BreakStmt;
+import com.github.javaparser.ast.stmt.CatchClause;
+import com.github.javaparser.ast.stmt.ContinueStmt;
+import com.github.javaparser.ast.stmt.IfStmt;
+import com.github.javaparser.ast.stmt.ReturnStmt;
+import com.github.javaparser.ast.stmt.SwitchEntry;
+import com.github.javaparser.ast.stmt.ThrowStmt;
+import com.github.javaparser.ast.stmt.TryStmt;
+import com.github.javaparser.ast.stmt.YieldStmt;
+import java.util.IdentityHashMap;
+import java.util.Map;
+import org.outboxconnect.scan.internal.Branch.Kind;
+
+/** The control flow of Java statements. */
+final class JavaBranches {
+
+  private JavaBranches() {}
+
+  /** The children of a node that run in a block of their own. */
+  static IdentityHashMap<Node, Branch> of(Node node, Branch outer) {
+    IdentityHashMap<Node, Branch> blocks = new IdentityHashMap<>();
+    Branch choice = outer.child(Kind.CHOICE);
+    if (node instanceof IfStmt test) {
+      arm(test.getThenStmt(), choice, blocks);
+      test.getElseStmt().ifPresent(other -> arm(other, choice, blocks));
+    } else if (node instanceof ConditionalExpr test) {
+      arm(test.getThenExpr(), choice, blocks);
+      arm(test.getElseExpr(), choice, blocks);
+    } else if (node instanceof SwitchNode cases) {
+      Branch arm = choice.child(Kind.ARM);
+      for (SwitchEntry entry : cases.getEntries()) {
+        blocks.put(entry, arm);
+        Node last = last(entry);
+        boolean fallsThrough =
+            !noteJump(last, arm)
+                && entry.getType() == SwitchEntry.Type.STATEMENT_GROUP
+                && !(last instanceof BreakStmt || last instanceof YieldStmt);
+        arm = fallsThrough ? arm : choice.child(Kind.ARM);
+      }
+    } else if (node instanceof TryStmt attempt) {
+      // A handler reports or repairs a failure; it does not announce what the block did.
+      blocks.put(attempt.getTryBlock(), choice.child(Kind.ARM).child(Kind.TRY));
+      attempt.getCatchClauses().forEach(each -> arm(each, choice, blocks));
+      attempt.getFinallyBlock().ifPresent(each -> blocks.put(each, outer.child(Kind.FINALLY)));
+    } else if (node instanceof NodeWithBody<?> loop) {
+      blocks.put(loop.getBody(), outer.child(Kind.LOOP));
+    } else if (node instanceof LambdaExpr lambda) {
+      blocks.put(lambda.getBody(), outer.child(Kind.FUNCTION));
+    } else if (node instanceof MethodDeclaration method) {
+      method.getBody().ifPresent(body -> blocks.put(body, outer.child(Kind.FUNCTION)));
+    }
+    return blocks;
+  }
+
+  private static void arm(Node body, Branch choice, Map<Node, Branch> blocks) {
+    Branch arm = choice.child(Kind.ARM);
+    noteJump(last(body), arm);
+    blocks.put(body, arm);
+  }
+
+  private static boolean noteJump(Node last, Branch arm) {
+    if (last instanceof ReturnStmt) {
+      arm.jumpsOutOf(Kind.FUNCTION);
+    } else if (last instanceof ThrowStmt) {
+      arm.jumpsOutOf(Kind.TRY);
+    } else if (last instanceof ContinueStmt) {
+      arm.jumpsOutOf(Kind.LOOP);
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  private static Node last(Node node) {
+    if (node instanceof CatchClause handler) {
+      return last(handler.getBody());
+    }
+    return node instanceof NodeWithStatements<?> block
+        ? block.getStatements().getLast().map(JavaBranches::last).orElse(node)
+        : node;
+  }
+}

@@ -1,0 +1,76 @@
+package org.outboxconnect.scan.internal;
+
+import static java.util.Objects.requireNonNull;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The results for one source tree.
+ *
+ * @param files the number of source files that were analyzed
+ * @param skipped the files that were not, with the reason
+ */
+public record Scan(
+    int files,
+    List<DualWrite> dualWrites,
+    List<DualWrite> suppressed,
+    Map<String, String> skipped,
+    Analysis analysis,
+    Evidence evidence) {
+
+  /** The comment that suppresses a finding. */
+  public static final String SUPPRESSION = "outboxctl:ignore";
+
+  /** Supplies the text of a file, with line feeds as line ends. */
+  public interface Reader {
+    /** Returns the text of the file. */
+    String read(Path file) throws IOException;
+  }
+
+  /** Scans the tree, and runs {@code afterFile} once for each of its files. */
+  public static Scan of(SourceTree tree, Reader reader, Runnable afterFile) throws IOException {
+    Program program = new Program();
+    Evidence evidence = new Evidence();
+    JavaReader java = new JavaReader();
+    int files = 0;
+    for (Map.Entry<String, Path> file : tree.files.entrySet()) {
+      try {
+        String text = reader.read(file.getValue());
+        evidence.read(file.getKey(), text);
+        Language language = Language.of(file.getKey()).orElse(null);
+        if (language == Language.JAVA && !java.read(file.getKey(), text, program)) {
+          tree.skipped.put(file.getKey(), "it has a syntax error");
+        } else if (language != null) {
+          files++;
+          if (language != Language.JAVA) {
+            PatternReader.read(file.getKey(), language, text, program);
+          }
+        }
+      } catch (IOException | StackOverflowError unreadable) {
+        tree.skipped.put(file.getKey(), "it is not readable, or is nested too deeply");
+      }
+      afterFile.run();
+    }
+    Analysis analysis = new Analysis(program);
+    List<DualWrite> open = new ArrayList<>();
+    List<DualWrite> suppressed = new ArrayList<>();
+    for (DualWrite each : analysis.dualWrites()) {
+      String text = reader.read(requireNonNull(tree.files.get(each.file())));
+      (isSuppressed(each, text) ? suppressed : open).add(each);
+    }
+    return new Scan(files, open, suppressed, tree.skipped, analysis, evidence);
+  }
+
+  /** The comment is on the line of the call, on a line of its own above it, or covers the file. */
+  private static boolean isSuppressed(DualWrite finding, String text) {
+    List<String> lines = text.lines().toList();
+    String above = finding.line() > 1 ? lines.get(finding.line() - 2).strip() : "";
+    return text.contains(SUPPRESSION + "-file")
+        || lines.get(finding.line() - 1).contains(SUPPRESSION)
+        || (above.matches("(//|#|/?\\*).*") && above.contains(SUPPRESSION));
+  }
+}
