@@ -56,6 +56,7 @@
       <excludes>
         <exclude>**/target/**</exclude>
         <exclude>**/node_modules/**</exclude>
+        <exclude>**/__pycache__/**</exclude>
         <exclude>**/src/**/*.md</exclude>
         <exclude>release/**</exclude>
         <exclude>schema/src/**</exclude>

@@ -17,7 +17,6 @@ import com.github.javaparser.ast.stmt.ThrowStmt;
 import com.github.javaparser.ast.stmt.TryStmt;
 import com.github.javaparser.ast.stmt.YieldStmt;
 import java.util.IdentityHashMap;
-import java.util.Map;
 import org.outboxconnect.scan.internal.Branch.Kind;
 
 /** The control flow of Java statements. */
@@ -61,7 +60,7 @@ final class JavaBranches {
     return blocks;
   }
 
-  private static void arm(Node body, Branch choice, Map<Node, Branch> blocks) {
+  private static void arm(Node body, Branch choice, IdentityHashMap<Node, Branch> blocks) {
     Branch arm = choice.child(Kind.ARM);
     noteJump(last(body), arm);
     blocks.put(body, arm);

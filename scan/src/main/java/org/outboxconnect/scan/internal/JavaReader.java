@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -127,7 +128,7 @@ final class JavaReader {
         && mayBeStored(assignment.getTarget(), variables)) {
       routine.calls.add(Call.assignment(line(node), branch));
     }
-    Map<Node, Branch> blocks = JavaBranches.of(node, branch);
+    IdentityHashMap<Node, Branch> blocks = JavaBranches.of(node, branch);
     for (Node child : node.getChildNodes().stream().sorted(Node.NODE_BY_BEGIN_POSITION).toList()) {
       boolean callback =
           child instanceof LambdaExpr
