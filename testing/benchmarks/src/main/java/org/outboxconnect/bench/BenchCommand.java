@@ -137,7 +137,7 @@ final class BenchCommand implements Callable<Integer> {
       names = "--check",
       description =
           "Exit 1 if a median ratio is worse than the worst pair of the committed run in"
-              + " testing/benchmarks/figures, or than its target in docs/benchmarks.md.")
+              + " testing/benchmarks/figures, or than its target.")
   private boolean check;
 
   @Option(

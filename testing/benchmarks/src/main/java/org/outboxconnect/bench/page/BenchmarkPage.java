@@ -4,18 +4,15 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.text.NumberFormat;
-import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.outboxconnect.bench.pairing.Ratio.Better;
 import org.outboxconnect.bench.pairing.Spread;
 
 /**
  * Fills in {@code docs/benchmarks.md}. Between the comments {@code figures: NAME} and {@code end},
- * it rewrites the line that starts with {@code Run:} and the last three cells of each table row
- * that names a result. The rest of the page is written by hand.
+ * it rewrites the line that starts with {@code Run:} and the last two cells of each table row that
+ * names a result. The rest of the page is written by hand.
  */
 public final class BenchmarkPage {
 
@@ -56,23 +53,14 @@ public final class BenchmarkPage {
 
   private static String cells(StoredRun run, String name) {
     Spread result = run.results().get(name);
-    StoredRun.Target target = run.targets().get(name);
-    String goal = target == null ? "" : goal(target);
     if (result == null) {
-      return " not measured | | %s |".formatted(goal);
+      return " not measured | |";
     }
-    boolean missed = target != null && target.better().isWorse(result.median(), target.limit());
     String range =
         result.count() == 1
             ? "measured once"
             : StoredRun.number(result.min()) + " to " + StoredRun.number(result.max());
-    return " %s | %s | %s%s |"
-        .formatted(StoredRun.number(result.median()), range, goal, missed ? ", **missed**" : "");
-  }
-
-  private static String goal(StoredRun.Target target) {
-    String limit = NumberFormat.getInstance(Locale.US).format(target.limit());
-    return (target.better() == Better.HIGHER ? "≥ " : "≤ ") + limit;
+    return " %s | %s |".formatted(StoredRun.number(result.median()), range);
   }
 
   private static StoredRun run(Path root, String benchmark) {

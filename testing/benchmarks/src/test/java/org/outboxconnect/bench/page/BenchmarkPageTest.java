@@ -19,7 +19,7 @@ import org.outboxconnect.bench.pairing.Side;
 class BenchmarkPageTest {
 
   @Test
-  void should_fill_in_results_and_mark_missed_targets() {
+  void should_fill_in_results_without_their_targets() {
     Report report =
         new Report(
             List.of(
@@ -31,14 +31,14 @@ class BenchmarkPageTest {
     List<String> stored = new ArrayList<>(List.of("# today"));
     stored.addAll(report.lines());
     stored.addAll(report.targets());
-    String section = "Run: old\n| A | `rate` | 1 | 2 | 3 |\n| B | `p50` |\n| C | `gone` | 1 | | |";
+    String section = "Run: old\n| A | `rate` | 1 | 2 |\n| B | `p50` |\n| C | `gone` | 1 | |";
 
     assertThat(BenchmarkPage.fill(section, StoredRun.parse(stored)).lines())
         .containsExactly(
             "Run: today.",
-            "| A | `rate` | 4,500 | 4,000 to 5,000 | ≥ 5,000, **missed** |",
-            "| B | `p50` | 1.50 | 1.00 to 2.00 | ≤ 1.5 |",
-            "| C | `gone` | not measured | |  |");
+            "| A | `rate` | 4,500 | 4,000 to 5,000 |",
+            "| B | `p50` | 1.50 | 1.00 to 2.00 |",
+            "| C | `gone` | not measured | |");
   }
 
   @Test
