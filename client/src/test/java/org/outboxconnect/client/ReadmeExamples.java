@@ -20,7 +20,10 @@ final class ReadmeExamples {
 
   private ReadmeExamples() {}
 
+  // sample: writer
   private static final OutboxWriter OUTBOX = OutboxWriter.builder().build();
+
+  // sample: end
 
   static void placeOrder(DataSource dataSource, String orderId, int total) throws SQLException {
     try (Connection connection = dataSource.getConnection()) {
@@ -31,23 +34,29 @@ final class ReadmeExamples {
         insert.setInt(2, total);
         insert.executeUpdate();
       }
+      // sample: append
       OUTBOX.append(
           connection,
           OutboxEvent.of("order", orderId, "OrderPlaced", "{\"total\": " + total + "}"));
       connection.commit(); // order and event, or neither
+      // sample: end
     }
   }
 
   record OrderPlaced(String orderId, BigDecimal total, Instant at) {}
 
   static OutboxEvent orderPlaced(String orderId, BigDecimal total) {
-    return OutboxEvent.builder()
-        .aggregateType("order")
-        .aggregateId(orderId)
-        .eventType("OrderPlaced")
-        .payload(new OrderPlaced(orderId, total, Instant.now()))
-        .header("schemaVersion", "2")
-        .build();
+    // sample: event
+    OutboxEvent event =
+        OutboxEvent.builder()
+            .aggregateType("order")
+            .aggregateId(orderId)
+            .eventType("OrderPlaced")
+            .payload(new OrderPlaced(orderId, total, Instant.now()))
+            .header("schemaVersion", "2")
+            .build();
+    // sample: end
+    return event;
   }
 
   private static final Inbox INBOX = Inbox.forConsumer("shipping");
@@ -89,14 +98,21 @@ final class ReadmeExamples {
     String charge(String orderId, String idempotencyKey);
   }
 
-  static InboxConsumer.Builder shipping(String bootstrapServers, DataSource dataSource) {
-    return InboxConsumer.builder()
-        .kafka(Map.of("bootstrap.servers", bootstrapServers, "group.id", "shipping"))
-        .topics("order.events")
-        .dataSource(dataSource)
-        .handler((connection, message) -> ship(connection, message));
+  static void consume(String bootstrapServers, DataSource dataSource) {
+    // sample: consumer
+    InboxConsumer consumer =
+        InboxConsumer.builder()
+            .kafka(Map.of("bootstrap.servers", bootstrapServers, "group.id", "shipping"))
+            .topics("order.events")
+            .dataSource(dataSource)
+            .handler((connection, message) -> ship(connection, message))
+            .build();
+    Runtime.getRuntime().addShutdownHook(new Thread(consumer::close));
+    consumer.run(); // on this thread, until it is closed
+    // sample: end
   }
 
+  // sample: handler
   static void ship(Connection connection, InboxMessage message) throws SQLException {
     if ("OrderPlaced".equals(message.eventType())) {
       try (PreparedStatement insert =
@@ -107,13 +123,11 @@ final class ReadmeExamples {
     }
   }
 
-  static void runUntilShutdown(InboxConsumer consumer) {
-    Runtime.getRuntime().addShutdownHook(new Thread(consumer::close));
-    consumer.run(); // on this thread, until it is closed
-  }
+  // sample: end
 
   static PruneReport prune(DataSource inboxDatabase, Map<String, Object> kafka)
       throws SQLException {
+    // sample: prune
     InboxPruner pruner =
         InboxPruner.builder()
             .dataSource(inboxDatabase)
@@ -121,6 +135,8 @@ final class ReadmeExamples {
             .source(InboxSource.of("shipping", kafka, "order.events"))
             .keep(Duration.ofDays(30))
             .build();
-    return pruner.prune(); // or check() for a dry run
+    PruneReport report = pruner.prune(); // or check() for a dry run
+    // sample: end
+    return report;
   }
 }

@@ -44,6 +44,7 @@ enum MigrationTool {
     void migrate(TestDatabase database, String role, String password, String schema) {
       DataSource dataSource = dataSource(database, role, password, schema);
       for (int run = 0; run < 2; run++) {
+        // sample: flyway
         for (String part : List.of("outbox", "inbox")) {
           Flyway.configure()
               .dataSource(dataSource)
@@ -54,6 +55,7 @@ enum MigrationTool {
               .load()
               .migrate();
         }
+        // sample: end
       }
     }
   },

@@ -17,6 +17,7 @@ final class HibernateOrders implements Orders {
 
   @Override
   public void place(String orderId, int total) {
+    // sample: place
     sessions.inTransaction(
         session -> {
           session.persist(new Order(orderId, total));
@@ -27,5 +28,6 @@ final class HibernateOrders implements Orders {
                       OutboxEvent.of(
                           "order", orderId, "OrderPlaced", "{\"total\": " + total + "}")));
         });
+    // sample: end
   }
 }

@@ -20,6 +20,7 @@ final class JooqOrders implements Orders {
 
   @Override
   public void place(String orderId, int total) {
+    // sample: place
     database.transaction(
         transaction -> {
           DSLContext inside = transaction.dsl(); // the outer one takes connections of its own
@@ -34,5 +35,6 @@ final class JooqOrders implements Orders {
                       OutboxEvent.of(
                           "order", orderId, "OrderPlaced", "{\"total\": " + total + "}")));
         });
+    // sample: end
   }
 }

@@ -1,5 +1,6 @@
 package org.outboxconnect.client.examples;
 
+// sample: program
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.PreparedStatement;
@@ -7,7 +8,6 @@ import java.sql.SQLException;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
 
-/** Compiles the program of the same name in docs/getting-started.md. */
 class PlaceOrder {
 
   public static void main(String[] args) throws SQLException {
@@ -29,3 +29,4 @@ class PlaceOrder {
     System.out.println("Wrote event " + event.id());
   }
 }
+// sample: end

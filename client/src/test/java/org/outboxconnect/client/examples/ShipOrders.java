@@ -1,5 +1,6 @@
 package org.outboxconnect.client.examples;
 
+// sample: program
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -15,7 +16,6 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.InboxOutcome;
 
-/** Compiles the program of the same name in docs/getting-started.md. */
 class ShipOrders {
 
   private static final Inbox INBOX = Inbox.forConsumer("shipping");
@@ -69,3 +69,4 @@ class ShipOrders {
     return firstTime;
   }
 }
+// sample: end

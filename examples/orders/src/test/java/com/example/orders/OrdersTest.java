@@ -43,11 +43,13 @@ class OrdersTest {
   void placingAnOrderEmitsOrderPlaced() {
     Order order = new Order(new BigDecimal("12.50"));
 
+    // sample: committed
     orders.place(order);
 
     assertThat(outbox.committed(OrderPlaced.class))
         .extracting(OrderPlaced::orderId)
         .containsExactly(order.id());
+    // sample: end
   }
 
   @Test

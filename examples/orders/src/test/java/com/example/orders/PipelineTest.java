@@ -19,7 +19,8 @@ import org.testcontainers.junit.jupiter.Testcontainers;
 import org.testcontainers.kafka.KafkaContainer;
 import org.testcontainers.postgresql.PostgreSQLContainer;
 
-/** Runs PostgreSQL, Kafka and Kafka Connect in containers. It is skipped without an engine. */
+// Runs PostgreSQL, Kafka and Kafka Connect in containers. It is skipped without an engine.
+// sample: pipeline
 @Testcontainers
 @SpringBootTest
 @DirtiesContext // stops the listeners before the containers
@@ -43,3 +44,4 @@ class PipelineTest {
         .untilAsserted(() -> assertThat(shipments.findByOrderId(order.id())).hasSize(1));
   }
 }
+// sample: end

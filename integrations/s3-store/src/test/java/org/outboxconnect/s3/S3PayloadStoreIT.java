@@ -46,7 +46,7 @@ import org.outboxconnect.testing.RequiredTool;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 
-/** From the writer through SeaweedFS to a handler. docs/guides/payloads.md quotes it. */
+/** From the writer through SeaweedFS to a handler. */
 @Tag("ci")
 @RequiredTool("weed")
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -66,12 +66,6 @@ class S3PayloadStoreIT {
   private static OutboxWriter writer;
   private static InboxConsumer consumer;
   private static CompletableFuture<Void> consuming;
-
-  static OutboxWriter.Builder configure(S3Client s3, InboxConsumer.Builder consumer) {
-    PayloadStore store = S3PayloadStore.of(s3, "shop-payloads", "outbox/orders");
-    consumer.payloadStore(store);
-    return OutboxWriter.builder().payloadStore(store);
-  }
 
   @BeforeAll
   static void start() throws Exception {
@@ -99,8 +93,9 @@ class S3PayloadStoreIT {
                     storeFailures.set(failures);
                   }
                 });
-    writer = configure(seaweed.client(), builder).mode(OutboxMode.RETAINED).build();
-    consumer = builder.build();
+    PayloadStore store = S3PayloadStore.of(seaweed.client(), BUCKET, "outbox/orders");
+    writer = OutboxWriter.builder().payloadStore(store).mode(OutboxMode.RETAINED).build();
+    consumer = builder.payloadStore(store).build();
     consuming = CompletableFuture.runAsync(consumer::run, task -> new Thread(task).start());
   }
 

@@ -13,6 +13,7 @@ import org.outboxconnect.storeadmin.Finding;
 /** H2 2, in any compatibility mode. */
 record H2Dialect() implements SqlDialect {
 
+  // sample: dialect
   @Override
   public boolean supports(DatabaseMetaData database) throws SQLException {
     return "H2".equals(database.getDatabaseProductName());
@@ -32,6 +33,8 @@ record H2Dialect() implements SqlDialect {
   public String longTextType() {
     return "VARCHAR_CASESENSITIVE";
   }
+
+  // sample: end
 
   /** Plain VARCHAR would follow the setting IGNORECASE. */
   @Override

@@ -36,17 +36,23 @@ abstract class GuideSamples {
   abstract TransactWriteItem shipmentFor(ConsumerRecord<String, String> record);
 
   void relay(Map<String, String> kafka, CountDownLatch stopped) throws InterruptedException {
+    // sample: relay
     String url = "mongodb://db:27017/shop?replicaSet=rs0";
     OutboxRelay relay = OutboxRelay.builder().url(url, null, null).kafka(kafka).start();
+    // sample: end
     stopped.await();
     relay.close();
   }
 
+  // sample: event-id
   static UUID eventId(ConsumerRecord<?, ?> record) {
     return UUID.fromString(new String(record.headers().lastHeader("eventId").value(), UTF_8));
   }
 
+  // sample: end
+
   void writeMongo(MongoClient client, MongoCollection<Document> orders) {
+    // sample: mongodb-write
     MongoOutbox outbox = MongoOutbox.of(client, "shop");
     OutboxEvent event = OutboxEvent.of("order", "o-42", "OrderPlaced", "{\"total\": 12.5}");
     try (ClientSession session = client.startSession()) {
@@ -57,6 +63,7 @@ abstract class GuideSamples {
             return null;
           });
     }
+    // sample: end
   }
 
   void consumeMongo(
@@ -64,6 +71,7 @@ abstract class GuideSamples {
       MongoCollection<Document> shipments,
       KafkaConsumer<String, String> consumer,
       AtomicBoolean running) {
+    // sample: mongodb-consume
     MongoInbox inbox = MongoInbox.of(client, "shop", "shipping", Duration.ofDays(14));
     while (running.get()) {
       for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofSeconds(1))) {
@@ -79,17 +87,21 @@ abstract class GuideSamples {
       }
       consumer.commitSync();
     }
+    // sample: end
   }
 
   void writeDynamoDb(DynamoDbClient client, TransactWriteItem putOrder) {
+    // sample: dynamodb-write
     DynamoDbOutbox outbox = DynamoDbOutbox.of(client, "shop.outbox");
     OutboxEvent event = OutboxEvent.of("order", "o-42", "OrderPlaced", "{\"total\": 12.5}");
     var request = TransactWriteItemsRequest.builder().transactItems(putOrder).build();
     outbox.write(request, List.of(event));
+    // sample: end
   }
 
   void consumeDynamoDb(
       DynamoDbClient client, KafkaConsumer<String, String> consumer, AtomicBoolean running) {
+    // sample: dynamodb-consume
     DynamoDbInbox inbox = DynamoDbInbox.of("shop.inbox", "shipping", Duration.ofDays(14));
     while (running.get()) {
       for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofSeconds(1))) {
@@ -98,9 +110,11 @@ abstract class GuideSamples {
       }
       consumer.commitSync();
     }
+    // sample: end
   }
 
   void writeFirestore(Firestore firestore) throws Exception {
+    // sample: firestore-write
     FirestoreOutbox outbox = FirestoreOutbox.of(firestore);
     OutboxEvent event = OutboxEvent.of("order", "o-42", "OrderPlaced", "{\"total\": 12.5}");
     Transaction.Function<Void> placeOrder =
@@ -110,11 +124,13 @@ abstract class GuideSamples {
           return null;
         };
     firestore.runTransaction(placeOrder).get();
+    // sample: end
   }
 
   void consumeFirestore(
       Firestore firestore, KafkaConsumer<String, String> consumer, AtomicBoolean running)
       throws Exception {
+    // sample: firestore-consume
     FirestoreInbox inbox = FirestoreInbox.of(firestore, "shipping", Duration.ofDays(14));
     while (running.get()) {
       for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofSeconds(1))) {
@@ -125,5 +141,6 @@ abstract class GuideSamples {
       }
       consumer.commitSync();
     }
+    // sample: end
   }
 }

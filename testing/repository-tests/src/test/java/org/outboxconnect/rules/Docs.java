@@ -1,5 +1,8 @@
 package org.outboxconnect.rules;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -15,9 +18,7 @@ import java.util.stream.Stream;
 final class Docs {
 
   private static final Pattern SHELL_BLOCK =
-      Pattern.compile("^```bash\\n(.*?)^```", Pattern.MULTILINE | Pattern.DOTALL);
-  private static final Pattern JAVA_BLOCK =
-      Pattern.compile("^```java\\n(.*?)^```", Pattern.MULTILINE | Pattern.DOTALL);
+      Pattern.compile("^ *```(?:bash|shell|sh)\\n(.*?)^ *```", Pattern.MULTILINE | Pattern.DOTALL);
   private static final Pattern LINK = Pattern.compile("\\]\\(([^)\\s]+)\\)");
   private static final Pattern HEADING = Pattern.compile("^#+ +(.+)$", Pattern.MULTILINE);
   private static final Pattern TEST_CLASS = Pattern.compile("-D(?:it\\.)?test=(\\w+)");
@@ -26,7 +27,9 @@ final class Docs {
 
   private Docs() {}
 
-  /** The commands of all blocks marked as {@code bash}; a backslash joins lines. */
+  /**
+   * The commands of all {@code bash}, {@code shell} and {@code sh} fences; a backslash joins lines.
+   */
   static List<String> commands(String markdown) {
     return SHELL_BLOCK
         .matcher(markdown)
@@ -35,21 +38,6 @@ final class Docs {
         .map(line -> line.replaceFirst("(^|\\s)#.*$", "").strip())
         .filter(line -> !line.isEmpty())
         .toList();
-  }
-
-  /** The {@code java} blocks for which no single test source contains every line. */
-  static List<String> uncompiledJava(String markdown) {
-    return groups(JAVA_BLOCK, markdown).filter(block -> !isCompiled(block)).toList();
-  }
-
-  private static boolean isCompiled(String block) {
-    Set<String> shown = strippedLines(block);
-    return Stream.concat(Repository.testSources().stream(), Repository.mainSources())
-        .anyMatch(source -> strippedLines(source.text()).containsAll(shown));
-  }
-
-  private static Set<String> strippedLines(String code) {
-    return code.lines().map(String::strip).collect(Collectors.toSet());
   }
 
   /** What a command names and the repository doesn't have; empty if all is there. */
@@ -98,10 +86,24 @@ final class Docs {
   private static Stream<String> files(String command, Path root) {
     return Arrays.stream(command.split("[\\s=@'\"]+"))
         .filter(word -> word.matches("\\w[\\w.-]*/\\S+") && !word.startsWith("-"))
+        .filter(word -> !word.startsWith("target/"))
         .filter(word -> Files.isDirectory(root.resolve(word.substring(0, word.indexOf('/')))))
         .map(word -> word.replaceFirst("/target/.*", ""))
-        .filter(word -> !Files.exists(root.resolve(word)))
+        .filter(word -> !exists(root.resolve(word)))
         .map(word -> "file " + word);
+  }
+
+  /** The file name may be a pattern, such as {@code *.sql}, which at least one file must match. */
+  private static boolean exists(Path path) {
+    String name = path.getFileName().toString();
+    if (!name.contains("*") || !Files.isDirectory(path.getParent())) {
+      return Files.exists(path);
+    }
+    try (DirectoryStream<Path> matches = Files.newDirectoryStream(path.getParent(), name)) {
+      return matches.iterator().hasNext();
+    } catch (IOException e) {
+      throw new UncheckedIOException("Cannot list [%s]".formatted(path), e);
+    }
   }
 
   /** Links of a document that lead to no file, or to no heading of a file. */

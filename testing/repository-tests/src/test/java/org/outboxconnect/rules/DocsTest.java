@@ -1,7 +1,10 @@
 package org.outboxconnect.rules;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -12,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Holds the documents to the repository. The commands are not run here (the demo command is, by
@@ -29,15 +33,6 @@ class DocsTest {
         .filter(file -> !Repository.ROOT.relativize(file).toString().contains("/src/"));
   }
 
-  /** The root README and all pages under docs/. Modules check the Java of their own pages. */
-  static Stream<Path> manual() {
-    return documents()
-        .filter(
-            file ->
-                file.equals(Repository.ROOT.resolve("README.md"))
-                    || file.startsWith(Repository.ROOT.resolve("docs")));
-  }
-
   @ParameterizedTest
   @MethodSource("documents")
   void should_name_only_what_exists_when_it_shows_a_command(Path document) {
@@ -52,21 +47,29 @@ class DocsTest {
   }
 
   @ParameterizedTest
-  @MethodSource("manual")
-  void should_show_only_java_that_is_compiled(Path document) {
-    assertThat(Docs.uncompiledJava(Repository.read(document)))
-        .as(
-            "Java blocks of [%s] that no source file contains. [Hint: copy the code from a test, or"
-                + " add it to ReadmeSnippets]",
-            document)
-        .isEmpty();
+  @MethodSource("documents")
+  void should_match_the_source_when_it_shows_a_sample(Path document) throws IOException {
+    String page = Repository.read(document);
+    String current = Samples.fill(page, Repository.ROOT);
+    if (Boolean.getBoolean("outbox.regenerate") && !current.equals(page)) {
+      Files.writeString(document, current);
+    }
+
+    assertThat(document)
+        .as("Samples of [%s]. [Hint: run this test with -Doutbox.regenerate=true]", document)
+        .content(UTF_8)
+        .isEqualTo(current);
   }
 
-  @Test
-  void should_report_a_java_block_when_no_source_file_contains_it() {
-    String markdown = "```java\nconnection.commit();\n```\n```java\nwriter.noSuchMethod();\n```\n";
-
-    assertThat(Docs.uncompiledJava(markdown)).containsExactly("writer.noSuchMethod();\n");
+  @ParameterizedTest
+  @MethodSource("documents")
+  void should_name_the_source_when_it_shows_java(Path document) {
+    assertThat(Samples.javaWithoutSource(Repository.read(document)))
+        .as(
+            "Java fences of [%s] without a source. [Hint: mark a region of a compiled file, and put"
+                + " <!-- sample: path/from/root#name --> before the fence]",
+            document)
+        .isEmpty();
   }
 
   @ParameterizedTest
@@ -98,19 +101,28 @@ class DocsTest {
     "mvn verify -pl nowhere, module nowhere",
     "mvn verify -Pnone, profile none",
     "mvn verify -Dit.test=GhostIT, test GhostIT",
-    "psql -f testing/none.sql, file testing/none.sql"
+    "psql -f testing/none.sql, file testing/none.sql",
+    "cat schema/admin/*.txt, file schema/admin/*.txt"
   })
   void should_fire_when_a_command_names_what_is_not_there(String command, String found) {
     assertThat(Docs.missing(command, Repository.ROOT)).containsExactly(found);
   }
 
-  @Test
-  void should_pass_when_all_that_a_command_names_is_there() {
-    assertThat(
-            Docs.missing(
-                "mvn verify -Pci -pl testing/repository-tests -am -Dtest=DocsTest",
-                Repository.ROOT))
-        .isEmpty();
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "mvn verify -Pci -pl testing/repository-tests -am -Dtest=DocsTest",
+        "cat schema/admin/*.sql",
+        "cd target/dist"
+      })
+  void should_pass_when_all_that_a_command_names_is_there(String command) {
+    assertThat(Docs.missing(command, Repository.ROOT)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"```shell\n./x\n```\n", "```sh\n./x\n```\n", "  ```bash\n  ./x\n  ```\n"})
+  void should_read_every_kind_of_shell_fence(String markdown) {
+    assertThat(Docs.commands(markdown)).containsExactly("./x");
   }
 
   @Test

@@ -11,32 +11,38 @@ import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.relay.OutboxRelay;
 
-/** The Java code of the README, so that it compiles; {@link DocsTest} compares the lines. */
+/** Compiles samples of the README and the guide to the embedded relay. */
 abstract class ReadmeSnippets {
 
   private final OutboxWriter writer = OutboxWriter.builder().build();
   private final Inbox inbox = Inbox.forConsumer("shipping");
 
   void write(Connection connection) throws SQLException {
+    // sample: write
     writer.append(connection, OutboxEvent.of("order", "o-42", "OrderPlaced", "{\"total\": 12.5}"));
     connection.commit();
+    // sample: end
   }
 
   void apply(Connection connection, UUID messageId) throws SQLException {
+    // sample: apply
     if (inbox.record(connection, messageId) == InboxOutcome.FIRST_TIME) {
       handle(connection);
     }
     connection.commit();
+    // sample: end
   }
 
   abstract void handle(Connection connection) throws SQLException;
 
   void relay(DataSource dataSource, Connection connection, OutboxEvent event) throws SQLException {
+    // sample: relay
     Map<String, String> kafka = Map.of("bootstrap.servers", "localhost:9092");
     try (OutboxRelay relay = OutboxRelay.builder().dataSource(dataSource).kafka(kafka).start()) {
       writer.append(connection, event);
       connection.commit();
       relay.wakeUp();
     }
+    // sample: end
   }
 }

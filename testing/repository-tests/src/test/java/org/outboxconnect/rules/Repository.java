@@ -77,10 +77,6 @@ final class Repository {
     return TEST_SOURCES;
   }
 
-  static Stream<SourceFile> mainSources() {
-    return sources("src/main/java");
-  }
-
   /** All files with one of these extensions, except what builds make. */
   static List<Path> files(String... extensions) {
     Pattern wanted = Pattern.compile(".*\\.(" + String.join("|", extensions) + ")");
@@ -105,7 +101,8 @@ final class Repository {
 
     @Override
     public FileVisitResult preVisitDirectory(Path folder, BasicFileAttributes attributes) {
-      boolean skipped = Set.of("target", ".git").contains(folder.getFileName().toString());
+      boolean skipped =
+          Set.of("target", ".git", "node_modules").contains(folder.getFileName().toString());
       return skipped ? FileVisitResult.SKIP_SUBTREE : FileVisitResult.CONTINUE;
     }
 

@@ -16,9 +16,11 @@ public class OrderService {
     this.outbox = outbox;
   }
 
+  // sample: publish
   @Transactional
   public void place(Order order) {
     orders.save(order);
     outbox.publish(new OrderPlaced(order.id(), order.total(), Instant.now()));
   }
+  // sample: end
 }

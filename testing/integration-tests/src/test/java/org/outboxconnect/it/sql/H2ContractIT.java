@@ -5,6 +5,7 @@ import org.outboxconnect.storecontract.OutboxUnderTest;
 import org.outboxconnect.storecontract.StoreContract;
 
 /** The store contract for H2 under {@code OutboxRelay}. */
+// sample: contract
 class H2ContractIT extends StoreContract {
 
   @Override
@@ -17,3 +18,4 @@ class H2ContractIT extends StoreContract {
     return new SqlOutbox(SqlProduct.H2, null);
   }
 }
+// sample: end

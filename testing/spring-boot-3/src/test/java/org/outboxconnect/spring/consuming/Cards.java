@@ -10,6 +10,9 @@ import org.outboxconnect.spring.InboxEventListener;
 /** A listener for a sealed interface, one of whose events was renamed. */
 class Cards {
 
+  final List<CardEvent> events = new CopyOnWriteArrayList<>();
+
+  // sample: subtypes
   @AggregateEvent(aggregate = "card")
   sealed interface CardEvent {}
 
@@ -18,12 +21,12 @@ class Cards {
   @AggregateEvent(aggregate = "card", formerTypes = "Reimbursed")
   record Refunded(@AggregateId String orderId, Instant at) implements CardEvent {}
 
-  final List<CardEvent> events = new CopyOnWriteArrayList<>();
-
   @InboxEventListener(consumer = "cards")
   void on(CardEvent event) {
     events.add(event);
   }
+
+  // sample: end
 
   @AggregateEvent(aggregate = "card", type = "Payment")
   sealed interface Payment {}

@@ -64,16 +64,20 @@ class ShippingApplication {
       return cancellations;
     }
 
+    // sample: listener
     @InboxEventListener(consumer = "shipping")
     void on(OrderPlaced event) throws IOException {
       ship("shipping", event.orderId());
     }
+
+    // sample: end
 
     @InboxEventListener(consumer = "shipping")
     void on(OrderCancelled event, @EventId UUID id, InboxMessage message) {
       cancellations.add(new Call(event, id, message));
     }
 
+    // sample: kafka-listener
     @KafkaListener(
         topics = "invoice.events",
         groupId = "billing",
@@ -81,6 +85,8 @@ class ShippingApplication {
     void bill(ConsumerRecord<String, String> event) throws IOException {
       ship("billing", event.key());
     }
+
+    // sample: end
 
     @KafkaListener(
         topics = "refund.events",

@@ -82,6 +82,7 @@ class TenantsIT {
 
   @Import(Routing.class)
   static class WithContext {
+    // sample: hooks
     @Bean
     MessageContext tenantOfMessage() {
       return message -> {
@@ -94,6 +95,7 @@ class TenantsIT {
     EventHeaders tenantHeader() {
       return event -> Map.of("tenant", TENANT.get());
     }
+    // sample: end
   }
 
   @Import({Faults.class, SecondListener.class})

@@ -32,12 +32,17 @@ class InMemoryOutboxIT {
   private static final OrderPlaced PLACED = new OrderPlaced("o-1", Instant.EPOCH);
 
   @Autowired private Orders orders;
+  // sample: field
   @Autowired private InMemoryOutbox outbox;
+
+  // sample: end
 
   @RepeatedTest(2)
   void should_record_the_events_of_each_test() {
     orders.outbox().publish(PLACED);
+    // sample: assertion
     assertThat(outbox.committed(OrderPlaced.class)).containsExactly(PLACED);
+    // sample: end
     orders.events().publishEvent(PLACED);
 
     assertThat(outbox.committed(OrderEvent.class)).containsExactly(PLACED, PLACED);

@@ -37,7 +37,9 @@ public class DoorListeners {
     this.events = events;
   }
 
+  // sample: failures
   @InboxEventListener(consumer = "doors", deadLetterOn = IllegalArgumentException.class)
+  // sample: end
   void on(Opened event) throws Exception {
     switch (event.orderId()) {
       case "invalid" -> throw new IllegalArgumentException("quotes the payload");
