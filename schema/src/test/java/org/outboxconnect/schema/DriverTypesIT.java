@@ -88,7 +88,8 @@ class DriverTypesIT {
           .containsExactly("7", "8", ID, "42", "untyped");
       assertThat(
               database.texts(
-                  "SELECT aggregate_id FROM outbox WHERE id = '%s' OR payload ->> 'a' = '1'".formatted(ID)))
+                  "SELECT aggregate_id FROM outbox WHERE id = '%s' OR payload ->> 'a' = '1'"
+                      .formatted(ID)))
           .containsExactlyInAnyOrder("42", "untyped");
     }
   }

@@ -17,7 +17,8 @@ public final class Evidence {
     DEBEZIUM_RELAY("outbox\\.EventRouter"),
     POLLING_RELAY("PollingOutboxSource|outboxctl\\b.* install.*polling"),
     ORDERING_KEY("@AggregateId|table\\.field\\.event\\.key"),
-    INBOX("@InboxListener|InboxConsumer\\.builder|Inbox\\.forConsumer|inbox_record(_local)?\\("),
+    INBOX(
+        "@InboxListener|InboxConsumer\\.builder|Inbox\\.forConsumer|inbox_(record|record_local|first_time)\\("),
     CONSUMER(
         "@(Kafka|Rabbit|Sqs|Jms|Stream)Listener|@Incoming\\(|@(Event|Message)Pattern\\(|KafkaConsumer(<[^>]*>)?\\("
             + "|each(Message|Batch) *:|kafka\\.NewReader\\(|NewConsumer(Group)?\\(|basic_consume\\("),
