@@ -22,7 +22,8 @@ record AccessChecks(Database database, Report report, Roles roles) {
         SELECT dbid FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass AND refobjid = shared.oid)
       JOIN pg_roles AS login ON pg_has_role(login.oid, shared.oid, 'USAGE') AND NOT login.rolcreaterole
       WHERE shared.rolname ~ '^outbox_(owner|writer|inserter|relay|poller|housekeeper)' AND NOT shared.rolcanlogin
-        AND EXISTS (SELECT FROM pg_roles AS own WHERE own.rolname = ANY (?::name[]) AND pg_has_role(shared.oid, own.oid, 'USAGE'))
+        AND EXISTS (SELECT FROM pg_roles AS own WHERE own.rolname = ANY (?::name[]) AND pg_has_role(shared.oid, own.oid, 'USAGE')
+                    AND own.oid IN (SELECT refobjid FROM pg_shdepend JOIN pg_database ON pg_database.oid = dbid WHERE datname = current_database()))
         AND has_database_privilege(login.oid, other.oid, 'CONNECT') AND %s
       HAVING count(*) > 0
       """

@@ -263,11 +263,17 @@ public final class InstallCommand extends Subcommand {
     Deployment deployment =
         context.hasConnect() && !printSql ? new Deployment(context, options, target) : null;
     boolean creates = deployment != null && deployment.createsConnector();
+    // A polled outbox shows its login only while a relay runs.
+    boolean grantsOnPolled =
+        options.relay == null
+            && target.relay() == Relay.POLLING
+            && !(writers.isEmpty() && inserters.isEmpty());
     boolean hasLogin = target.current().hadSlot() || Readers.hasPoller(context.database());
     Login login = new Login(plan, options, target.relay(), roles, !printSql);
     if (deployment != null) {
       deployment.planLogin(login);
-    } else if (!hasLogin || options.databaseSettings().containsKey("database.user")) {
+    } else if (!(hasLogin || grantsOnPolled)
+        || options.databaseSettings().containsKey("database.user")) {
       login.plan(null, null);
     } else if (login.isPasswordGiven()) {
       login.plan(login.existingRole(), null);

@@ -421,4 +421,14 @@ class InstallDatabaseIT {
         .withoutConnect()
         .run(Stream.concat(Stream.of(arguments), Stream.of("--yes")).toArray(String[]::new));
   }
+
+  @Test
+  void should_create_no_further_login_when_it_only_grants_on_a_polled_outbox() throws Exception {
+    String user = shop.postgres().user();
+    shop.ctl().run("install", "--yes", "--relay=polling", "--db-user=granted_relay").exits(0);
+
+    assertThat(shop.ctl().run("install", "--yes", "--inserter", user).exits(0).out())
+        .contains("to insert events")
+        .doesNotContain("login role");
+  }
 }
