@@ -91,7 +91,7 @@ class SchemaDumpIT {
         database
             .texts(
                 "SELECT pg_get_functiondef(oid) FROM pg_proc WHERE proname ~ '^outbox_(write|append|emit)$'"
-                    + " ORDER BY proname DESC, pronargdefaults")
+                    + " ORDER BY proname DESC, prosecdef DESC, pronargdefaults, oidvectortypes(proargtypes) COLLATE \"C\"")
             .stream()
             .map(function -> function.strip().replaceAll("(?m) +$", "") + ";\n")
             .filter(function -> !parts.contains(function))

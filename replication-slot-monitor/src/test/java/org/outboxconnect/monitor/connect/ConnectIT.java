@@ -166,7 +166,9 @@ class ConnectIT {
   @Test
   void should_not_trust_a_worker_that_left_the_group_although_connect_does() {
     ConnectorProbe probe = probe();
-    assertThat(read(probe).tasks()).extracting(Task::state).containsExactly("RUNNING");
+    await(
+        "a running task",
+        () -> read(probe).tasks().stream().map(Task::state).toList().equals(List.of("RUNNING")));
     ConnectWorker owner = cluster.ownerOfTask("outbox");
 
     owner.kill();

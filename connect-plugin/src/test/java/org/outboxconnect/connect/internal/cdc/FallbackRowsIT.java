@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
@@ -118,6 +119,7 @@ class FallbackRowsIT {
 
   @Test
   void should_publish_each_row_through_the_shard_of_its_aggregate() throws Exception {
+    Assumptions.assumeTrue(database.server().major() >= 15, "shards need row filters");
     database.run("SELECT outbox_create('public', 'outbox', shards => 2)");
     database.write("outbox_write", 1, 7); // one for each aggregate
     database.install("SET outbox.shards = 2");

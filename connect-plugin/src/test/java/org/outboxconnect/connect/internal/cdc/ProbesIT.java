@@ -60,7 +60,7 @@ class ProbesIT {
 
   @Test
   void should_deliver_no_probe_and_raise_no_alarm_after_rollbacks_on_shards() throws Exception {
-    database = new CdcDatabase();
+    database = new CdcDatabase(18);
     database.run("SELECT outbox_create_partitioned('public', 'second', 1, 's', 's', 2)");
     database.install(ADD_SECOND);
     try (DrivenCdcTask first = shard(0);

@@ -86,7 +86,7 @@ class TaskFailuresIT {
 
   @Test
   void should_stream_with_the_credentials_as_given() throws Exception {
-    String user = "odd & rélay";
+    String user = "odd & rélay " + CdcDatabase.reader;
     String password = " a'b\"c&d=%20+\\n $1 ä€ ";
     try (CdcDatabase database = new CdcDatabase()) {
       database.run(
@@ -124,7 +124,9 @@ class TaskFailuresIT {
   @Test
   void should_fail_when_the_role_loses_replication_while_it_runs() throws Exception {
     try (CdcDatabase database = new CdcDatabase()) {
-      database.run("CREATE ROLE demoted LOGIN REPLICATION PASSWORD 'secret' IN ROLE outbox_relay");
+      database.run(
+          "DROP ROLE IF EXISTS demoted",
+          "CREATE ROLE demoted LOGIN REPLICATION PASSWORD 'secret' IN ROLE outbox_relay");
       try (DrivenCdcTask task = new DrivenCdcTask(database.settings("database.user", "demoted"))) {
         task.await(0);
         database.run("ALTER ROLE demoted NOREPLICATION");
