@@ -686,7 +686,7 @@
                 <includedScopes>compile,runtime</includedScopes>
                 <failOnMissing>true</failOnMissing>
                 <fileTemplate>${outbox.root}/stores/archives/src/main/third-party.ftl</fileTemplate>
-                <excludedGroups>org\.outboxconnect|org\.apache\.kafka|com\.github\.luben|at\.yawk\.lz4|org\.xerial\.snappy|com\.fasterxml\.jackson\.core</excludedGroups>
+                <excludedGroups>org\.slf4j|org\.outboxconnect|org\.apache\.kafka|com\.github\.luben|at\.yawk\.lz4|org\.xerial\.snappy|com\.fasterxml\.jackson\.core</excludedGroups>
               </configuration>
             </execution>
           </executions>
