@@ -39,6 +39,7 @@ import org.outboxconnect.operations.internal.server.Database;
 final class Proof {
 
   private static final String TYPE = TopicNaming.TEST_TYPE;
+  private static final Duration FAILURE_GRACE = Duration.ofSeconds(4);
 
   /** An acknowledged heartbeat shows delivery without waiting for the worker's offset flush. */
   private static final String SLOTS_PASSED =
@@ -243,14 +244,26 @@ final class Proof {
   }
 
   private void await(String problem, Callable<Boolean> condition) throws Exception {
-    if (!control.await(() -> connectors.stream().allMatch(this::isRunning) && condition.call())) {
+    if (!control.await(() -> allRun() && condition.call())) {
       throw CommandException.refused(
           problem + " within " + Times.format(control.timeout()),
           "run `outboxctl doctor`; if the workers may not create topics, create the missing one, because it holds up all events");
     }
   }
 
-  private boolean isRunning(Rendered connector) {
+  private boolean allRun() throws Exception {
+    for (Rendered connector : connectors) {
+      if (!isRunning(connector)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean isRunning(Rendered connector) throws Exception {
+    // After a change, the previous task can still fail, for example with the previous password.
+    new Control(context, FAILURE_GRACE)
+        .await(() -> !control.status(connector.name()).state().equals("FAILED"));
     Connector status = control.status(connector.name());
     if (status.state().matches("FAILED|STOPPED|PAUSED")) {
       throw Control.notRunning(status);
