@@ -110,12 +110,6 @@ final class Payloads {
         json = candidate.toJson(payload);
       } catch (InvalidEventException e) {
         throw e;
-      } catch (NoClassDefFoundError e) { // its message names a class, and has no content
-        throw refused(
-            payload,
-            "cannot be serialized without " + e.getMessage(),
-            "add the library; under Spring Boot, spring-boot-starter-json",
-            e);
       } catch (Exception | StackOverflowError e) {
         SerializationFailure failure = SerializationFailure.of(e);
         if (failure.unsupportedType() == null) {

@@ -3,6 +3,7 @@ package org.outboxconnect.spring.internal;
 import java.io.IOException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.PayloadSerializer;
 import org.outboxconnect.client.internal.json.Jackson2;
 import org.outboxconnect.client.internal.json.Jackson3;
@@ -41,7 +42,9 @@ public final class JsonCodec {
     String missing = "Events need Jackson. [Hint: add spring-boot-starter-json]";
     return new JsonCodec(
         payload -> {
-          throw new NoClassDefFoundError("Jackson");
+          // The client hides a serializer's messages, but not its own, which names the library.
+          OutboxEvent.builder().payload(payload);
+          throw new IllegalStateException(missing);
         },
         (json, type) -> {
           throw new IllegalStateException(missing);
