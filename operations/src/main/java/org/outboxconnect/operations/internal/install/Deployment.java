@@ -295,8 +295,7 @@ final class Deployment {
           .connect()
           .call("POST", ConnectorModel.path(connector.name()) + "/restart?includeTasks=true", null);
     }
-    // Connect reports an earlier failure until the new task has started.
-    Control control = new Control(context, Duration.ofSeconds(30));
-    control.await(() -> !control.status(connector.name()).state().equals("FAILED"));
+    Duration patience = Duration.ofSeconds(30);
+    new Control(context, patience).statusAfterRestart(connector.name(), patience);
   }
 }

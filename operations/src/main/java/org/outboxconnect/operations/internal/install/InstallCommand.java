@@ -249,30 +249,16 @@ public final class InstallCommand extends Subcommand {
       setup.planGapNote();
       return false;
     }
-    writers.forEach(
-        role ->
-            plan.sql(
-                "Allow %s to write events".formatted(role),
-                List.of("GRANT %s TO %s;".formatted(roles.name("writer"), Sql.identifier(role)))));
-    inserters.forEach(
-        role ->
-            plan.sql(
-                "Allow %s to insert events".formatted(role),
-                List.of(
-                    "GRANT %s TO %s;".formatted(roles.name("inserter"), Sql.identifier(role)))));
+    planGrants(plan, writers, "write", roles.name("writer"));
+    planGrants(plan, inserters, "insert", roles.name("inserter"));
     Deployment deployment =
         context.hasConnect() && !printSql ? new Deployment(context, options, target) : null;
     boolean creates = deployment != null && deployment.createsConnector();
-    // A polled outbox shows its login only while a relay runs.
-    boolean grantsOnPolled =
-        options.relay == null
-            && target.relay() == Relay.POLLING
-            && !(writers.isEmpty() && inserters.isEmpty());
     boolean hasLogin = target.current().hadSlot() || Readers.hasPoller(context.database());
     Login login = new Login(plan, options, target.relay(), roles, !printSql);
     if (deployment != null) {
       deployment.planLogin(login);
-    } else if (!(hasLogin || grantsOnPolled)
+    } else if (!(hasLogin || login.exists())
         || options.databaseSettings().containsKey("database.user")) {
       login.plan(null, null);
     } else if (login.isPasswordGiven()) {
@@ -305,6 +291,14 @@ public final class InstallCommand extends Subcommand {
                   : ""));
     }
     return true;
+  }
+
+  private static void planGrants(Plan plan, List<String> grantees, String verb, String role) {
+    for (String grantee : grantees) {
+      plan.sql(
+          "Allow %s to %s events".formatted(grantee, verb),
+          List.of("GRANT %s TO %s;".formatted(role, Sql.identifier(grantee))));
+    }
   }
 
   private void requireAdmin(Context context, Roles roles, String purpose) throws SQLException {

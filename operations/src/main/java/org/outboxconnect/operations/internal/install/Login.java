@@ -72,17 +72,25 @@ final class Login {
 
   /** The only login role that {@code install} has created for this relay. */
   String existingRole() throws SQLException {
-    List<String> found =
-        database.query(
-            "SELECT rolname FROM pg_roles WHERE shobj_description(oid, 'pg_authid') IN (?, ?) AND pg_has_role(oid, to_regrole(?), 'USAGE')",
-            row -> row.getString(1),
-            comment(true),
-            comment(false),
-            roles.name(purpose()));
+    List<String> found = existingRoles();
     if (found.size() != 1) {
       throw unknownRole();
     }
     return found.get(0);
+  }
+
+  /** Whether an earlier installation has created one for this relay. */
+  boolean exists() throws SQLException {
+    return !existingRoles().isEmpty();
+  }
+
+  private List<String> existingRoles() throws SQLException {
+    return database.query(
+        "SELECT rolname FROM pg_roles WHERE shobj_description(oid, 'pg_authid') IN (?, ?) AND pg_has_role(oid, to_regrole(?), 'USAGE')",
+        row -> row.getString(1),
+        comment(true),
+        comment(false),
+        roles.name(purpose()));
   }
 
   static CommandException unknownRole() {

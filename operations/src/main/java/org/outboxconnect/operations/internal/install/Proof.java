@@ -262,9 +262,7 @@ final class Proof {
 
   private boolean isRunning(Rendered connector) throws Exception {
     // After a change, the previous task can still fail, for example with the previous password.
-    new Control(context, FAILURE_GRACE)
-        .await(() -> !control.status(connector.name()).state().equals("FAILED"));
-    Connector status = control.status(connector.name());
+    Connector status = control.statusAfterRestart(connector.name(), FAILURE_GRACE);
     if (status.state().matches("FAILED|STOPPED|PAUSED")) {
       throw Control.notRunning(status);
     }

@@ -41,6 +41,18 @@ public record Control(Context context, Duration timeout) {
         context.connect().send("GET", ConnectorModel.path(name) + "/status", null).body());
   }
 
+  /**
+   * The same, after waiting for a failure to end: Connect reports it until a new task has started.
+   */
+  public Connector statusAfterRestart(String name, Duration patience) throws Exception {
+    Connector status = status(name);
+    if (!status.state().equals("FAILED")) {
+      return status;
+    }
+    new Control(context, patience).await(() -> !status(name).state().equals("FAILED"));
+    return status(name);
+  }
+
   /** Stops a connector and waits until its tasks have ended. */
   public void stop(String name) throws Exception {
     context.connect().call("PUT", ConnectorModel.path(name) + "/stop", null);

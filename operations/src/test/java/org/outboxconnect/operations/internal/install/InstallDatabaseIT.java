@@ -423,12 +423,14 @@ class InstallDatabaseIT {
   }
 
   @Test
-  void should_create_no_further_login_when_it_only_grants_on_a_polled_outbox() throws Exception {
+  void should_create_no_further_login_for_a_polled_outbox_whose_relay_is_stopped()
+      throws Exception {
     String user = shop.postgres().user();
     shop.ctl().run("install", "--yes", "--relay=polling", "--db-user=granted_relay").exits(0);
 
     assertThat(shop.ctl().run("install", "--yes", "--inserter", user).exits(0).out())
         .contains("to insert events")
         .doesNotContain("login role");
+    assertThat(shop.ctl().run("install", "--yes").exits(0).out()).doesNotContain("login role");
   }
 }
