@@ -58,6 +58,29 @@ class OtherLanguagesIT {
     // Its event is too large, so the order rolls back too.
     run("! TRACEPARENT=$(printf %70000s) node place-order.js refused 1 2>/dev/null");
 
+    Files.writeString(
+        folder.resolve("rollback.js"),
+        """
+        import pg from "pg";
+        const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
+        const write = "SELECT outbox_write('rollback', $1, 'Placed', '{}')";
+        const client = await pool.connect();
+        await client.query("BEGIN");
+        await client.query(write, ["client"]);
+        await pool.query(write, ["pool"]);
+        await client.query("ROLLBACK");
+        await client.query(write, ["last"]);
+        client.release();
+        await pool.end();
+        """);
+    run("node rollback.js");
+
+    try (TopicReader reader = ROAD.reader("rollback.events")) {
+      assertThat(reader.await(2))
+          .as("only the transaction's own connection rolls back")
+          .extracting(TopicReader::key)
+          .containsExactlyInAnyOrder("pool", "last");
+    }
     assertShippedOnce("node ship-orders.js", "pg", "prisma");
     assertThat(ROAD.texts("SELECT id FROM orders")).doesNotContain("refused");
   }
