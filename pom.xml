@@ -161,6 +161,8 @@
     <test.forks>2</test.forks>
     <!-- Tests that crash PostgreSQL turn it on for their server. -->
     <test.fsync>off</test.fsync>
+    <!-- What a test prints goes to target/*-reports/<class>-output.txt. Failures still reach the console. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- Failsafe 3.6 no longer reads skipTests. -->
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>

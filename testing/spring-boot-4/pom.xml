@@ -22,6 +22,7 @@
     <!-- Only tier "ci" runs the tests on Spring Boot 4, so other builds do not even compile them. -->
     <maven.test.skip>true</maven.test.skip>
     <test.excludedGroups>soak</test.excludedGroups>
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>
   </properties>
