@@ -19,6 +19,8 @@
 -- Roles belong to the whole server, so all installations share these. With setting outbox.role_suffix = 'shop', a
 -- new installation gets its own: outbox_owner_shop, outbox_writer_shop and so on. Later runs find the suffix.
 --
+-- It also repairs an installation whose objects have different owners, as after this script of an earlier release.
+--
 -- It revokes all privileges of PUBLIC on these objects, and warns about other grantees.
 --
 -- The previous owner becomes a member of outbox_owner, so that it can run later migrations. A service that
@@ -35,6 +37,7 @@ DECLARE
   owner regrole;
   new_roles text[];
   is_registered boolean;
+  was_shared boolean;
   role_comments CONSTANT text[] := ARRAY[
     'Owns the outbox tables and their functions; no login.',
     'May call the outbox write functions. No INSERT, hence no COPY.',
@@ -85,6 +88,12 @@ BEGIN
     END IF;
     EXIT WHEN is_registered;
   END LOOP;
+  -- This script of an earlier release knows only the shared roles, and leaves newer tables with the installation's own.
+  IF is_registered AND suffix = '' THEN
+    suffix := coalesce((
+      SELECT parts[1] FROM pg_class, regexp_match(pg_get_userbyid(relowner), '^outbox_owner(_[a-z0-9_]+)$') AS parts
+      WHERE relnamespace = outbox_schema AND relname = 'outbox_reads' AND to_regrole('outbox_relay' || parts[1]) IS NOT NULL), '');
+  END IF;
   IF is_registered AND suffix <> wanted_suffix OR wanted_suffix !~ '^_[a-z0-9_]{1,44}$' THEN
     RAISE EXCEPTION USING
       ERRCODE = 'invalid_parameter_value',
@@ -109,11 +118,13 @@ BEGIN
   END LOOP;
 
   owner := new_roles[1]::regrole;
+  was_shared := former_owner <> owner AND former_owner::text = 'outbox_owner';
 
   -- Where the migrations ran: the functions of other tables need what is there.
   SELECT array_agg(pronamespace::regnamespace) INTO homes
   FROM pg_proc
-  WHERE proname = 'outbox_uuidv7' AND pronargs = 0 AND proowner IN (former_owner, owner);
+  WHERE proname = 'outbox_uuidv7' AND pronargs = 0
+    AND (proowner = owner OR proowner = former_owner AND (NOT was_shared OR pronamespace = outbox_schema));
 
   FOREACH name IN ARRAY new_roles LOOP
     IF NOT has_schema_privilege(name, outbox_schema, 'USAGE') THEN
@@ -139,7 +150,7 @@ BEGIN
       EXECUTE format('GRANT CREATE ON SCHEMA %s TO %s', name, owner);
     END IF;
   END LOOP;
-  IF NOT (SELECT rolsuper FROM pg_roles WHERE oid = former_owner) AND former_owner <> owner THEN
+  IF NOT (SELECT rolsuper FROM pg_roles WHERE oid = former_owner) AND former_owner <> owner AND NOT was_shared THEN
     EXECUTE format('GRANT %s TO %s', owner, former_owner);
   END IF;
 
@@ -163,19 +174,6 @@ BEGIN
       END;
     END LOOP;
     PERFORM set_config('lock_timeout', callers_timeout, true);
-    FOR name IN
-      SELECT oid::regclass FROM pg_class
-      WHERE relowner = former_owner
-        AND (oid IN (outbox, parked)
-             OR oid IN (SELECT inhrelid FROM pg_inherits WHERE inhparent = outbox)
-             OR relnamespace = ANY (homes) AND relname IN (
-               'outbox_quarantine_resolved', 'outbox_gap_starts',
-               'outbox_marks', 'outbox_partition_ends', 'outbox_registry', 'outbox_shards', 'outbox_slots', 'outbox_fallback',
-               'outbox_heartbeat', 'outbox_status', 'outbox_adoptions', 'outbox_adoption_queue', 'outbox_replays',
-               'outbox_replay_queue', 'outbox_unmarked', 'outbox_reads', 'outbox_adoption_rows', 'outbox_adoption_held'))
-    LOOP
-      EXECUTE format('ALTER TABLE %s OWNER TO %s', name, owner);
-    END LOOP;
   END IF;
   -- Before V5 there is no such list, and only the prefix identifies the routines of the migrations.
   FOR name IN
@@ -183,6 +181,17 @@ BEGIN
     WHERE pronamespace = ANY (homes) AND proname = 'outbox_object_names' AND proowner IN (former_owner, owner)
   LOOP
     EXECUTE format('SELECT $1 || %s', name) INTO shared_names USING shared_names;
+  END LOOP;
+  -- The list has the names of routines too, and a table with such a name is the user's.
+  FOR name IN
+    SELECT oid::regclass FROM pg_class
+    WHERE relowner <> owner AND (
+      relowner = former_owner AND (oid IN (outbox, parked) OR oid IN (SELECT inhrelid FROM pg_inherits WHERE inhparent = outbox))
+      OR relnamespace = ANY (homes) AND relkind IN ('r', 'v')
+        AND coalesce(relname = ANY (shared_names), relowner = former_owner AND relname IN ('outbox_marks', 'outbox_partition_ends'))
+        AND NOT EXISTS (SELECT FROM pg_proc WHERE pronamespace = relnamespace AND proname = relname))
+  LOOP
+    EXECUTE format('ALTER TABLE %s OWNER TO %s', name, owner);
   END LOOP;
   FOR name, is_write_function IN
     SELECT oid::regprocedure, is_of_table
@@ -247,18 +256,27 @@ BEGIN
     EXECUTE name;
   END LOOP;
 
-  -- PUBLIC gains privileges from default privileges, and from pg_restore --no-acl.
+  -- PUBLIC gains privileges from default privileges, and from pg_restore --no-acl. Those of the shared roles would let
+  -- the services of another installation use this one.
   FOR name IN
     SELECT pronamespace::regnamespace FROM pg_proc
     WHERE pronamespace = ANY (homes) AND proname = 'outbox_report_grants' AND proowner = owner
   LOOP
     FOR command IN EXECUTE format(
-      $$SELECT concat_ws(' ', 'REVOKE ALL ON', kind, name, 'FROM PUBLIC') FROM %s.outbox_grants($1) WHERE grantee = 0$$, name) USING outbox
+      $$SELECT concat_ws(' ', 'REVOKE ALL ON', kind, name, 'FROM', CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END)
+        FROM %s.outbox_grants($1)
+        WHERE grantee = 0 OR $2 AND grantee::regrole::text ~ '^outbox_(writer|inserter|relay|poller|monitor|housekeeper)$'$$, name)
+      USING outbox, was_shared
     LOOP
       EXECUTE command;
     END LOOP;
     EXECUTE format('SELECT %s.outbox_report_grants($1)', name) USING outbox;
   END LOOP;
+
+  IF was_shared AND pg_has_role(owner, former_owner, 'MEMBER') THEN
+    EXECUTE format('REVOKE outbox_owner FROM %s', owner);
+    EXECUTE format('REVOKE CREATE ON SCHEMA %s FROM outbox_owner', outbox_schema);
+  END IF;
 
   PERFORM set_config('search_path', callers_path, true);
 END

@@ -872,22 +872,28 @@ COMMENT ON ROUTINE outbox_adoption_trial(outbox_adoptions,boolean,interval,times
 CREATE OR REPLACE FUNCTION public.outbox_adoption_trial_rows(adoption outbox_adoptions, with_history boolean)
  RETURNS SETOF text[]
  LANGUAGE plpgsql
- STABLE
  SET search_path TO 'pg_catalog', 'pg_temp'
  SET row_security TO 'off'
 AS $function$
 DECLARE
   source CONSTANT regclass := adoption.source_table;
+  unsent CONSTANT text := public.outbox_template_unsent(adoption);
   existing record;
   is_waiting boolean;
 BEGIN
-  -- A row of the table satisfies its constraints, so it is deleted and inserted again.
+  -- A row of the table satisfies its constraints, so it is deleted and inserted again. Even a delete that is rolled back
+  -- overwrites cmin, which orders the waiting rows. It therefore takes the last of them, and runs as a later command.
   FOREACH is_waiting IN ARRAY '{true, false}'::boolean[] LOOP
-    EXECUTE format('SELECT new.tableoid, new.ctid, ROW(new.*)::text AS content FROM %s AS new WHERE %s LIMIT 1', source,
-      CASE WHEN is_waiting THEN public.outbox_template_unsent(adoption)
-           ELSE format('%L AND new.ctid >= ''(%s,0)'' ORDER BY new.ctid DESC', with_history,
+    EXECUTE format('SELECT new.tableoid, new.ctid, new.cmin::text::bigint AS command, ROW(new.*)::text AS content FROM %s AS new WHERE %s LIMIT 1', source,
+      CASE WHEN is_waiting THEN format(
+             '(new.tableoid, new.ctid) = (SELECT new.tableoid, new.ctid FROM %s AS new WHERE %s ORDER BY row_number() OVER (ORDER BY %s) DESC LIMIT 1)',
+             source, unsent, public.outbox_template_backlog_order(adoption))
+           ELSE format('%L AND (%s) IS NOT TRUE AND new.ctid >= ''(%s,0)'' ORDER BY new.ctid DESC', with_history, unsent,
                        greatest(pg_relation_size(source) / current_setting('block_size')::integer - 10, 0)) END)
     INTO existing;
+    FOR command IN 0 .. CASE WHEN is_waiting THEN coalesce(existing.command, 0) ELSE 0 END LOOP
+      DELETE FROM public.outbox_adoption_queue WHERE false;
+    END LOOP;
     RETURN QUERY
     SELECT ARRAY[
       format('DELETE FROM %1$s WHERE (tableoid, ctid) IN (SELECT tableoid, ctid FROM %1$s WHERE tableoid = %2$s AND ctid = %3$L FOR UPDATE SKIP LOCKED)',
@@ -968,6 +974,40 @@ AS $function$
 $function$;
 ALTER ROUTINE outbox_adoption_waiting_index(outbox_adoptions) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_adoption_waiting_index(outbox_adoptions) IS 'Private: a unique index that limits the number of waiting rows, although forwarded rows stay waiting.';
+
+CREATE OR REPLACE FUNCTION public.outbox_adoption_warn_order(adoption outbox_adoptions)
+ RETURNS void
+ LANGUAGE plpgsql
+ STABLE
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET row_security TO 'off'
+AS $function$
+DECLARE
+  columns CONSTANT text := public.outbox_template_order(adoption);
+  aggregates bigint;
+BEGIN
+  -- A committed update changes xmin, so that alone proves nothing. One that was rolled back overwrites cmin, and sets xmax.
+  EXECUTE format(
+    $sql$SELECT count(DISTINCT aggregate) FROM (
+      SELECT aggregate FROM (
+        SELECT concat_ws(' ', %s, %s) AS aggregate, dense_rank() OVER (ORDER BY %s) AS tie, new.xmin::text AS inserter,
+               new.xmax::text <> '0' AS is_touched, new.cmin::text::bigint AS command, new.ctid AS address
+        FROM %s AS new WHERE %s) AS waiting
+      GROUP BY aggregate, tie
+      HAVING min(inserter) <> max(inserter)
+          OR bool_or(is_touched) AND array_agg(address ORDER BY command, address) <> array_agg(address ORDER BY address)) AS unordered$sql$,
+    coalesce(quote_ident(adoption.columns ->> 'aggregate_type'), 'NULL'), coalesce(quote_ident(adoption.columns ->> 'aggregate_id'), 'NULL'),
+    coalesce(columns, 'new.xmin::text'), adoption.source_table, public.outbox_template_unsent(adoption))
+  INTO aggregates;
+  IF aggregates > 0 THEN
+    RAISE WARNING 'The order of the waiting rows of % is unknown for % of its aggregates: rows have the same %, and the table does not prove which was inserted first.',
+      adoption.source_table, aggregates, coalesce(columns, 'transaction')
+      USING HINT = 'If a column shows the order, name it with order_by. Otherwise let the previous relay deliver these rows first.';
+  END IF;
+END
+$function$;
+ALTER ROUTINE outbox_adoption_warn_order(outbox_adoptions) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_adoption_warn_order(outbox_adoptions) IS 'Private: warns if neither the columns nor the storage of a table order the waiting rows of an aggregate.';
 
 CREATE OR REPLACE FUNCTION public.outbox_check_adoptions()
  RETURNS TABLE(source_table regclass, rule text, problem text, hint text)
@@ -2020,7 +2060,6 @@ AS $function$
       public.outbox_adoption_tables(adoption.source_table),
       (SELECT string_agg(format('(change.column_texts ->> %1$L)::%2$s AS %1$I', attname, format_type(atttypid, atttypmod)), ', ')
        FROM pg_attribute WHERE attrelid = adoption.source_table AND attnum > 0 AND NOT attisdropped))
-    -- Rows of one transaction often share a timestamp. cmin numbers the statements of a transaction.
     ELSE format(
       '(SELECT * FROM %s AS new WHERE %s AND NOT EXISTS (
           SELECT FROM %s AS queued WHERE queued.adoption_id = %L
@@ -2028,11 +2067,26 @@ AS $function$
         ORDER BY %s) AS new',
       adoption.source_table, public.outbox_template_unsent(adoption),
       $name$public.outbox_adoption_queue$name$, adoption.id, adoption.columns ->> 'id',
-      concat_ws(', ', public.outbox_template_order(adoption),
-        CASE WHEN adoption.columns ->> 'created_at' IS NULL THEN 'age(new.xmin) DESC' END, 'new.cmin::text::bigint, new.ctid')) END
+      public.outbox_template_backlog_order(adoption)) END
 $function$;
 ALTER ROUTINE outbox_template_backlog(outbox_adoptions) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_template_backlog(outbox_adoptions) IS 'Private: part of outbox_adopt.';
+
+CREATE OR REPLACE FUNCTION public.outbox_template_backlog_order(adoption outbox_adoptions)
+ RETURNS text
+ LANGUAGE sql
+ STABLE
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+  -- xmin orders transactions, and cmin the statements of one. Rows with the same time to the microsecond are from one
+  -- transaction, whose savepoints have other values of xmin.
+  SELECT concat_ws(', ', public.outbox_template_order(adoption),
+    CASE WHEN adoption.columns ->> 'created_at' IS NULL THEN 'age(new.xmin) DESC'
+         ELSE format($sql$CASE WHEN new.%I::text !~ '[.][0-9]{4}' THEN age(new.xmin) END DESC$sql$, adoption.columns ->> 'created_at') END,
+    'new.cmin::text::bigint, new.ctid')
+$function$;
+ALTER ROUTINE outbox_template_backlog_order(outbox_adoptions) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_template_backlog_order(outbox_adoptions) IS 'Private: the complete sort order of the waiting rows of a table.';
 
 CREATE OR REPLACE FUNCTION public.outbox_template_fingerprint(adoption outbox_adoptions)
  RETURNS text
@@ -2245,11 +2299,15 @@ CREATE OR REPLACE FUNCTION public.outbox_template_order(adoption outbox_adoption
  STABLE
  SET search_path TO 'pg_catalog', 'pg_temp'
 AS $function$
+  -- A number that the application assigns may be random, so it counts only in a table without a time.
   SELECT nullif(concat_ws(', ', adoption.order_by,
-    CASE WHEN NOT is_number OR pg_get_serial_sequence(adoption.source_table::text, id) IS NULL THEN quote_ident(adoption.columns ->> 'created_at') END,
-    CASE WHEN is_number THEN quote_ident(id) END), '')
-  FROM (SELECT adoption.columns ->> 'id') AS key (id),
-  LATERAL (SELECT public.outbox_column_type(adoption.source_table, id) = ANY ('{int4, int8, numeric}'::regtype[])) AS type (is_number)
+    CASE WHEN NOT is_number OR pg_get_serial_sequence(adoption.source_table::text, id) IS NULL THEN quote_ident(created_at) END,
+    CASE WHEN is_number AND (is_counter OR created_at IS NULL) THEN quote_ident(id) END), '')
+  FROM (SELECT adoption.columns ->> 'id', adoption.columns ->> 'created_at') AS key (id, created_at),
+  LATERAL (SELECT public.outbox_column_type(adoption.source_table, id) = ANY ('{int4, int8, numeric}'::regtype[]), EXISTS (
+    SELECT FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
+    WHERE attrelid = adoption.source_table AND attname = id AND (attidentity <> '' OR pg_get_expr(adbin, adrelid) ~ 'nextval\(')
+  ) OR pg_get_serial_sequence(adoption.source_table::text, id) IS NOT NULL) AS type (is_number, is_counter)
 $function$;
 ALTER ROUTINE outbox_template_order(outbox_adoptions) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_template_order(outbox_adoptions) IS 'Private: the columns that order the waiting rows of a table. NULL if there are none.';
@@ -2321,6 +2379,9 @@ BEGIN
   EXCEPTION WHEN SQLSTATE 'OB001' THEN
     rows := public.outbox_count_unsent(adoption);
   END;
+  IF sent > 1 THEN
+    PERFORM public.outbox_adoption_warn_order(adoption);
+  END IF;
   IF NOT public.outbox_is_forwarded(source) THEN
     adoption := public.outbox_adoption_trial(adoption, sample_rows > 0, max_pause, clock_timestamp() + timeout);
     -- Without marking, other rules apply.

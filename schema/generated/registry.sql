@@ -35,6 +35,61 @@ COMMENT ON COLUMN outbox_registry.binary_payloads IS 'A relay, or outbox_allow_b
 COMMENT ON COLUMN outbox_registry.text_only_relays IS 'The relays that have declared that they cannot carry them: slot names, and "polling relay". Only current relays count.';
 GRANT SELECT ON outbox_registry TO outbox_housekeeper, outbox_monitor, outbox_poller, outbox_relay;
 
+CREATE OR REPLACE FUNCTION public.outbox_align_owners()
+ RETURNS regrole
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+DECLARE
+  shared CONSTANT regrole := to_regrole('outbox_owner');
+  blocker CONSTANT text := $name$public.outbox_emit()$name$;
+  home oid;
+  owner regrole;
+  stray record;
+BEGIN
+  SELECT pronamespace, proowner INTO STRICT home, owner FROM pg_proc WHERE oid = $name$public.outbox_object_names()$name$::regprocedure;
+  IF NOT pg_has_role(owner, 'USAGE') THEN
+    RETURN NULL;
+  END IF;
+  -- The list has the names of routines too, and a table with such a name is the user's.
+  FOR stray IN
+    SELECT oid::regclass AS name, relowner::regrole AS owner FROM pg_class
+    WHERE relnamespace = home AND relkind IN ('r', 'v') AND relowner <> owner AND relname = ANY (public.outbox_object_names())
+      AND NOT EXISTS (SELECT FROM pg_proc WHERE pronamespace = home AND proname = relname)
+  LOOP
+    IF owner = shared AND stray.owner::text ~ '^outbox_owner_[a-z0-9_]+$' THEN
+      RETURN stray.owner;
+    ELSIF pg_has_role(stray.owner, 'USAGE') THEN
+      EXECUTE format('ALTER TABLE %s OWNER TO %s', stray.name, owner);
+    END IF;
+  END LOOP;
+
+  -- The first release's admin/1_roles.sql calls none of our functions, and would leave most tables with their previous
+  -- owner. It grants everything named outbox_emit as a function, so a procedure with that name makes it fail.
+  SELECT relowner INTO owner FROM pg_class WHERE oid = to_regclass($name$public.outbox$name$) AND pg_has_role(relowner, 'USAGE');
+  IF NOT FOUND THEN
+    RETURN NULL;
+  ELSIF owner = shared THEN
+    IF to_regprocedure(blocker) IS NOT NULL THEN
+      EXECUTE 'DROP PROCEDURE ' || blocker;
+    END IF;
+    RETURN NULL;
+  ELSIF to_regprocedure(blocker) IS NULL THEN
+    -- outbox_regenerate tolerates a routine with the second line. At the start, that line would mark a write function.
+    EXECUTE format('CREATE PROCEDURE %s LANGUAGE sql AS %L', blocker,
+                   E'-- Does nothing.\n-- Made by outbox_create; a change is lost when it is called again.');
+    EXECUTE format('REVOKE ALL ON PROCEDURE %s FROM PUBLIC', blocker);
+    EXECUTE format('COMMENT ON PROCEDURE %s IS %L', blocker, 'Private: stops an outdated admin/1_roles.sql. Run the current one.');
+  END IF;
+  IF (SELECT proowner <> owner FROM pg_proc WHERE oid = blocker::regprocedure) THEN
+    EXECUTE format('ALTER PROCEDURE %s OWNER TO %s', blocker, owner);
+  END IF;
+  RETURN NULL;
+END
+$function$;
+ALTER ROUTINE outbox_align_owners() OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_align_owners() IS 'Private: gives the tables of the migrations to the owner of their functions. If they belong to an installation with its own roles, it returns that owner instead.';
+
 CREATE OR REPLACE FUNCTION public.outbox_alter_each(alter_one regprocedure)
  RETURNS void
  LANGUAGE plpgsql
@@ -347,19 +402,31 @@ CREATE OR REPLACE FUNCTION public.outbox_object_names()
  RETURNS name[]
  LANGUAGE sql
  STABLE
-AS $function$SELECT '{outbox_accepts_binary,outbox_adopt,outbox_adopt_must_be_called_outside_a_transaction_block,outbox_adoption_attempt,outbox_adoption_bypass,outbox_adoption_columns,outbox_adoption_condition,outbox_adoption_fault,outbox_adoption_findings,outbox_adoption_flags,outbox_adoption_forward,outbox_adoption_hand_back,outbox_adoption_has_marker,outbox_adoption_has_triggers,outbox_adoption_held,outbox_adoption_id_problem,outbox_adoption_is_schedule,outbox_adoption_mentions,outbox_adoption_named,outbox_adoption_of,outbox_adoption_order,outbox_adoption_order_columns,outbox_adoption_other_columns,outbox_adoption_problem,outbox_adoption_queue,outbox_adoption_rows,outbox_adoption_state_columns,outbox_adoption_step,outbox_adoption_tables,outbox_adoption_trial,outbox_adoption_trial_rows,outbox_adoption_unique_keys,outbox_adoption_unmarked,outbox_adoption_waiting_index,outbox_adoptions,outbox_age,outbox_allow_binary,outbox_allow_untyped,outbox_alter_each,outbox_await_slot,outbox_await_transactions,outbox_await_writers,outbox_baseline,outbox_beat,outbox_begin_repair,outbox_begin_retirement,outbox_cdc_check,outbox_cdc_confirm,outbox_cdc_confirm_reads,outbox_cdc_delivered,outbox_cdc_fallback,outbox_cdc_messages_until,outbox_cdc_probe,outbox_cdc_probe_lost,outbox_cdc_register,outbox_cdc_undecodable,outbox_cdc_watch,outbox_change_obstacle,outbox_change_shards,outbox_check_adoptions,outbox_check_arguments,outbox_check_names,outbox_cleanup,outbox_cleanup_adopted,outbox_clear_gap,outbox_clear_quarantine,outbox_cluster,outbox_column_type,outbox_confirmed,outbox_count_unsent,outbox_create,outbox_create_aliases,outbox_create_function,outbox_create_overload,outbox_create_partitioned,outbox_create_partitions,outbox_create_polling,outbox_create_replay_trigger,outbox_create_table,outbox_create_wrapper,outbox_describe_adoption,outbox_discard,outbox_discard_stale_marks,outbox_drain_queue,outbox_drop_partition,outbox_drop_partitions,outbox_end_adoption,outbox_end_repair,outbox_end_retirement,outbox_entry,outbox_event_id,outbox_expired_partitions,outbox_fallback,outbox_filter_obstacle,outbox_find_problem,outbox_flag_fallback,outbox_forget_slots,outbox_function_name,outbox_gap_starts,outbox_generate_functions,outbox_generate_writers,outbox_grants,outbox_heartbeat,outbox_highest_position,outbox_is_forwarded,outbox_is_outbox,outbox_is_owned,outbox_is_plain_name,outbox_is_published,outbox_is_replaying,outbox_is_replaying_day,outbox_last_position,outbox_list_adopted,outbox_map_adoption,outbox_map_columns,outbox_map_headers,outbox_mark_published,outbox_mark_rows,outbox_marker_obstacle,outbox_marks,outbox_marks_await_read,outbox_merge_headers,outbox_missed_rows,outbox_need_parked_table,outbox_note_gap,outbox_note_partition_ends,outbox_note_payloads,outbox_note_slot_skip,outbox_note_undecodable,outbox_note_unmarked,outbox_notify,outbox_notify_relay,outbox_object_names,outbox_parked_table,outbox_partition_ends,outbox_partition_kept_because,outbox_partition_open_because,outbox_partition_undelivered,outbox_partitions,outbox_pause_writers,outbox_plan_adoption,outbox_plan_backlog,outbox_polled_until,outbox_polling_register,outbox_properties,outbox_prove_slot,outbox_prune_flags,outbox_publication_entry,outbox_quarantine_resolved,outbox_queue_backlog,outbox_queue_held,outbox_queue_rows,outbox_read_integer,outbox_read_slot,outbox_read_status,outbox_read_string,outbox_read_until,outbox_reads,outbox_recovery_deadline,outbox_recovery_slots,outbox_refuse,outbox_refuse_adoption,outbox_refuse_null,outbox_refuse_trigger,outbox_regenerate,outbox_registry,outbox_relax_constraints,outbox_relay_obstacle,outbox_relay_problem,outbox_relay_report,outbox_release,outbox_replay_as_copies,outbox_replay_cancel,outbox_replay_check,outbox_replay_check_payloads,outbox_replay_events,outbox_replay_fits,outbox_replay_obstacle,outbox_replay_queue,outbox_replay_start,outbox_replay_step,outbox_replay_through_slot,outbox_replay_unmarked,outbox_replays,outbox_report_adoption,outbox_report_grants,outbox_require_sequence_ahead,outbox_resend,outbox_resend_rows,outbox_restore_event,outbox_restore_events,outbox_role,outbox_save_adoption,outbox_secure_objects,outbox_set_relay,outbox_shard_filter,outbox_shard_name,outbox_shard_obstacle,outbox_shards,outbox_slot_behind_because,outbox_slot_check,outbox_slot_gone,outbox_slot_made,outbox_slot_skip,outbox_slots,outbox_start_marks,outbox_status,outbox_take_slot,outbox_takeover_problem,outbox_template_append,outbox_template_backlog,outbox_template_call,outbox_template_emit,outbox_template_emit_refusal,outbox_template_events,outbox_template_fallback,outbox_template_fingerprint,outbox_template_forwarder,outbox_template_mapping,outbox_template_marker,outbox_template_order,outbox_template_relay,outbox_template_unsent,outbox_template_waiting,outbox_template_write,outbox_try_adoption,outbox_unadopted_tables,outbox_unmarked,outbox_uuidv7,outbox_wal_end}'::pg_catalog.name[]$function$;
+AS $function$SELECT '{outbox_accepts_binary,outbox_adopt,outbox_adopt_must_be_called_outside_a_transaction_block,outbox_adoption_attempt,outbox_adoption_bypass,outbox_adoption_columns,outbox_adoption_condition,outbox_adoption_fault,outbox_adoption_findings,outbox_adoption_flags,outbox_adoption_forward,outbox_adoption_hand_back,outbox_adoption_has_marker,outbox_adoption_has_triggers,outbox_adoption_held,outbox_adoption_id_problem,outbox_adoption_is_schedule,outbox_adoption_mentions,outbox_adoption_named,outbox_adoption_of,outbox_adoption_order,outbox_adoption_order_columns,outbox_adoption_other_columns,outbox_adoption_problem,outbox_adoption_queue,outbox_adoption_rows,outbox_adoption_state_columns,outbox_adoption_step,outbox_adoption_tables,outbox_adoption_trial,outbox_adoption_trial_rows,outbox_adoption_unique_keys,outbox_adoption_unmarked,outbox_adoption_waiting_index,outbox_adoption_warn_order,outbox_adoptions,outbox_age,outbox_align_owners,outbox_allow_binary,outbox_allow_untyped,outbox_alter_each,outbox_await_slot,outbox_await_transactions,outbox_await_writers,outbox_baseline,outbox_beat,outbox_begin_repair,outbox_begin_retirement,outbox_cdc_check,outbox_cdc_confirm,outbox_cdc_confirm_reads,outbox_cdc_delivered,outbox_cdc_fallback,outbox_cdc_messages_until,outbox_cdc_probe,outbox_cdc_probe_lost,outbox_cdc_register,outbox_cdc_undecodable,outbox_cdc_watch,outbox_change_obstacle,outbox_change_shards,outbox_check_adoptions,outbox_check_arguments,outbox_check_names,outbox_cleanup,outbox_cleanup_adopted,outbox_clear_gap,outbox_clear_quarantine,outbox_cluster,outbox_column_type,outbox_confirmed,outbox_count_unsent,outbox_create,outbox_create_aliases,outbox_create_function,outbox_create_overload,outbox_create_partitioned,outbox_create_partitions,outbox_create_polling,outbox_create_replay_trigger,outbox_create_table,outbox_create_wrapper,outbox_describe_adoption,outbox_discard,outbox_discard_stale_marks,outbox_drain_queue,outbox_drop_partition,outbox_drop_partitions,outbox_end_adoption,outbox_end_repair,outbox_end_retirement,outbox_entry,outbox_event_id,outbox_expired_partitions,outbox_fallback,outbox_filter_obstacle,outbox_find_problem,outbox_flag_fallback,outbox_forget_slots,outbox_function_name,outbox_gap_starts,outbox_generate_functions,outbox_generate_writers,outbox_grants,outbox_heartbeat,outbox_highest_position,outbox_is_forwarded,outbox_is_outbox,outbox_is_owned,outbox_is_plain_name,outbox_is_published,outbox_is_replaying,outbox_is_replaying_day,outbox_last_position,outbox_list_adopted,outbox_map_adoption,outbox_map_columns,outbox_map_headers,outbox_mark_published,outbox_mark_rows,outbox_marker_obstacle,outbox_marks,outbox_marks_await_read,outbox_merge_headers,outbox_missed_rows,outbox_need_parked_table,outbox_note_gap,outbox_note_partition_ends,outbox_note_payloads,outbox_note_slot_skip,outbox_note_undecodable,outbox_note_unmarked,outbox_notify,outbox_notify_relay,outbox_object_names,outbox_parked_table,outbox_partition_ends,outbox_partition_kept_because,outbox_partition_open_because,outbox_partition_undelivered,outbox_partitions,outbox_pause_writers,outbox_plan_adoption,outbox_plan_backlog,outbox_polled_until,outbox_polling_register,outbox_properties,outbox_prove_slot,outbox_prune_flags,outbox_publication_entry,outbox_quarantine_resolved,outbox_queue_backlog,outbox_queue_held,outbox_queue_rows,outbox_read_integer,outbox_read_slot,outbox_read_status,outbox_read_string,outbox_read_until,outbox_reads,outbox_recovery_deadline,outbox_recovery_slots,outbox_refuse,outbox_refuse_adoption,outbox_refuse_null,outbox_refuse_trigger,outbox_regenerate,outbox_registry,outbox_relax_constraints,outbox_relay_obstacle,outbox_relay_problem,outbox_relay_report,outbox_release,outbox_replay_as_copies,outbox_replay_cancel,outbox_replay_check,outbox_replay_check_payloads,outbox_replay_events,outbox_replay_fits,outbox_replay_obstacle,outbox_replay_queue,outbox_replay_start,outbox_replay_step,outbox_replay_through_slot,outbox_replay_unmarked,outbox_replays,outbox_report_adoption,outbox_report_grants,outbox_require_sequence_ahead,outbox_resend,outbox_resend_rows,outbox_restore_event,outbox_restore_events,outbox_role,outbox_save_adoption,outbox_secure_objects,outbox_set_relay,outbox_shard_filter,outbox_shard_name,outbox_shard_obstacle,outbox_shards,outbox_slot_behind_because,outbox_slot_check,outbox_slot_gone,outbox_slot_made,outbox_slot_skip,outbox_slots,outbox_start_marks,outbox_status,outbox_take_slot,outbox_takeover_problem,outbox_template_append,outbox_template_backlog,outbox_template_backlog_order,outbox_template_call,outbox_template_emit,outbox_template_emit_refusal,outbox_template_events,outbox_template_fallback,outbox_template_fingerprint,outbox_template_forwarder,outbox_template_mapping,outbox_template_marker,outbox_template_order,outbox_template_relay,outbox_template_unsent,outbox_template_waiting,outbox_template_write,outbox_try_adoption,outbox_unadopted_tables,outbox_unmarked,outbox_uuidv7,outbox_wal_end}'::pg_catalog.name[]$function$;
 ALTER ROUTINE outbox_object_names() OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_object_names() IS 'Private: the tables, views and routines that the migrations created for all outboxes.';
 
 CREATE OR REPLACE FUNCTION public.outbox_report_grants(outbox regclass)
  RETURNS void
  LANGUAGE plpgsql
- STABLE
  SET search_path TO 'pg_catalog', 'pg_temp'
 AS $function$
 DECLARE
   other record;
+  displaced regrole;
 BEGIN
+  -- Released versions of admin/1_roles.sql end with this call, and know only the tables of their time. A caller that has
+  -- written nothing only wants the report.
+  IF pg_current_xact_id_if_assigned() IS NOT NULL THEN
+    displaced := public.outbox_align_owners();
+  END IF;
+  IF displaced IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = format('The installation of %s has its own roles, such as %s, and cannot belong to the shared role outbox_owner. Nothing was changed.', outbox, displaced),
+      HINT = 'Use outboxctl install or admin/1_roles.sql of the current release.';
+  END IF;
+
   FOR other IN
     SELECT role, string_agg(format('REVOKE ALL ON %s %s FROM %s CASCADE;', kind, names, role), ' ' ORDER BY kind) AS commands
     FROM (
@@ -376,7 +443,7 @@ BEGIN
 END
 $function$;
 ALTER ROUTINE outbox_report_grants(regclass) OWNER TO outbox_owner;
-COMMENT ON ROUTINE outbox_report_grants(regclass) IS 'Private: warns about each grantee that is not a role of admin/1_roles.sql.';
+COMMENT ON ROUTINE outbox_report_grants(regclass) IS 'Private: completes a change of owner, and warns about each grantee that is not a role of admin/1_roles.sql.';
 
 CREATE OR REPLACE FUNCTION public.outbox_role(purpose text)
  RETURNS name

@@ -39,7 +39,9 @@ public final class SchemaMigrator {
               "outbox_allow_binary",
               "outbox_find_problem",
               "outbox_adoption_held",
-              "outbox_allow_untyped"),
+              "outbox_allow_untyped",
+              "outbox_align_owners",
+              "outbox_adoption_warn_order"),
           SchemaScripts.INBOX,
           List.of(
               "inbox_consumer_not_blank",

@@ -33,7 +33,9 @@ public enum SchemaScripts {
       "V11__binary_payloads.sql",
       "V12__delivery_checks.sql",
       "V13__adoption_checks.sql",
-      "V14__driver_types.sql"),
+      "V14__driver_types.sql",
+      "V15__owners.sql",
+      "V16__adoption_order.sql"),
 
   /** Table {@code inbox}, its housekeeping and the tables of the consumer, for its database. */
   INBOX(

@@ -227,6 +227,48 @@ class AdoptionQuestionsIT {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"text", "bigint"})
+  void should_send_the_rows_of_one_transaction_as_inserted_whatever_their_ids(String idType)
+      throws SQLException {
+    app.run(table("id %s PRIMARY KEY".formatted(idType), MARKER));
+    app.run("BEGIN", insert(1, "id", "'98'"), insert(2, "id", "'97'"));
+    // More commands than a rehearsal has, and a row whose savepoint has a later transaction ID.
+    app.run(
+        "DO $$ BEGIN FOR i IN 1 .. 500 LOOP DELETE FROM app.events WHERE false; END LOOP; END $$");
+    app.run("SAVEPOINT s", insert(3, "id", "'96'"), "RELEASE s", insert(4, "id", "'95'"), "COMMIT");
+    app.run(call("send_unpublished => true", "dry_run => true"));
+
+    app.run(call("send_unpublished => true"));
+
+    assertThat(app.forwarded()).containsExactly(1, 2, 3, 4);
+  }
+
+  @Test
+  void should_say_that_the_order_is_unknown_if_the_table_does_not_prove_it() throws SQLException {
+    String dryRun = call("send_unpublished => true", "dry_run => true");
+    app.run(table("id text PRIMARY KEY", MARKER));
+    app.run("BEGIN", insert(1, "id", "'cm98'"), insert(2, "id", "'cm97'"), "COMMIT");
+    assertThat(app.messages(dryRun)).doesNotContain("unknown");
+    assertThat(app.messages(dryRun)).doesNotContain("unknown");
+
+    app.run("UPDATE app.events SET event_type = 'Retried' WHERE id = 'cm98'");
+
+    assertThat(app.messages(dryRun)).contains("is unknown for 1 of its aggregates");
+  }
+
+  @Test
+  void should_order_transactions_that_share_a_coarse_time() throws SQLException {
+    app.run(table("id text PRIMARY KEY", MARKER));
+    app.run(
+        "BEGIN", "DELETE FROM app.events", insert(1, "id, created_at", "'b', 'today'"), "COMMIT");
+    app.run(insert(2, "id, created_at", "'a', 'today'"));
+
+    app.run(call("send_unpublished => true"));
+
+    assertThat(app.forwarded()).containsExactly(1, 2);
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {PENDING, "send_unpublished => false"})
   void should_forward_a_row_once_although_it_moves_between_partitions(String argument)
       throws SQLException {

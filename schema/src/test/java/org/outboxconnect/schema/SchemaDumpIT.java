@@ -40,7 +40,7 @@ class SchemaDumpIT {
 
   /** A fresh database, and one upgraded from each release. */
   @ParameterizedTest(name = "from outbox V{0} and inbox V{1}")
-  @CsvSource({"0, 0", "4, 5", "11, 6"})
+  @CsvSource({"0, 0", "4, 5", "11, 6", "14, 7"})
   void should_match_the_committed_dump(int outboxVersion, int inboxVersion) throws Exception {
     List<Script> outbox = SchemaScripts.OUTBOX.scripts();
     List<Script> inbox = SchemaScripts.INBOX.scripts();
@@ -90,7 +90,7 @@ class SchemaDumpIT {
         parts.add("-- ===== After: " + change + "\n");
         database
             .texts(
-                "SELECT pg_get_functiondef(oid) FROM pg_proc WHERE proname ~ '^outbox_(write|append|emit)$'"
+                "SELECT pg_get_functiondef(oid) FROM pg_proc WHERE proname ~ '^outbox_(write|append|emit)$' AND prokind = 'f'"
                     + " ORDER BY proname DESC, prosecdef DESC, pronargdefaults, oidvectortypes(proargtypes) COLLATE \"C\"")
             .stream()
             .map(function -> function.strip().replaceAll("(?m) +$", "") + ";\n")
