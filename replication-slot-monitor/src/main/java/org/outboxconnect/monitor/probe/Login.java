@@ -3,6 +3,7 @@ package org.outboxconnect.monitor.probe;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.Properties;
+import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.outboxconnect.monitor.watch.ServerAccess;
 
 /**
@@ -13,9 +14,12 @@ final class Login {
 
   static final String APPLICATION = "outbox-replication-slot-monitor";
 
-  private static final String OPTIONS =
-      "-c statement_timeout=5s -c lock_timeout=500ms"
-          + " -c idle_in_transaction_session_timeout=10s -c default_transaction_read_only=on";
+  private static final SessionSettings SESSION =
+      SessionSettings.BASE
+          .with("statement_timeout", "5s")
+          .with("lock_timeout", "500ms")
+          .with("idle_in_transaction_session_timeout", "10s")
+          .with("default_transaction_read_only", "on");
 
   private Login() {}
 
@@ -43,9 +47,9 @@ final class Login {
     properties.setProperty("loginTimeout", "5");
     properties.setProperty("socketTimeout", "10"); // the driver's default waits for ever
     properties.setProperty("tcpKeepAlive", "true");
-    properties.setProperty("options", OPTIONS);
+    properties.setProperty("options", SESSION.startupOptions());
     try {
-      return Session.on(DriverManager.getConnection(server.url(), properties));
+      return Session.on(DriverManager.getConnection(server.url(), properties), SESSION);
     } catch (SQLException failure) {
       // The driver refuses SCRAM without a password (08004); the server refuses other methods.
       if (password.isEmpty() && String.valueOf(failure.getSQLState()).matches("08004|28P01")) {

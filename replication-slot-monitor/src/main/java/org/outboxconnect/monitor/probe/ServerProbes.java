@@ -40,7 +40,8 @@ final class ServerProbes {
         byName(
             session,
             """
-      SELECT name, setting, unit FROM pg_catalog.pg_settings
+      SELECT name, CASE source WHEN 'session' THEN reset_val ELSE setting END AS setting, unit
+      FROM pg_catalog.pg_settings
       WHERE name IN ('max_slot_wal_keep_size', 'wal_keep_size', 'max_wal_size', 'wal_segment_size',
                      'wal_level', 'wal_sender_timeout', 'checkpoint_timeout', 'max_replication_slots',
                      'max_wal_senders', 'logical_decoding_work_mem', 'archive_mode',

@@ -6,6 +6,8 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import org.outboxconnect.contract.internal.postgresql.SessionSettings;
+import org.postgresql.PGConnection;
 
 /** One connection to a server, in autocommit: no transaction outlives a statement. */
 final class Session implements AutoCloseable {
@@ -37,9 +39,10 @@ final class Session implements AutoCloseable {
   }
 
   /** Takes the connection over; it is closed if the server doesn't tell its version. */
-  static Session on(Connection connection) throws SQLException {
+  static Session on(Connection connection, SessionSettings settings) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(WHO);
         ResultSet result = statement.executeQuery()) {
+      settings.applyUnlessPooled(connection, connection.unwrap(PGConnection.class).getBackendPID());
       result.next();
       return new Session(
           connection,

@@ -63,6 +63,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
           of(
               "stores/postgresql",
               POSTGRESQL_STORE,
+              CONTRACT,
               "org.outboxconnect.relay.store",
               "org.postgresql..",
               "com.zaxxer.hikari",

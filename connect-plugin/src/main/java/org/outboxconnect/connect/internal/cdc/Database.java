@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Properties;
 import org.outboxconnect.connect.internal.JdbcDriver;
+import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.outboxconnect.postgresql.internal.Jdbc;
 import org.outboxconnect.postgresql.internal.Jdbc.RowMapper;
 
@@ -18,14 +19,12 @@ final class Database implements AutoCloseable {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /** Local commits: a standby that is down must not stop the relay. */
-  private static final String SESSION =
-      """
-      SET search_path = pg_catalog; SET default_transaction_isolation = 'read committed';
-      SET default_transaction_read_only = off; SET synchronous_commit = local; SET row_security = off;
-      SET statement_timeout = 0; SET lock_timeout = '10s'; SET idle_session_timeout = 0; SET jit = off;
-      SELECT set_config(name, '0', false) FROM pg_settings WHERE name = 'transaction_timeout'
-      """;
+  private static final SessionSettings SESSION =
+      SessionSettings.BOOKKEEPING
+          .with("row_security", "off")
+          .with("lock_timeout", "10s")
+          .with("jit", "off")
+          .with("TimeZone", "UTC");
 
   /** The owner is checked because any role could create a function with this name. */
   private static final String HOMES =
@@ -53,7 +52,7 @@ final class Database implements AutoCloseable {
     Database database = new Database(connect(config, config.driverProperties()));
     try {
       database.timeOutAfter(TIMEOUT);
-      database.run(SESSION);
+      SESSION.apply(database.connection);
       return database;
     } catch (SQLException e) {
       database.close();
@@ -77,6 +76,10 @@ final class Database implements AutoCloseable {
   static Connection connect(CdcConfig config, Properties properties) throws SQLException {
     JdbcDriver.require();
     return Jdbc.connect(config.jdbcUrl(), properties);
+  }
+
+  int major() throws SQLException {
+    return connection.getMetaData().getDatabaseMajorVersion();
   }
 
   /** The quoted schemas in which the migrations ran, as {@link #findHomes()} last saw them. */

@@ -18,6 +18,7 @@ import org.apache.kafka.connect.source.SourceTask;
 import org.apache.kafka.connect.source.SourceTaskContext;
 import org.apache.kafka.connect.storage.OffsetStorageReader;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -74,6 +75,13 @@ final class DebeziumStream implements ChangeStream {
     UnrelatedTables unrelated = new UnrelatedTables(database, config);
     Map<String, String> settings = config.forDebezium();
     settings.put("table.exclude.list", unrelated.find());
+    // Debezium runs no statement of ours on its replication connection. The user's options win.
+    settings.remove("database.options");
+    settings.put(
+        "driver.options",
+        SessionSettings.BASE.startupOptions(database.major())
+            + " "
+            + config.driverProperties().getProperty("options", ""));
     DebeziumStream stream;
     try {
       stream =

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.outboxconnect.postgresql.internal.Connections;
 import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
@@ -31,8 +32,8 @@ public final class RestartChannel implements AutoCloseable {
   /** The sender stays connected for this long, so that the listener can look up its role. */
   private static final int LINGER_SECONDS = 10;
 
-  private static final String SESSION =
-      "SET application_name = 'outbox-restarts'; SET idle_session_timeout = 0; SET synchronous_commit = local";
+  private static final SessionSettings SESSION =
+      SessionSettings.BOOKKEEPING.with("application_name", "outbox-restarts");
   private static final String IS_OWN_ROLE =
       "SELECT FROM pg_catalog.pg_stat_activity WHERE pid = ? AND usename = session_user";
 
@@ -70,7 +71,8 @@ public final class RestartChannel implements AutoCloseable {
     try (Connection connection = connections.open();
         Statement statement = connection.createStatement()) {
       connection.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MILLIS);
-      statement.execute(SESSION + "; LISTEN " + channel);
+      SESSION.apply(connection);
+      statement.execute("LISTEN " + channel);
       for (long waits = 1; closed.getCount() > 0; waits++) {
         for (PGNotification received :
             connection.unwrap(PGConnection.class).getNotifications(WAIT_MILLIS)) {
@@ -106,10 +108,9 @@ public final class RestartChannel implements AutoCloseable {
     start(
         () -> {
           try (Connection connection = connections.open();
-              Statement statement = connection.createStatement();
               PreparedStatement notify =
                   connection.prepareStatement("SELECT pg_catalog.pg_notify(?, ?)")) {
-            statement.execute(SESSION);
+            SESSION.apply(connection);
             notify.setString(1, channel);
             notify.setString(2, request.text());
             notify.execute();

@@ -20,7 +20,8 @@ final class DatabaseChecks {
 
   private static final String STATUS =
       """
-      SELECT *, extract(epoch FROM relay_delay)::bigint AS delay_seconds, extract(epoch FROM fallback_age)::bigint AS fallback_seconds
+      SELECT *, extract(epoch FROM relay_delay)::bigint AS delay_seconds, extract(epoch FROM fallback_age)::bigint AS fallback_seconds,
+        CASE WHEN last_publish_error_at >= now() - relay_delay THEN last_publish_error END AS blocking_error
       FROM outbox_status WHERE outbox_table = ?
       """;
 
@@ -195,11 +196,11 @@ final class DatabaseChecks {
     report.error(
         "relay-delayed",
         outbox.table(),
-        "The relay is %d s behind.%s Last publish error: %s"
+        "The relay is %d s behind.%s Last publish error in that time: %s"
             .formatted(
                 row.getLong("delay_seconds"),
                 outbox.isPolled() ? holders : "",
-                Objects.requireNonNullElse(row.getString("last_publish_error"), "none")),
+                Objects.requireNonNullElse(row.getString("blocking_error"), "none")),
         "Events arrive late or not at all",
         row.getLong("parked_events") > 0
             ? "resolve the parked events first, because later events of their aggregates wait for them"

@@ -68,7 +68,8 @@ final class StoreChecks {
           "Events have waited for %s%s"
               .formatted(
                   Times.format(status.delay()),
-                  status.lastError().isEmpty()
+                  status.lastErrorAge() == null
+                          || status.lastErrorAge().compareTo(status.delay()) >= 0
                       ? ""
                       : ". The last publish error was: " + status.lastError()),
           "Consumers get them late",

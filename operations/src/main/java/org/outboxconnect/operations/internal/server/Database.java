@@ -10,8 +10,10 @@ import java.util.List;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.operations.internal.cli.CommandException;
+import org.postgresql.PGConnection;
 import org.postgresql.core.BaseConnection;
 import org.postgresql.ds.PGSimpleDataSource;
 import org.postgresql.util.HostSpec;
@@ -33,9 +35,28 @@ public final class Database implements AutoCloseable {
       WHERE relname = ?::name AND relkind IN ('r', 'p') AND nspname = coalesce(?::name, nspname) ORDER BY 1
       """;
 
+  /** Gives each connection our session settings. */
+  private static final class Source extends PGSimpleDataSource {
+    private static final long serialVersionUID = 1;
+
+    @Override
+    public Connection getConnection(@Nullable String user, @Nullable String password)
+        throws SQLException {
+      Connection opened = super.getConnection(user, password);
+      try {
+        SessionSettings.BASE.applyUnlessPooled(
+            opened, opened.unwrap(PGConnection.class).getBackendPID());
+        return opened;
+      } catch (SQLException e) {
+        opened.close();
+        throw e;
+      }
+    }
+  }
+
   private final DatabaseUrl url;
   private final @Nullable String schema;
-  private final PGSimpleDataSource source = new PGSimpleDataSource();
+  private final PGSimpleDataSource source = new Source();
   private @Nullable Connection connection;
   private @Nullable String offPath;
 

@@ -68,10 +68,10 @@ public final class PostgresStore implements OutboxStore {
     if (PoolerCheck.isPooled(connection, endpoint, settings)) {
       throw new UnusableTableException(PoolerCheck.problem(endpoint));
     }
-    if (endpoint.instance() != null) {
-      SessionOptions.apply(
-          connection, settings.sessionTimeout(), Endpoint.APPLICATION + " " + endpoint.instance());
-    }
+    SessionOptions.apply(
+        connection,
+        settings.sessionTimeout(),
+        Endpoint.APPLICATION + (endpoint.instance() == null ? "" : " " + endpoint.instance()));
     List<Problem> problems = TableCheck.problems(connection, settings);
     if (!problems.isEmpty()) {
       throw new UnusableTableException(problems.get(0));

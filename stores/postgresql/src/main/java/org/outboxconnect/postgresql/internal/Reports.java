@@ -3,11 +3,11 @@ package org.outboxconnect.postgresql.internal;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,12 +27,10 @@ public final class Reports {
   private static final int MAX_NAMES = 1_000;
 
   /** The lock timeout is below deadlock_timeout, so that the relay never loses against a report. */
-  private static final String SESSION =
-      """
-      SET search_path = pg_catalog; SET application_name = 'outbox-reports';
-      SET default_transaction_isolation = 'read committed'; SET default_transaction_read_only = off;
-      SET synchronous_commit = local; SET lock_timeout = '500ms'
-      """;
+  private static final SessionSettings SESSION =
+      SessionSettings.BOOKKEEPING
+          .with("application_name", "outbox-reports")
+          .with("lock_timeout", "500ms");
 
   /** The owner is checked because any role could create a function with this name. */
   private static final String HOMES =
@@ -103,10 +101,9 @@ public final class Reports {
     if (pending.isEmpty()) {
       return;
     }
-    try (Connection connection = connections.open();
-        Statement statement = connection.createStatement()) {
+    try (Connection connection = connections.open()) {
       connection.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MILLIS);
-      statement.execute(SESSION);
+      SESSION.apply(connection);
       List<String> homes = homes(connection);
       connection.setAutoCommit(false);
       Map<String, Counts> written = Map.copyOf(pending);

@@ -3,10 +3,8 @@ package org.outboxconnect.postgresql.internal;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Properties;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 
 /** The server and driver settings of a polling relay's connections. */
 public final class SessionOptions {
@@ -21,36 +19,21 @@ public final class SessionOptions {
    * once, because planning takes five times as long as reading a few events. They use the index on
    * position, whatever the statistics say about a table that was empty a minute ago.
    */
-  private static final List<String> FIXED =
-      List.of(
-          "tcp_keepalives_idle=10",
-          "tcp_keepalives_interval=5",
-          "tcp_keepalives_count=3",
-          "synchronous_commit=on",
-          "plan_cache_mode=force_generic_plan",
-          "max_parallel_workers_per_gather=0",
-          "jit=off",
-          "enable_seqscan=off",
-          "enable_bitmapscan=off",
-          "enable_sort=off",
-          "enable_hashjoin=off",
-          "enable_mergejoin=off",
-          "default_transaction_isolation=read committed",
-          "statement_timeout=0",
-          "lock_timeout=0");
-
-  /**
-   * The kernel of a frozen host still answers TCP keepalives. These end its session, whether the
-   * server is waiting for a statement or for the relay to read a result.
-   */
-  private static final List<String> TIMEOUTS =
-      List.of("idle_session_timeout", "idle_in_transaction_session_timeout", "tcp_user_timeout");
-
-  private static final String SET =
-      """
-      SELECT pg_is_in_recovery(), count(set_config(split_part(option, '=', 1), substr(option, strpos(option, '=') + 1), false))
-      FROM unnest(?::text[]) AS option
-      """;
+  private static final SessionSettings FIXED =
+      SessionSettings.BASE
+          .with("tcp_keepalives_idle", "10")
+          .with("tcp_keepalives_interval", "5")
+          .with("tcp_keepalives_count", "3")
+          .with("synchronous_commit", "on")
+          .with("plan_cache_mode", "force_generic_plan")
+          .with("max_parallel_workers_per_gather", "0")
+          .with("jit", "off")
+          .with("enable_seqscan", "off")
+          .with("enable_bitmapscan", "off")
+          .with("enable_sort", "off")
+          .with("enable_hashjoin", "off")
+          .with("enable_mergejoin", "off")
+          .with("lock_timeout", "0");
 
   private SessionOptions() {}
 
@@ -73,25 +56,28 @@ public final class SessionOptions {
 
   /** The server's settings, as the value of the driver's {@code options}. */
   public static String atStartup(Duration sessionTimeout) {
-    return options(sessionTimeout)
-        .map(option -> "-c " + option.replace(" ", "\\ "))
-        .collect(Collectors.joining(" "));
+    return settings(sessionTimeout).startupOptions();
   }
 
   /** Sets them in an open session, which must not be a pooler's. */
   static void apply(Connection connection, Duration sessionTimeout, String application)
       throws SQLException {
     connection.setNetworkTimeout(Runnable::run, SOCKET_SECONDS * 1_000);
-    Object options =
-        Stream.concat(options(sessionTimeout), Stream.of("application_name=" + application))
-            .toArray(String[]::new);
-    if (Jdbc.query(connection, SET, row -> row.getBoolean(1), options).get(0)) {
+    settings(sessionTimeout).with("application_name", application).apply(connection);
+    if (Jdbc.query(connection, "SELECT pg_is_in_recovery()", row -> row.getBoolean(1)).get(0)) {
       throw new SQLException("The server is a standby", "25006");
     }
   }
 
-  private static Stream<String> options(Duration sessionTimeout) {
-    return Stream.concat(
-        FIXED.stream(), TIMEOUTS.stream().map(name -> name + "=" + sessionTimeout.toMillis()));
+  /**
+   * The kernel of a frozen host still answers TCP keepalives. These timeouts end its session,
+   * whether the server is waiting for a statement or for the relay to read a result.
+   */
+  private static SessionSettings settings(Duration sessionTimeout) {
+    String millis = Long.toString(sessionTimeout.toMillis());
+    return FIXED
+        .with("idle_session_timeout", millis)
+        .with("idle_in_transaction_session_timeout", millis)
+        .with("tcp_user_timeout", millis);
   }
 }

@@ -1,0 +1,95 @@
+package org.outboxconnect.contract.internal.postgresql;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * The server settings of a connection that we open. Each starts from {@link #BASE}, because the
+ * defaults of a database or role are chosen for its applications. Immutable.
+ */
+public final class SessionSettings {
+
+  private static final String SINCE_17 = "transaction_timeout";
+
+  /** No timeout ends the work. A WAL sender decodes each transaction in one of its own. */
+  public static final SessionSettings BASE =
+      new SessionSettings(Map.of())
+          .with(SINCE_17, "0")
+          .with("statement_timeout", "0")
+          .with("idle_session_timeout", "0")
+          .with("idle_in_transaction_session_timeout", "0")
+          .with("default_transaction_isolation", "read committed");
+
+  /** For a relay's own records. They commit locally, so that a failed standby cannot stop it. */
+  public static final SessionSettings BOOKKEEPING =
+      BASE.with("search_path", "pg_catalog")
+          .with("default_transaction_read_only", "off")
+          .with("synchronous_commit", "local");
+
+  /** The join omits the settings that this server version lacks. */
+  private static final String SET =
+      """
+      SELECT pg_catalog.count(pg_catalog.set_config(name, value, false))
+      FROM ROWS FROM (pg_catalog.unnest(?::text[]), pg_catalog.unnest(?::text[])) AS wanted (name, value)
+      JOIN pg_catalog.pg_settings USING (name)
+      """;
+
+  private final Map<String, String> values;
+
+  private SessionSettings(Map<String, String> values) {
+    this.values = values;
+  }
+
+  /** Returns a copy with one setting added or changed. */
+  public SessionSettings with(String name, String value) {
+    Map<String, String> changed = new LinkedHashMap<>(values);
+    changed.put(name, value);
+    return new SessionSettings(changed);
+  }
+
+  /** Sets them in a session that nobody else uses. */
+  public void apply(Connection connection) throws SQLException {
+    run(connection, SET);
+  }
+
+  /**
+   * Sets those that the connection's startup options have not set. Behind a pooler it sets none,
+   * because they would stay in a session that an application uses next.
+   *
+   * @param announcedPid the process ID that the driver received at login; a pooler invents one
+   */
+  public void applyUnlessPooled(Connection connection, int announcedPid) throws SQLException {
+    run(
+        connection,
+        SET + "WHERE source <> 'client' AND pg_catalog.pg_backend_pid() = " + announcedPid);
+  }
+
+  private void run(Connection connection, String sql) throws SQLException {
+    try (PreparedStatement statement = connection.prepareStatement(sql)) {
+      statement.setObject(1, values.keySet().toArray(String[]::new));
+      statement.setObject(2, values.values().toArray(String[]::new));
+      statement.execute();
+    }
+  }
+
+  /** The driver's {@code options}, with the settings that every supported server knows. */
+  public String startupOptions() {
+    return startupOptions(14);
+  }
+
+  /** The driver's {@code options}. A server refuses the login if it does not know one of them. */
+  public String startupOptions(int serverMajor) {
+    return values.entrySet().stream()
+        .filter(setting -> serverMajor >= 17 || !setting.getKey().equals(SINCE_17))
+        .map(setting -> "-c %s=%s".formatted(setting.getKey(), escaped(setting.getValue())))
+        .collect(Collectors.joining(" "));
+  }
+
+  private static String escaped(String value) {
+    return value.replaceAll("[\\\\\\s]", "\\\\$0");
+  }
+}
