@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.source.SourceTaskContext;
 import org.jspecify.annotations.Nullable;
@@ -39,8 +40,9 @@ final class Session implements AutoCloseable {
   private final Heartbeats heartbeats;
   private final BackgroundJob checks;
   private final BackgroundJob confirmations;
+  private final ServerWatch watch;
+  private final AtomicReference<@Nullable ChangeStream> stream = new AtomicReference<>();
   private volatile List<String> outboxes = List.of();
-  private volatile @Nullable ChangeStream stream;
   private volatile boolean mayConfirm;
   private @Nullable Merge merge;
   private long startLsn;
@@ -57,6 +59,7 @@ final class Session implements AutoCloseable {
     this.heartbeats = new Heartbeats(database, config, gate);
     this.checks = new BackgroundJob("outbox-heartbeat-" + config.slot());
     this.confirmations = new BackgroundJob("outbox-confirm-" + config.slot());
+    this.watch = new ServerWatch(config);
   }
 
   void start(Reader reader) throws SQLException {
@@ -66,7 +69,8 @@ final class Session implements AutoCloseable {
     startLsn = slot.idlePosition();
     Position.Origin origin = new Position.Origin(Position.source(config), id, startLsn);
     ChangeStream started = reader.start(database, origin);
-    stream = started;
+    stream.set(started);
+    watch.start(database, this::closeStream);
     merge =
         new Merge(
             database,
@@ -106,6 +110,7 @@ final class Session implements AutoCloseable {
 
   /** The caller adds the records to the gate. A task that is not polled writes no heartbeat. */
   List<SourceRecord> poll() throws SQLException, InterruptedException {
+    watch.throwIfFailed();
     checks.throwIfFailed();
     confirmations.throwIfFailed();
     deleteAcknowledged();
@@ -114,7 +119,12 @@ final class Session implements AutoCloseable {
       String acknowledged = heartbeats.begin();
       checks.request(() -> heartbeat(acknowledged));
     }
-    return requireNonNull(merge).next(outboxes);
+    try {
+      return requireNonNull(merge).next(outboxes);
+    } catch (RuntimeException e) {
+      watch.throwIfFailed(); // it has closed the stream
+      throw e;
+    }
   }
 
   private void heartbeat(String acknowledged) throws SQLException {
@@ -141,7 +151,7 @@ final class Session implements AutoCloseable {
   /** Only this session's offsets are confirmed. An earlier one may be another server's. */
   private synchronized void confirm() throws SQLException, InterruptedException {
     Position stored = mayConfirm ? storedOffset() : Position.NONE;
-    ChangeStream current = stream;
+    ChangeStream current = stream.get();
     if (mayConfirm && current != null && stored.isFromSession(id)) {
       slot.recordConfirmation(stored.commitLsn());
       current.confirm(stored);
@@ -166,7 +176,7 @@ final class Session implements AutoCloseable {
 
   /** The slot can become inactive before the stream has reported why. */
   private boolean streamEndedUndecodable() {
-    ChangeStream ended = stream;
+    ChangeStream ended = stream.get();
     long deadline = System.nanoTime() + Duration.ofSeconds(2).toNanos();
     try {
       while (ended != null && System.nanoTime() - deadline < 0) {
@@ -204,8 +214,12 @@ final class Session implements AutoCloseable {
   private void stop() {
     checks.close();
     confirmations.close();
-    ChangeStream current = stream;
-    stream = null;
+    watch.close();
+    closeStream();
+  }
+
+  private void closeStream() {
+    ChangeStream current = stream.getAndSet(null);
     if (current != null) {
       current.close();
     }

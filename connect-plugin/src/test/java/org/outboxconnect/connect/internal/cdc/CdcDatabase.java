@@ -26,7 +26,7 @@ final class CdcDatabase implements AutoCloseable {
 
   private final String name = "cdc_" + NUMBER.incrementAndGet();
   private final PostgresServer server;
-  private final Connection admin;
+  private Connection admin;
 
   CdcDatabase() throws SQLException {
     this(Integer.getInteger("cdc.postgres", 18));
@@ -77,6 +77,13 @@ final class CdcDatabase implements AutoCloseable {
     return server.dataSource(name).getConnection();
   }
 
+  /** Starts the server after a test has stopped it. */
+  void restart() throws SQLException {
+    server.start();
+    admin.close();
+    admin = connect();
+  }
+
   /** Runs the admin files, after the given SET statements. */
   void install(String... settings) throws SQLException {
     try (Connection connection = connect()) {
@@ -101,6 +108,7 @@ final class CdcDatabase implements AutoCloseable {
     for (int i = 0; i < keysAndValues.length; i += 2) {
       settings.put(keysAndValues[i], keysAndValues[i + 1]);
     }
+    settings.values().removeIf(value -> value == null);
     if (settings.get("reader").equals("debezium")) {
       settings.putIfAbsent("poll.interval.ms", "10");
     }

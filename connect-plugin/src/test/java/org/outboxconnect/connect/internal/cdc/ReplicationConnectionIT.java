@@ -1,0 +1,87 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.stack.process.Wait;
+
+/** The replication connection neither harms its server nor depends on the server's defaults. */
+@Tag("ci")
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class ReplicationConnectionIT {
+
+  /** More than the reader's queue and the sockets hold. */
+  private static final int BACKLOG = 60;
+
+  @ParameterizedTest
+  @CsvSource({"debezium, true, 1", "debezium, true, 60", "debezium, false, 60", "direct, true, 1"})
+  void should_let_the_server_shut_down_while_the_task_is_not_polled(
+      String reader, String fastPath, int events) throws Exception {
+    try (CdcDatabase database = new CdcDatabase();
+        DrivenCdcTask task =
+            new DrivenCdcTask(
+                database.settings(
+                    "reader",
+                    reader,
+                    "fast.path.enabled",
+                    reader.equals("direct") ? null : fastPath,
+                    "max.queue.size.in.bytes",
+                    "1000000"))) {
+      task.await(0);
+      writeLargeEvents(database, events);
+      assertThat(database.has("SELECT 1 FROM pg_replication_slots WHERE active")).isTrue();
+
+      CompletableFuture<Void> shutdown = CompletableFuture.runAsync(database.server()::stop);
+      try {
+        assertThat(shutdown).succeedsWithin(Duration.ofSeconds(30));
+      } finally {
+        shutdown.join();
+        database.restart();
+      }
+
+      assertThat(task.await(events)).hasSize(events);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"debezium", "direct"})
+  void should_stream_a_transaction_for_longer_than_the_databases_timeouts(String reader)
+      throws Exception {
+    try (CdcDatabase database = new CdcDatabase(18)) {
+      String alter = "ALTER DATABASE %s SET ".formatted(database.settings().get("database.dbname"));
+      database.run(alter + "transaction_timeout = '2s'", alter + "idle_session_timeout = '2s'");
+      try (DrivenCdcTask task = new DrivenCdcTask(database.settings("reader", reader))) {
+        task.await(0);
+        writeLargeEvents(database, BACKLOG);
+        Wait.require(
+            "the WAL sender to wait within the transaction",
+            DrivenCdcTask.TIMEOUT,
+            () ->
+                database.has(
+                    "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'WalSenderWriteData'"));
+        try (Connection other = database.connect()) {
+          assertThatThrownBy(() -> CdcDatabase.run(other, "SELECT pg_sleep(60)"))
+              .hasMessageContaining("transaction timeout");
+        }
+
+        assertThat(task.await(BACKLOG)).hasSize(BACKLOG);
+        assertThat(task.count("sessions-opened-total")).isOne();
+      }
+    }
+  }
+
+  private static void writeLargeEvents(CdcDatabase database, int count) throws Exception {
+    database.run(
+        "SELECT outbox_write('order', 'a', 'Placed', to_jsonb(repeat('x', 899000))) FROM generate_series(1, %d)"
+            .formatted(count));
+  }
+}
