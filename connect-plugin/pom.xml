@@ -115,6 +115,12 @@
       <version>${kafka.version}</version>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>connect-json</artifactId>
+      <version>${kafka.version}</version>
+      <scope>test</scope>
+    </dependency>
     <!-- Annotations of pgjdbc's classes, in the version that it asks for; javac warns without them. -->
     <dependency>
       <groupId>org.checkerframework</groupId>

@@ -84,7 +84,7 @@ public final class CdcTask extends SourceTask {
   private Session.Reader reader() {
     if (config.isDirect()) {
       LOG.info("Slot [{}] is read by the direct reader", config.slot());
-      return (database, origin) -> DirectStream.start(config, origin);
+      return (database, origin) -> DirectStream.start(config, database, origin);
     }
     boolean fast = FastPath.isUsable(config);
     return (database, origin) -> DebeziumStream.start(config, fast, context, database, origin);

@@ -68,11 +68,18 @@ final class ChangeEvents {
     this.database = config.database();
   }
 
-  /** The columns are in the order of a row's values. */
-  Table table(String schema, String name, Map<String, ColumnType> columns) {
+  /**
+   * Describes a table.
+   *
+   * @param types in the order of a row's values
+   */
+  Table table(
+      String schema, String name, Map<String, ColumnType> types, Map<String, Column> columns) {
     String topic = String.join(".", topicPrefix, schema, name).replaceAll("[^\\w.-]", "_");
     SchemaBuilder fields = SchemaBuilder.struct().name(topic + ".Value").optional();
-    columns.forEach((column, type) -> fields.field(column, type.schema));
+    types.forEach(
+        (column, type) ->
+            fields.field(column, columns.getOrDefault(column, Column.UNKNOWN).schema(type)));
     Schema row = fields.build();
     Schema envelope =
         SchemaBuilder.struct()
@@ -84,7 +91,7 @@ final class ChangeEvents {
             .field("op", Schema.STRING_SCHEMA)
             .field("ts_ms", Schema.OPTIONAL_INT64_SCHEMA)
             .build();
-    return new Table(schema, name, List.copyOf(columns.values()), topic, envelope);
+    return new Table(schema, name, List.copyOf(types.values()), topic, envelope);
   }
 
   /** A streamed row. */
@@ -102,6 +109,55 @@ final class ChangeEvents {
     Struct message = new Checked(CONTENT).put("prefix", prefix).put("content", content);
     Struct change = new Struct(MESSAGE).put("message", message).put("op", "m");
     return record(topicPrefix + ".message", change, streamed("", "", position), position);
+  }
+
+  /**
+   * Debezium makes every column optional if it cannot find the table. This returns the envelope
+   * that it would have given the outbox, or the same one if the table was found.
+   */
+  static Schema withOutboxColumns(Schema envelope) {
+    Schema row = envelope.field("after").schema();
+    if (row.field("id") == null || !row.field("id").schema().isOptional()) {
+      return envelope;
+    }
+    SchemaBuilder fields = SchemaBuilder.struct().name(row.name()).optional();
+    for (Field field : row.fields()) {
+      Column column = Column.OF_AN_OUTBOX.get(field.name());
+      ColumnType type = ColumnType.of(field.schema());
+      fields.field(
+          field.name(),
+          column == null || type == ColumnType.OTHER ? field.schema() : column.schema(type));
+    }
+    Schema restored = fields.build();
+    SchemaBuilder changed =
+        SchemaBuilder.struct().name(envelope.name()).version(envelope.version());
+    envelope
+        .fields()
+        .forEach(f -> changed.field(f.name(), f.schema().equals(row) ? restored : f.schema()));
+    return changed.build();
+  }
+
+  /** The same insert, with an envelope from {@link #withOutboxColumns}. */
+  static SourceRecord withEnvelope(SourceRecord insert, Schema envelope) {
+    return insert.newRecord(
+        insert.topic(),
+        insert.kafkaPartition(),
+        insert.keySchema(),
+        insert.key(),
+        envelope,
+        copy((Struct) insert.value(), envelope),
+        insert.timestamp());
+  }
+
+  private static Struct copy(Struct original, Schema schema) {
+    Struct copy = new Checked(schema);
+    for (Field field : schema.fields()) {
+      Object value = original.getWithoutDefault(field.name());
+      if (value != null) {
+        copy.put(field, value instanceof Struct inner ? copy(inner, field.schema()) : value);
+      }
+    }
+    return copy;
   }
 
   private SourceRecord row(

@@ -1,5 +1,7 @@
 package org.outboxconnect.connect.internal.cdc;
 
+import static java.util.Objects.requireNonNull;
+
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
@@ -20,18 +22,6 @@ final class ChangeFilter {
 
   private static final List<String> EVENT_COLUMNS =
       List.of("id", "aggregate_type", "aggregate_id", "event_type", "payload", "headers");
-
-  /**
-   * The events of an adopted table arrive through its outbox. A publication of all tables has no
-   * column lists, so there an outbox shows its position, unlike an archive of an adopted table.
-   */
-  private static final String LOOKALIKE =
-      """
-      SELECT EXISTS (
-          SELECT FROM pg_trigger JOIN pg_class AS class ON class.oid = tgrelid JOIN pg_namespace AS home ON home.oid = relnamespace
-          WHERE tgname = 'outbox_forward' AND nspname || '.' || relname = ?)
-        OR NOT ? AND EXISTS (SELECT FROM pg_publication WHERE pubname = ?::name AND puballtables)
-      """;
 
   private static final int MAX_CACHED = 10_000;
   private static final int MAX_PREFIX = 200; // longer than that of any table
@@ -56,6 +46,15 @@ final class ChangeFilter {
   }
 
   /**
+   * What is known about the changes that have one schema.
+   *
+   * @param envelope the schema that the chain gets
+   * @param copyIn the transaction in which the table was a copy of an outbox, or 0. It can become
+   *     an outbox later without a change to its schema
+   */
+  private record Verdict(Kind kind, Schema envelope, long copyIn) {}
+
+  /**
    * @param untilMicros the latest commit time of a message to deliver
    * @param knownAtLsn the answer holds for messages before this LSN
    */
@@ -63,59 +62,69 @@ final class ChangeFilter {
 
   private final Database database;
   private final CdcConfig config;
+  private final Lookalikes lookalikes;
   private final boolean chainReadsMessages;
   private final OutboxMessage<SourceRecord> messageToRow = new OutboxMessage<>();
-  private final IdentityHashMap<Schema, Kind> kinds = new IdentityHashMap<>();
+  private final IdentityHashMap<Schema, Verdict> verdicts = new IdentityHashMap<>();
   private final Map<String, MessageWindow> windows = new HashMap<>();
 
   ChangeFilter(Database database, CdcConfig config) {
     this.database = database;
     this.config = config;
+    this.lookalikes = new Lookalikes(database, config);
     this.chainReadsMessages = new Chain(config.given()).readsMessages();
   }
 
   /** Whether this is the first record of a table, or the first after its definition changed. */
   boolean isNew(SourceRecord record) {
-    return !kinds.containsKey(record.valueSchema());
+    return !verdicts.containsKey(record.valueSchema());
   }
 
   /**
-   * A table with the event columns counts as an outbox, because the slot can still hold the events
-   * of one that was dropped or renamed.
+   * Classifies a change.
    *
    * @param outboxes the registered ones, whose rows must fail in the guard if they lack a column
    */
-  Kind kindOf(SourceRecord record, List<String> outboxes) throws SQLException {
-    Kind kind = kinds.get(record.valueSchema());
-    if (kind == null) {
-      if (kinds.size() > MAX_CACHED) {
-        kinds.clear();
+  Kind kindOf(SourceRecord record, Position position, List<String> outboxes)
+      throws SQLException, InterruptedException {
+    Verdict verdict = verdicts.get(record.valueSchema());
+    if (verdict == null || (verdict.copyIn != 0 && verdict.copyIn != position.transactionId())) {
+      if (verdicts.size() > MAX_CACHED) {
+        verdicts.clear();
       }
-      kind = classify(record, outboxes);
-      kinds.put(record.valueSchema(), kind);
+      verdict = classify(record, position.transactionId(), outboxes);
+      verdicts.put(record.valueSchema(), verdict);
     }
-    return kind;
+    return verdict.kind;
   }
 
-  private Kind classify(SourceRecord record, List<String> outboxes) throws SQLException {
-    if (!(record.value() instanceof Struct change) || change.schema().field("after") == null) {
-      return Kind.NOT_A_ROW;
+  private Verdict classify(SourceRecord record, long transactionId, List<String> outboxes)
+      throws SQLException, InterruptedException {
+    Schema envelope = record.valueSchema();
+    if (!(record.value() instanceof Struct change) || envelope.field("after") == null) {
+      return new Verdict(Kind.NOT_A_ROW, envelope, 0);
     }
     List<String> columns =
-        change.schema().field("after").schema().fields().stream().map(Field::name).toList();
-    String table = tableOf(change);
-    if (outboxes.contains(table)
-        || (columns.containsAll(EVENT_COLUMNS) && !isLookalike(table, columns))) {
-      return Kind.EVENT;
+        envelope.field("after").schema().fields().stream().map(Field::name).toList();
+    String schema = change.getStruct("source").getString("schema");
+    String table = change.getStruct("source").getString("table");
+    if (!outboxes.contains(tableOf(change))) {
+      if (!columns.containsAll(EVENT_COLUMNS)
+          || lookalikes.isAdopted(schema, table, columns.contains("position"))) {
+        return new Verdict(
+            table.equals("outbox_heartbeat") ? Kind.HEARTBEAT : Kind.OTHER_TABLE, envelope, 0);
+      } else if (lookalikes.isCopy(schema, table, transactionId)) {
+        return new Verdict(Kind.OTHER_TABLE, envelope, transactionId);
+      }
     }
-    return table.endsWith(".outbox_heartbeat") ? Kind.HEARTBEAT : Kind.OTHER_TABLE;
+    return new Verdict(Kind.EVENT, ChangeEvents.withOutboxColumns(envelope), 0);
   }
 
-  private boolean isLookalike(String table, List<String> columns) throws SQLException {
-    boolean hasPosition = columns.contains("position");
-    return database
-        .query(LOOKALIKE, row -> row.getBoolean(1), table, hasPosition, config.publication())
-        .get(0);
+  /** The record that the chain gets for a change that {@link #kindOf} has just called an event. */
+  @SuppressWarnings("ReferenceEquality") // comparing schemas field by field is slow
+  SourceRecord event(SourceRecord change) {
+    Schema envelope = requireNonNull(verdicts.get(change.valueSchema())).envelope;
+    return envelope == change.valueSchema() ? change : ChangeEvents.withEnvelope(change, envelope);
   }
 
   static String tableOf(Struct change) {

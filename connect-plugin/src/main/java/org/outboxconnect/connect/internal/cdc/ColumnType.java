@@ -3,38 +3,86 @@ package org.outboxconnect.connect.internal.cdc;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.OffsetDateTime;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeFormatterBuilder;
 import java.util.HexFormat;
+import java.util.Locale;
+import java.util.Objects;
 import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.SchemaBuilder;
 import org.jspecify.annotations.Nullable;
 
 /** The column types that the connector converts itself, into the values that Debezium gives. */
 enum ColumnType {
-  TEXT(Schema.OPTIONAL_STRING_SCHEMA),
-  UUID(named("io.debezium.data.Uuid")),
-  JSON(named("io.debezium.data.Json")),
-  TIMESTAMPTZ(named("io.debezium.time.ZonedTimestamp")),
-  BOOLEAN(Schema.OPTIONAL_BOOLEAN_SCHEMA),
-  SMALLINT(Schema.OPTIONAL_INT16_SCHEMA),
-  INTEGER(Schema.OPTIONAL_INT32_SCHEMA),
-  BIGINT(Schema.OPTIONAL_INT64_SCHEMA),
-  BYTEA(Schema.OPTIONAL_BYTES_SCHEMA),
+  TEXT,
+  UUID,
+  JSON,
+  TIMESTAMPTZ,
+  BOOLEAN,
+  SMALLINT,
+  INTEGER,
+  BIGINT,
+  BYTEA,
+
   /** No outbox column has another type. Its value is PostgreSQL's text, unlike Debezium's. */
-  OTHER(Schema.OPTIONAL_STRING_SCHEMA);
+  OTHER;
 
   private static final String WHOLE_SECOND = "0000-00-00T00:00:00.000000Z";
   private static final String UTC = "+00";
 
-  @SuppressWarnings("ImmutableEnumChecker") // a built schema is immutable
-  final Schema schema;
+  private static final DateTimeFormatter MICROSECONDS =
+      new DateTimeFormatterBuilder().appendInstant(6).toFormatter(Locale.ROOT);
+  private static final Pattern QUOTED = Pattern.compile("'((?:[^']++|'')*+)'");
+  private static final Pattern COMPUTED =
+      Pattern.compile("(?i)\\(?[\\w.]+\\(|(current_time|current_date|localtime)\\w*$");
 
-  ColumnType(Schema schema) {
-    this.schema = schema;
+  /** A new builder, of a required value without a default. */
+  SchemaBuilder schema() {
+    return switch (this) {
+      case TEXT, OTHER -> SchemaBuilder.string();
+      case UUID -> named("io.debezium.data.Uuid");
+      case JSON -> named("io.debezium.data.Json");
+      case TIMESTAMPTZ -> named("io.debezium.time.ZonedTimestamp");
+      case BOOLEAN -> SchemaBuilder.bool();
+      case SMALLINT -> SchemaBuilder.int16();
+      case INTEGER -> SchemaBuilder.int32();
+      case BIGINT -> SchemaBuilder.int64();
+      case BYTEA -> SchemaBuilder.bytes();
+    };
   }
 
-  private static Schema named(String name) {
-    return SchemaBuilder.string().name(name).version(1).optional().build();
+  private static SchemaBuilder named(String name) {
+    return SchemaBuilder.string().name(name).version(1);
+  }
+
+  /**
+   * The default that Debezium derives from an expression, without evaluating it: a placeholder for
+   * a function call, otherwise the first quoted text or the whole expression.
+   */
+  @Nullable Object defaultOf(String sql) {
+    if (sql.startsWith("NULL::")) {
+      return null;
+    }
+    Matcher quoted = QUOTED.matcher(sql);
+    String literal = quoted.find() ? quoted.group(1).replace("''", "'") : sql;
+    boolean isComputed = COMPUTED.matcher(sql).lookingAt();
+    try {
+      return switch (this) {
+        case TEXT -> isComputed ? "" : literal;
+        case UUID -> isComputed ? "00000000-0000-0000-0000-000000000000" : literal;
+        case JSON -> isComputed ? "{}" : literal;
+        case TIMESTAMPTZ -> isoTime(isComputed ? "1970-01-01 00:00:00" + UTC : literal);
+        case BOOLEAN -> Boolean.valueOf(literal);
+        case SMALLINT, INTEGER, BIGINT -> parse(isComputed ? "0" : literal);
+        case BYTEA, OTHER -> null;
+      };
+    } catch (NumberFormatException notALiteral) {
+      return null;
+    }
   }
 
   static ColumnType withOid(int oid) {
@@ -50,6 +98,15 @@ enum ColumnType {
       case 17 -> BYTEA;
       default -> OTHER;
     };
+  }
+
+  /** The type that has this schema, apart from whether it is optional or has a default. */
+  static ColumnType of(Schema schema) {
+    return Stream.of(values())
+        .filter(type -> type.schema().type() == schema.type())
+        .filter(type -> Objects.equals(type.schema().name(), schema.name()))
+        .findFirst()
+        .orElse(OTHER);
   }
 
   /** By the driver's name for it. */
@@ -99,7 +156,7 @@ enum ColumnType {
       case TEXT, UUID, JSON, OTHER -> row.getString(column);
       case TIMESTAMPTZ -> {
         OffsetDateTime time = row.getObject(column, OffsetDateTime.class);
-        yield time == null ? null : time.toInstant().toString();
+        yield time == null ? null : MICROSECONDS.format(time.toInstant());
       }
       case SMALLINT -> row.getObject(column, Short.class);
       case BOOLEAN, INTEGER, BIGINT, BYTEA -> row.getObject(column);

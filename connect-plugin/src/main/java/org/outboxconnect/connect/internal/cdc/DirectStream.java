@@ -12,6 +12,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.outboxconnect.postgresql.internal.Jdbc;
 import org.outboxconnect.postgresql.internal.PeekingSocketFactory;
 import org.postgresql.PGConnection;
@@ -31,7 +32,8 @@ final class DirectStream implements ChangeStream {
   private static final Duration MAX_SILENCE = Duration.ofSeconds(30);
 
   /** These determine the text of values. */
-  private static final String SESSION = "SET bytea_output = hex; SET TimeZone = 'UTC'";
+  private static final SessionSettings SESSION =
+      SessionSettings.BASE.with("bytea_output", "hex").with("TimeZone", "UTC");
 
   private final Connection connection;
   private final PGReplicationStream stream;
@@ -43,18 +45,15 @@ final class DirectStream implements ChangeStream {
   private final long idleNanos;
 
   private DirectStream(
-      CdcConfig config,
-      Position.Origin origin,
-      Connection connection,
-      ScheduledThreadPoolExecutor timer)
+      CdcConfig config, PgOutput decoder, Connection connection, ScheduledThreadPoolExecutor timer)
       throws SQLException {
     this.connection = connection;
     this.timer = timer;
-    this.decoder = new PgOutput(config, origin);
+    this.decoder = decoder;
     this.maxRecords = config.batchRecords();
     this.maxBytes = config.batchBytes();
     this.idleNanos = config.idleWait().toNanos();
-    long timeout = watched(this::senderTimeoutMillis);
+    long timeout = watched(this::prepare);
     this.stream = watched(() -> replicate(config));
     // Connect does not poll while it is paused or Kafka is slow, and the server would disconnect.
     long interval =
@@ -65,7 +64,8 @@ final class DirectStream implements ChangeStream {
   }
 
   /** Starts streaming at the slot's position. */
-  static ChangeStream start(CdcConfig config, Position.Origin origin) throws SQLException {
+  static ChangeStream start(CdcConfig config, Database database, Position.Origin origin)
+      throws SQLException {
     Properties properties = config.driverProperties();
     // The driver takes a timeout in the middle of a message for an empty socket, and would go on
     // to misread the rest.
@@ -79,7 +79,7 @@ final class DirectStream implements ChangeStream {
             2, BackgroundJob.daemon("outbox-keep-alive-" + config.slot()));
     timer.setRemoveOnCancelPolicy(true);
     try {
-      return new DirectStream(config, origin, connection, timer);
+      return new DirectStream(config, new PgOutput(config, database, origin), connection, timer);
     } catch (SQLException | RuntimeException e) {
       timer.shutdownNow();
       Jdbc.close(connection);
@@ -87,7 +87,9 @@ final class DirectStream implements ChangeStream {
     }
   }
 
-  private long senderTimeoutMillis() throws SQLException {
+  /** Returns the server's timeout for this connection, in milliseconds. */
+  private long prepare() throws SQLException {
+    SESSION.apply(connection);
     return Jdbc.query(
             connection,
             "SELECT setting::bigint FROM pg_catalog.pg_settings WHERE name = 'wal_sender_timeout'",
@@ -96,7 +98,6 @@ final class DirectStream implements ChangeStream {
   }
 
   private PGReplicationStream replicate(CdcConfig config) throws SQLException {
-    Jdbc.run(connection, SESSION);
     return connection
         .unwrap(PGConnection.class)
         .getReplicationAPI()

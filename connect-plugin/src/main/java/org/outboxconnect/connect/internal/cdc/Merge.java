@@ -82,9 +82,9 @@ final class Merge {
   }
 
   private @Nullable SourceRecord convert(SourceRecord change, List<String> outboxes, int number)
-      throws SQLException {
+      throws SQLException, InterruptedException {
     Position position = positionOf(change);
-    ChangeFilter.Kind kind = filter.kindOf(change, outboxes);
+    ChangeFilter.Kind kind = filter.kindOf(change, position, outboxes);
     boolean isProbe = kind == ChangeFilter.Kind.EVENT && !probes.noteRow(change, position);
     if (isProbe || position.isCoveredBy(delivered)) {
       return null;
@@ -92,7 +92,7 @@ final class Merge {
     return switch (kind) {
       case OTHER_TABLE -> null;
       case HEARTBEAT -> heartbeat(position, number);
-      case EVENT -> fallback.deduplicate(change, position);
+      case EVENT -> fallback.deduplicate(filter.event(change), position);
       case NOT_A_ROW -> filter.unlessForeignMessage(change, position, fallback.queriedAt().lsn());
     };
   }

@@ -2,6 +2,7 @@ package org.outboxconnect.connect.internal.cdc;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -15,13 +16,15 @@ final class PgOutput {
   private static final String OUTBOX_PREFIX = "outbox.";
 
   private final CdcConfig config;
+  private final Database database;
   private final ChangeEvents events;
   private final Position.Origin origin;
   private final Map<Integer, ChangeEvents.Table> tables = new HashMap<>();
   private Position.Transaction transaction = new Position.Transaction(0, 0, 0);
   private Position position = Position.NONE;
 
-  PgOutput(CdcConfig config, Position.Origin origin) {
+  PgOutput(CdcConfig config, Database database, Position.Origin origin) {
+    this.database = database;
     this.config = config;
     this.events = new ChangeEvents(config);
     this.origin = origin;
@@ -32,7 +35,7 @@ final class PgOutput {
    *
    * @param lsn from the message's frame
    */
-  @Nullable SourceRecord decode(ByteBuffer message, long lsn) {
+  @Nullable SourceRecord decode(ByteBuffer message, long lsn) throws SQLException {
     byte kind = message.get();
     switch (kind) {
       case 'I' -> {
@@ -63,7 +66,7 @@ final class PgOutput {
     transaction = new Position.Transaction(0, 0, message.getLong());
   }
 
-  private ChangeEvents.Table relation(ByteBuffer message) {
+  private ChangeEvents.Table relation(ByteBuffer message) throws SQLException {
     String schema = name(message);
     String table = name(message);
     message.get(); // replica identity
@@ -74,7 +77,9 @@ final class PgOutput {
       message.getInt(); // type modifier
     }
     DirectSettings.requireConvertible(config, schema + "." + table, columns);
-    return events.table(schema, table, columns);
+    boolean hasEvents = columns.containsKey("aggregate_type");
+    return events.table(
+        schema, table, columns, hasEvents ? Column.of(database, schema, table) : Map.of());
   }
 
   private SourceRecord insert(ByteBuffer message, long lsn) {

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 /** Reads fallback rows as change events. */
 final class RowReader {
 
-  private record Definition(Flag.Table table, List<String> columns, List<ColumnType> types) {}
+  private record Definition(
+      Flag.Table table, List<String> names, List<ColumnType> types, Map<String, Column> columns) {}
 
   private final Database database;
   private final ChangeEvents events;
@@ -28,12 +29,13 @@ final class RowReader {
   /** Returns the record of each flagged row that is still unpublished. */
   Map<Flag, SourceRecord> read(Flag.Table table, List<Flag> flags, Position previous)
       throws SQLException {
+    Map<String, Column> columns = Column.of(database, table.schema(), table.name());
     Map<Flag, SourceRecord> records = new HashMap<>();
     for (SourceRecord change :
         database.query(
             "SELECT * FROM %s WHERE id = ANY (?::uuid[]) AND published_at IS NULL"
                 .formatted(table.quotedName()),
-            row -> change(row, table, previous),
+            row -> change(row, table, columns, previous),
             (Object) flags.stream().map(Flag::id).toArray(String[]::new))) {
       Struct row = ((Struct) change.value()).getStruct("after");
       for (Flag flag : flags) {
@@ -45,21 +47,22 @@ final class RowReader {
     return records;
   }
 
-  private SourceRecord change(ResultSet row, Flag.Table table, Position previous)
+  private SourceRecord change(
+      ResultSet row, Flag.Table table, Map<String, Column> columns, Position previous)
       throws SQLException {
     ResultSetMetaData metadata = row.getMetaData();
-    Map<String, ColumnType> columns = new LinkedHashMap<>();
+    Map<String, ColumnType> types = new LinkedHashMap<>();
     @Nullable Object[] values = new Object[metadata.getColumnCount()];
     for (int i = 1; i <= values.length; i++) {
       ColumnType type = ColumnType.withName(metadata.getColumnTypeName(i));
-      columns.put(metadata.getColumnName(i), type);
+      types.put(metadata.getColumnName(i), type);
       values[i - 1] = type.read(row, i);
     }
     Definition definition =
-        new Definition(table, List.copyOf(columns.keySet()), List.copyOf(columns.values()));
+        new Definition(table, List.copyOf(types.keySet()), List.copyOf(types.values()), columns);
     return events.fallbackRow(
         tables.computeIfAbsent(
-            definition, same -> events.table(table.schema(), table.name(), columns)),
+            definition, same -> events.table(table.schema(), table.name(), types, columns)),
         values,
         previous);
   }

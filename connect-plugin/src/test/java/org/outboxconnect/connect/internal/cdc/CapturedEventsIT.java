@@ -105,6 +105,61 @@ class CapturedEventsIT {
   }
 
   @Test
+  void should_not_publish_a_copy_of_an_outbox_unless_it_becomes_an_outbox() throws Exception {
+    publishAllTables();
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      database.write("outbox_append", 1, 3);
+      task.await(3);
+      database.run(
+          "CREATE TABLE outbox_backup AS SELECT * FROM outbox",
+          "CREATE TABLE archive (LIKE outbox INCLUDING ALL)",
+          "INSERT INTO archive OVERRIDING SYSTEM VALUE SELECT * FROM outbox");
+      database.write("outbox_write", 4, 4);
+      assertThat(task.await(4)).isEqualTo(range(1, 4));
+
+      database.run("SELECT outbox_create('public', 'archive')");
+      database.write("archive_append", 5, 5);
+      assertThat(task.await(5)).isEqualTo(range(1, 5));
+    }
+  }
+
+  @Test
+  void should_relay_renamed_and_replaced_outboxes_from_a_publication_of_all_tables()
+      throws Exception {
+    database.run(
+        "SELECT outbox_create('public', 'replaced'), outbox_create_partitioned('public', 'daily', 1)");
+    publishAllTables();
+    try (DrivenCdcTask registers = new DrivenCdcTask(database.settings())) {
+      registers.await(0);
+    }
+    database.write("replaced_write", 1, 1);
+    database.run(
+        "ALTER TABLE replaced RENAME TO moved",
+        "INSERT INTO moved VALUES (gen_random_uuid(), 'order', 'a', 'Placed', '2')",
+        "ALTER TABLE moved RENAME TO moved_again",
+        "INSERT INTO moved_again VALUES (gen_random_uuid(), 'order', 'a', 'Placed', '3')",
+        "CREATE TABLE replaced (LIKE moved_again INCLUDING ALL)");
+    database.write("replaced_append", 4, 4);
+    database.write("daily_append", 5, 5);
+    database.run(
+        "ALTER TABLE daily DETACH PARTITION "
+            + database.texts("SELECT tableoid::regclass FROM daily").get(0));
+
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      assertThat(task.await(5)).isEqualTo(range(1, 5));
+    }
+  }
+
+  private void publishAllTables() throws SQLException {
+    database.dropSlots();
+    database.run(
+        "DELETE FROM outbox_slots",
+        "DROP PUBLICATION outbox",
+        "CREATE PUBLICATION outbox FOR ALL TABLES WITH (publish = 'insert')",
+        "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+  }
+
+  @Test
   void should_ignore_tables_that_debezium_cannot_load_until_an_outbox_takes_their_name()
       throws Exception {
     database.run(

@@ -89,7 +89,9 @@ class DirectReaderIT {
           new CdcConfig(
               database.settings(
                   "database.port", "" + proxy.port(), "status.update.interval.ms", "100"));
-      try (ChangeStream stream = DirectStream.start(config, new Position.Origin("", "", 0))) {
+      try (Database catalog = Database.open(new CdcConfig(database.settings()));
+          ChangeStream stream =
+              DirectStream.start(config, catalog, new Position.Origin("", "", 0))) {
         Wait.require(
             "full buffers",
             DrivenCdcTask.TIMEOUT,

@@ -258,7 +258,14 @@ class ReadersAgreeIT {
   private static List<String> columnsOf(SourceRecord change) {
     return ChangeInspector.field(change.value(), "after") instanceof Struct row
         ? row.schema().fields().stream()
-            .map(column -> column.name() + "=" + text(row.get(column)))
+            .map(
+                column ->
+                    "%s=%s (optional: %s, default: %s)"
+                        .formatted(
+                            column.name(),
+                            text(row.get(column)),
+                            column.schema().isOptional(),
+                            column.schema().defaultValue()))
             .toList()
         : List.of();
   }
