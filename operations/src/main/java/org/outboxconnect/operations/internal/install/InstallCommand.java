@@ -141,16 +141,29 @@ public final class InstallCommand extends Subcommand {
     return applied && setup != null ? report(context, setup.target) : ExitCode.OK;
   }
 
+  /** Each can be planned only after the previous one is done. */
+  private enum Correction {
+    OWNERS,
+    RESTORE,
+    DETACH
+  }
+
   /** Returns false if a correction is only shown, so that the rest cannot be planned yet. */
   private boolean correctRegistry(Context context, Migrations migrations, @Nullable String path)
       throws Exception {
-    for (boolean isRestore : List.of(true, false)) {
+    for (Correction correction : Correction.values()) {
       Plan plan = new Plan(context);
-      if (isRestore) {
-        plan.useSchema(migrations.schema());
-        Registration.planRestore(plan);
-      } else {
-        Registration.planDetach(plan, OutboxSetup.selected(plan, migrations, options), options);
+      switch (correction) {
+        case OWNERS -> {
+          plan.useSchema(migrations.schema());
+          Registration.planOwners(plan);
+        }
+        case RESTORE -> {
+          plan.useSchema(migrations.schema());
+          Registration.planRestore(plan);
+        }
+        case DETACH ->
+            Registration.planDetach(plan, OutboxSetup.selected(plan, migrations, options), options);
       }
       if (!plan.isEmpty() && (printSql || !change.apply(plan))) {
         context

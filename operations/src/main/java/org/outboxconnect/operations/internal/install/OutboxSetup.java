@@ -23,7 +23,7 @@ import org.outboxconnect.schema.internal.OutboxProblem;
 /** Plans the database steps of {@code install} for an outbox. */
 final class OutboxSetup {
 
-  private static final String ROLES = "admin/1_roles.sql";
+  static final String ROLES = "admin/1_roles.sql";
   private static final String PUBLICATION = "admin/2_publication.sql";
   private static final String SLOT = "admin/3_slot.sql";
   private static final String QUALIFY =

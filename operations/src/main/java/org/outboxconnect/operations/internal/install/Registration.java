@@ -26,6 +26,16 @@ public final class Registration {
 
   private Registration() {}
 
+  /** Gives the objects of an installation one owner again. Until then, its functions fail. */
+  static void planOwners(Plan plan) throws SQLException {
+    Database database = plan.context().database();
+    if (Registry.hasSplitOwners(database)) {
+      plan.sql(
+          "Give the outbox's tables and functions the same owner again",
+          Sql.files(Registry.home(database) + ".outbox", OutboxSetup.ROLES));
+    }
+  }
+
   /** Registers the outboxes again after all tables were truncated. */
   public static void planRestore(Plan plan) throws SQLException {
     List<Outbox> lost = Registry.lost(plan.context().database());

@@ -64,7 +64,21 @@ public final class Registry {
       HAVING bool_or(strpos(prosrc, format('coalesce(given.id, %I.outbox_uuidv7()', current_schema())) > 0)
       """;
 
+  /** It reads the list of names from the function's text, because few roles may call it. */
+  private static final String HAS_SPLIT_OWNERS =
+      """
+      SELECT true FROM pg_class AS class, pg_proc AS list
+      WHERE list.oid = to_regproc('outbox_object_names') AND relnamespace = list.pronamespace AND relkind IN ('r', 'v')
+        AND relname = ANY (substring(list.prosrc FROM '[{].*[}]')::name[]) AND NOT pg_has_role(list.proowner, relowner, 'USAGE')
+        AND NOT EXISTS (SELECT FROM pg_proc WHERE pronamespace = relnamespace AND proname = relname)
+      """;
+
   private Registry() {}
+
+  /** Whether the functions cannot use some of their tables, which belong to another role. */
+  public static boolean hasSplitOwners(Database database) throws SQLException {
+    return database.holds(HAS_SPLIT_OWNERS);
+  }
 
   /** The registered outboxes. Only a role that can read the marks learns of every former slot. */
   public static List<Outbox> all(Database database) throws SQLException {
@@ -101,6 +115,10 @@ public final class Registry {
       throw CommandException.refused(
           "Database [%s] has no outbox, or one of an older version".formatted(database.url()),
           "check --url and --schema, or run `outboxctl install`");
+    } else if (hasSplitOwners(database)) {
+      throw CommandException.refused(
+          "The outbox's functions and tables have different owners, so writes fail. The admin/1_roles.sql of an earlier release causes that",
+          "run `outboxctl install`, which repairs the owners");
     }
     List<Outbox> all = all(database);
     if (all.isEmpty()) {
