@@ -58,6 +58,8 @@ public final class WriterBenchmark implements Benchmark {
     ours =
         List.of(
             single,
+            series(
+                "transient_v11_1", 1, false, writer(OutboxMode.TRANSIENT, WriterDatabase.RELEASED)),
             series("transient_10", 10, false, transientRows),
             series("wal_message_1", 1, false, messages),
             series("wal_message_10", 10, false, messages),
@@ -89,7 +91,12 @@ public final class WriterBenchmark implements Benchmark {
     List<Line> lines =
         new ArrayList<>(
             List.of(
-                cost("transient", "insert", "_1").withBar(1.45),
+                cost("transient", "insert", "_1").withBar(1.25),
+                Ratio.of(
+                    "transient_vs_v11_1",
+                    micros(Side.OURS, "transient_1"),
+                    micros(Side.OURS, "transient_v11_1"),
+                    LOWER),
                 cost("transient", "insert", "_10").withBar(1.35),
                 cost("wal_message", "insert", "_1").withBar(1.05),
                 cost("wal_message", "insert", "_10").withBar(0.8),

@@ -17,6 +17,9 @@ final class WriterDatabase implements AutoCloseable {
   static final String NAIVE = "naive";
   static final String ADOPTED = "adopted";
 
+  /** The outbox of release 0488192d, whose schema ends with V11. */
+  static final String RELEASED = "v11.outbox";
+
   private static final List<String> OTHER_OUTBOXES = List.of(RETAINED, PLAIN, NAIVE);
   private static final String SERVICE = "service";
 
@@ -52,6 +55,16 @@ final class WriterDatabase implements AutoCloseable {
         GRANT INSERT ON %1$s TO %3$s"""
             .formatted(ADOPTED, PLAIN, SERVICE));
     execute("CALL outbox_adopt('%s', send_unpublished => true)".formatted(ADOPTED));
+    installReleasedSchema();
+  }
+
+  private void installReleasedSchema() throws SQLException {
+    execute("CREATE SCHEMA v11; SET search_path = v11; RESET outbox.table_name");
+    for (SchemaScripts.Script script : SchemaScripts.OUTBOX.scripts().subList(0, 11)) {
+      execute(script.text());
+    }
+    SchemaScripts.ROLES.apply(admin);
+    execute("ALTER PUBLICATION outbox ADD TABLE " + RELEASED + "; RESET search_path");
   }
 
   /**
@@ -65,7 +78,9 @@ final class WriterDatabase implements AutoCloseable {
   /** Makes the state of a start: tables empty, no WAL held back, a slot that has been read. */
   void reset() throws SQLException {
     makeSlot();
-    execute("TRUNCATE outbox, " + ADOPTED + ", " + String.join(", ", OTHER_OUTBOXES));
+    execute(
+        "TRUNCATE outbox, %s, %s, %s"
+            .formatted(RELEASED, ADOPTED, String.join(", ", OTHER_OUTBOXES)));
     execute("CHECKPOINT");
     // As a connector does all the time. The writer remembers its look at a slot only if it is read.
     execute("SELECT outbox_write('Order', '1', 'OrderPlaced', '{}')");
