@@ -32,7 +32,9 @@ import picocli.CommandLine.ParameterException;
       "outage_ms runs from the kill to the first record of the restarted worker, or until it",
       "has none to send. p50_ms and p99_ms run from the return of the commit to the return of",
       "the poll. They cover the last fifth of the events, which is written at --rate once the",
-      "pipeline is warm and has no backlog.",
+      "pipeline has no backlog. They include waiting for the consumer, which commits to its",
+      "database and to Kafka between polls, and JVMs that have just started and run without",
+      "the optimizing compiler. docs/benchmarks.md measures the relay alone.",
       "Exit codes: 0 success, 1 guarantee violated, 2 usage, 3 environment or time-out."
     })
 final class DemoOptions {

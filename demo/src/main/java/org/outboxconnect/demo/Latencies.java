@@ -46,8 +46,9 @@ final class Latencies {
     long nanos = Collections.max(commitNanos.values()) - Collections.min(commitNanos.values());
     return String.format(
         Locale.ROOT,
-        "Latency from commit to consumer, after warm-up: median %.1f ms, p99 %.1f ms"
-            + " (%d events at %.0f events/s)",
+        "Latency from commit to consumer: median %.1f ms, p99 %.1f ms (%d events at %.0f events/s).%n"
+            + "This includes waiting for the consumer, which commits to its database and to Kafka between%n"
+            + "polls, and JVMs that have just started. docs/benchmarks.md measures the relay alone.",
         histogram.getValueAtPercentile(50) / 1000.0,
         histogram.getValueAtPercentile(99) / 1000.0,
         histogram.getTotalCount(),

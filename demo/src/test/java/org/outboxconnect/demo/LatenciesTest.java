@@ -54,7 +54,8 @@ class LatenciesTest {
       latencies.polled(event(number), (number * 4L + 2) * MILLI);
     }
 
-    assertThat(latencies.summary()).contains("median 2.0 ms", "5 events at 250 events/s");
+    assertThat(latencies.summary())
+        .contains("median 2.0 ms", "5 events at 250 events/s", "includes waiting for the consumer");
   }
 
   private static UUID event(int number) {
