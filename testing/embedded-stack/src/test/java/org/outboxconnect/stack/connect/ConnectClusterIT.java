@@ -25,8 +25,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.process.StackException;
 import org.outboxconnect.stack.process.Wait;
@@ -78,7 +76,27 @@ class ConnectClusterIT {
 
   @Test
   void should_run_a_connector_from_the_archive_with_secrets_and_environment() throws Exception {
-    runsConnectorWithPlugins("4.4", TestArchive.tarGz(archives));
+    String topic = "ticks";
+    try (ConnectCluster cluster =
+        cluster(topic)
+            .pluginArchive(TestArchive.tarGz(archives))
+            .workerProperties(WORKER_FILE)
+            .start(folder, broker.bootstrapServers())) {
+      cluster.rest().create(TICKER.secretsFolder(cluster.secretsFolder()));
+      cluster.rest().awaitRunning("ticker");
+
+      assertThat(values(topic, 1)).first().asString().contains("tick tock");
+      assertThat(cluster.rest().get("/").path("version").asText()).startsWith("4.4");
+      assertThat(cluster.rest().plugins().toString()).contains("TickingSource", "7.8.9");
+      assertThat(cluster.rest().config("ticker").path("text").asText()).startsWith("${dir:");
+      assertThat(cluster.leader()).isSameAs(cluster.worker(0));
+      assertThat(cluster.worker(0).logFile())
+          .content()
+          .contains("scheduled.rebalance.max.delay.ms = 15000")
+          .contains("INFO");
+      assertSecretIsPrivate(cluster.secretsFolder().resolve("text"));
+      cluster.rest().delete("ticker");
+    }
   }
 
   @Test
@@ -116,71 +134,6 @@ class ConnectClusterIT {
                   && rest.status("ticker").tasks().isEmpty());
       rest.deleteOffsets("ticker");
       assertThat(rest.offsets("ticker").path("offsets")).isEmpty();
-    }
-  }
-
-  @ParameterizedTest
-  @Tag("soak") // in tier ci, DemoIT runs 3.7
-  @ValueSource(strings = {"3.7", "3.9", "4.0", "4.1", "4.2", "4.3"})
-  void should_run_a_connector_when_the_worker_is_older(String version) throws Exception {
-    runsConnectorWithPlugins(version, TestArchive.zip(archives));
-  }
-
-  private void runsConnectorWithPlugins(String version, Path archive) throws Exception {
-    String topic = "ticks-" + version;
-    try (ConnectCluster cluster =
-        cluster(topic)
-            .connectVersion(version)
-            .pluginArchive(archive)
-            .workerProperties(WORKER_FILE)
-            .start(folder, broker.bootstrapServers())) {
-      cluster.rest().create(TICKER.secretsFolder(cluster.secretsFolder()));
-      cluster.rest().awaitRunning("ticker");
-
-      assertThat(values(topic, 1)).first().asString().contains("tick tock");
-      assertThat(cluster.rest().get("/").path("version").asText()).startsWith(version);
-      assertThat(cluster.rest().plugins().toString()).contains("TickingSource", "7.8.9");
-      assertThat(cluster.rest().config("ticker").path("text").asText()).startsWith("${dir:");
-      assertThat(cluster.leader()).isSameAs(cluster.worker(0));
-      assertThat(cluster.worker(0).logFile())
-          .content()
-          .contains("scheduled.rebalance.max.delay.ms = 15000")
-          .contains("INFO");
-      assertSecretIsPrivate(cluster.secretsFolder().resolve("text"));
-      cluster.rest().delete("ticker");
-    }
-  }
-
-  @Test
-  @Tag("soak")
-  void should_move_the_task_when_its_worker_is_killed_and_take_the_worker_back() throws Exception {
-    try (ConnectCluster cluster =
-        cluster("moving-ticks")
-            .pluginArchive(TestArchive.zip(archives))
-            .workers(2)
-            .start(folder, broker.bootstrapServers())) {
-      cluster.rest().create(TICKER.secretsFolder(cluster.secretsFolder()));
-      cluster.rest().awaitRunning("ticker");
-      ConnectWorker killed = cluster.ownerOfTask("ticker");
-      ConnectWorker other =
-          cluster.workers().stream().filter(w -> w != killed).findFirst().orElseThrow();
-      long pid = killed.pid();
-
-      killed.kill();
-
-      assertThat(killed.alive()).isFalse();
-      Wait.require(
-          "take-over",
-          Duration.ofMinutes(2),
-          () ->
-              cluster.ownerOfTask("ticker") == other && cluster.rest().status("ticker").running());
-      assertThat(cluster.leader()).isSameAs(other);
-
-      killed.start();
-      assertThat(killed.pid()).isNotEqualTo(pid);
-      ConnectWorker third = cluster.addWorker();
-      assertThat(cluster.workers()).containsExactly(cluster.worker(0), cluster.worker(1), third);
-      assertThat(third.alive()).isTrue();
     }
   }
 

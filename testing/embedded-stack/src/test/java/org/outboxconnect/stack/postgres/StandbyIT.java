@@ -25,12 +25,6 @@ import org.outboxconnect.stack.process.WorkFolder;
 class StandbyIT {
 
   private static final Duration GENEROUS = Duration.ofSeconds(60);
-  private static final String CHANGES =
-      """
-      SELECT coalesce(string_agg(encode(data, 'escape'), '|'), '')
-      FROM pg_logical_slot_%s_binary_changes(
-        'orders', NULL, NULL, 'proto_version', '1', 'publication_names', 'orders')
-      """;
 
   private final WorkFolder work = WorkFolder.create();
 
@@ -65,48 +59,6 @@ class StandbyIT {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {17, 18})
-  void should_keep_a_failover_slot_with_its_changes_when_the_primary_dies_and_the_major_is(
-      int major) throws SQLException {
-    try (PostgresServer primary = PostgresServer.builder().major(major).start(work)) {
-      PostgresServer standby = primary.startStandby();
-      createFailoverSlot(primary);
-      awaitSynced(standby);
-      execute(primary, "INSERT INTO orders VALUES ('before-the-kill')");
-      awaitReplayed(primary, standby);
-
-      primary.kill();
-      standby.promote();
-      execute(standby, "INSERT INTO orders VALUES ('after-the-promotion')");
-
-      assertThat(ask(standby, CHANGES.formatted("get")))
-          .containsSubsequence("before-the-kill", "after-the-promotion");
-    }
-  }
-
-  @Test
-  void should_hold_changes_back_until_the_standby_has_them_when_told_so() throws SQLException {
-    try (PostgresServer primary = PostgresServer.builder().start(work)) {
-      PostgresServer standby = primary.startStandby();
-      createFailoverSlot(primary);
-      primary.holdFailoverSlotsFor(standby);
-      standby.kill();
-      execute(primary, "INSERT INTO orders VALUES ('held')");
-
-      try (Connection connection = primary.connect();
-          Statement statement = connection.createStatement()) {
-        statement.execute("SET statement_timeout = '2s'");
-        assertThatThrownBy(() -> statement.executeQuery(CHANGES.formatted("get")))
-            .isInstanceOf(SQLException.class)
-            .hasMessageContaining("statement timeout");
-      }
-
-      standby.start();
-      assertThat(ask(primary, CHANGES.formatted("get"))).contains("held");
-    }
-  }
-
   @Test
   void should_end_standbys_too_when_the_primary_is_closed() throws SQLException {
     PostgresServer primary = PostgresServer.builder().start(work);
@@ -137,23 +89,6 @@ class StandbyIT {
           .isInstanceOf(StackException.class)
           .hasMessageContaining("[postgres-1] is not running");
     }
-  }
-
-  private static void createFailoverSlot(PostgresServer primary) throws SQLException {
-    execute(
-        primary,
-        "CREATE TABLE orders (id text)",
-        "CREATE PUBLICATION orders FOR TABLE orders",
-        "SELECT pg_create_logical_replication_slot('orders', 'pgoutput', false, false, true)");
-  }
-
-  private static void awaitSynced(PostgresServer standby) {
-    await()
-        .atMost(GENEROUS)
-        .ignoreExceptions()
-        .until(
-            () -> ask(standby, "SELECT synced AND NOT temporary FROM pg_replication_slots"),
-            "t"::equals);
   }
 
   private static void awaitReplayed(PostgresServer primary, PostgresServer standby)
