@@ -24,7 +24,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.testing.RequiredTool;
 
 /** A replica set of three members. */
-@Tag("soak")
+@Tag("ci")
 @SuppressWarnings("try")
 @RequiredTool("mongod")
 class MongoDbFailoverIT {

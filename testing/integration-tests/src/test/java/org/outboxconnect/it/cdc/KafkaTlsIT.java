@@ -32,7 +32,7 @@ import org.outboxconnect.stack.process.Wait;
  * Workers with the lines of worker-kafka-tls-scram.properties, whose broker takes nothing from them
  * but SASL_SSL with SCRAM-SHA-512.
  */
-@Tag("soak")
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class KafkaTlsIT {
 
@@ -75,6 +75,7 @@ class KafkaTlsIT {
   }
 
   @Test
+  @Tag("soak")
   void should_deliver_in_transactions_when_the_lines_for_exactly_once_stand_beside_them()
       throws Exception {
     Map<String, String> lines = lines(BROKER);
@@ -110,6 +111,7 @@ class KafkaTlsIT {
 
   /** The topic is made, because that takes the lines without prefix; but no event reaches it. */
   @Test
+  @Tag("soak")
   void should_relay_nothing_when_the_lines_of_the_producer_are_missing() throws Exception {
     ConnectorFile connector = connectorWithASlot("mute");
     try (FurtherWorker worker = worker("mute", without("producer.", lines(BROKER)), PASSWORD);
@@ -137,6 +139,7 @@ class KafkaTlsIT {
   }
 
   @Test
+  @Tag("soak")
   void should_fail_an_exactly_once_connector_when_the_lines_of_the_consumer_are_missing()
       throws Exception {
     Map<String, String> lines = without("consumer.", lines(BROKER));

@@ -15,7 +15,7 @@ import org.outboxconnect.it.cdc.CdcRoad;
 import org.outboxconnect.stack.EmbeddedStackBuilder;
 
 /** Workers of a group die and come while four services write, and everything arrives. */
-@Tag("soak")
+@Tag("ci")
 @Timeout(900)
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ClusterFaultsIT {
@@ -34,6 +34,7 @@ class ClusterFaultsIT {
   }
 
   @Nested
+  @Tag("soak")
   class With_polling {
 
     @RegisterExtension static final CdcRoad ROAD = new CdcRoad(ClusterFaultsIT::withShortTimers);

@@ -16,7 +16,7 @@ import org.outboxconnect.it.failure.Rewind.Reconnect;
 import org.outboxconnect.it.failure.Rewind.Source;
 
 /** Each operator action once, while services write in all modes. {@link MixedSoak} mixes them. */
-@Tag("soak")
+@Tag("ci")
 @Timeout(600)
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class OperatorActionsIT {

@@ -17,7 +17,7 @@ import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 
 /** The primary dies while four services write, and a standby with a copy of the slot takes over. */
-@Tag("soak")
+@Tag("ci")
 @Timeout(600)
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class PromotionIT {
@@ -25,6 +25,7 @@ class PromotionIT {
   private static final List<OutboxMode> MODES = List.of(OutboxMode.TRANSIENT, OutboxMode.RETAINED);
 
   @Nested
+  @Tag("soak")
   class On_17 {
     @RegisterExtension static final CdcRoad ROAD = new CdcRoad(builder -> builder.postgres(17));
 
