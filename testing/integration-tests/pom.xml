@@ -271,4 +271,14 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- This module's test.forks would override the one in the parent's profile. -->
+      <id>soak</id>
+      <properties>
+        <test.forks>1</test.forks>
+      </properties>
+    </profile>
+  </profiles>
 </project>
