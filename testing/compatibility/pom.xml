@@ -20,6 +20,18 @@
     <released.modules>schema,client,client-micrometer,smt-extensions,connect-plugin,operations,replication-slot-monitor,testing/embedded-stack</released.modules>
   </properties>
 
+  <dependencyManagement>
+    <dependencies>
+      <dependency>
+        <groupId>com.google.cloud</groupId>
+        <artifactId>libraries-bom</artifactId>
+        <version>${google-cloud.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
+
   <dependencies>
     <!--
       The modules with public API, which JavaApiIT compares with the releases. test-support, benchmarks
@@ -69,6 +81,47 @@
       <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-embedded-stack</artifactId>
       <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-relay</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-relay-sql</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-store-contract</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-mongodb</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-dynamodb</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <!-- The embedded stack brings newer versions of these two. -->
+    <dependency>
+      <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-firestore</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>org.checkerframework</groupId>
+          <artifactId>checker-qual</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>commons-codec</groupId>
+          <artifactId>commons-codec</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <!-- These are only read, never run, so their libraries stay off the class path. -->
     <dependency>
@@ -141,6 +194,31 @@
     </dependency>
 
     <dependency>
+      <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-test-support</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.h2database</groupId>
+      <artifactId>h2</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.xerial</groupId>
+      <artifactId>sqlite-jdbc</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.mysql</groupId>
+      <artifactId>mysql-connector-j</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.mariadb.jdbc</groupId>
+      <artifactId>mariadb-java-client</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.snakeyaml</groupId>
       <artifactId>snakeyaml-engine</artifactId>
       <scope>test</scope>
@@ -189,6 +267,10 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
+          <environmentVariables>
+            <NO_GCE_CHECK>true</NO_GCE_CHECK>
+            <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
+          </environmentVariables>
           <systemPropertyVariables>
             <outbox.baseline>${outbox.baseline}</outbox.baseline>
             <org.slf4j.simpleLogger.defaultLogLevel>warn</org.slf4j.simpleLogger.defaultLogLevel>
@@ -242,6 +324,28 @@
                     <argument>${outbox.baseline}/0488192d</argument>
                     <argument>0488192df611d3141c5255dfcf5b03798f466d79</argument>
                     <argument>${released.modules},integrations/s3-store,integrations/spring-boot-starter,integrations/test-kit</argument>
+                    <argument>-Dmaven.repo.local=${settings.localRepository}</argument>
+                  </arguments>
+                  <environmentVariables>
+                    <MAVEN>${maven.home}/bin/mvn</MAVEN>
+                  </environmentVariables>
+                </configuration>
+              </execution>
+              <execution>
+                <id>build-7aafc2c4</id>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <phase>pre-integration-test</phase>
+                <configuration>
+                  <skip>${skipTests}</skip>
+                  <executable>bash</executable>
+                  <arguments>
+                    <argument>${outbox.root}/scripts/build-baseline.sh</argument>
+                    <argument>${outbox.baseline}/7aafc2c4</argument>
+                    <argument>7aafc2c42a4570d62391163f7509570f67fec376</argument>
+                    <argument>${released.modules},integrations/s3-store,integrations/spring-boot-starter,integrations/test-kit,stores/contract,stores/mongodb,stores/dynamodb,stores/firestore</argument>
+                    <argument>-Dlicense.skipAddThirdParty</argument>
                     <argument>-Dmaven.repo.local=${settings.localRepository}</argument>
                   </arguments>
                   <environmentVariables>

@@ -19,9 +19,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import java.util.zip.ZipFile;
 import javassist.CtClass;
 import javassist.Modifier;
 import javassist.NotFoundException;
@@ -30,6 +32,7 @@ import javax.xml.parsers.DocumentBuilderFactory;
 import javax.xml.xpath.XPathConstants;
 import javax.xml.xpath.XPathFactory;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -70,6 +73,17 @@ class JavaApiIT {
     if (release != Release.FIRST) {
       artifacts.addAll(List.of("outbox-spring-boot-starter", "outbox-test", "outbox-s3-store"));
     }
+    if (release.compareTo(Release.THIRD) >= 0) {
+      artifacts.addAll(
+          List.of(
+              "outbox-relay",
+              "outbox-sql",
+              "outbox-store-admin",
+              "outbox-store-contract",
+              "outbox-mongodb",
+              "outbox-dynamodb",
+              "outbox-firestore"));
+    }
     return artifacts;
   }
 
@@ -104,6 +118,22 @@ class JavaApiIT {
         .isEmpty();
   }
 
+  @Test
+  void should_compare_every_jar_of_the_latest_release_that_has_api() throws IOException {
+    Release.LATEST.assumeBuilt();
+    List<String> withApi = new ArrayList<>();
+    for (Map.Entry<String, Path> jar : Release.LATEST.jars().entrySet()) {
+      try (ZipFile zip = new ZipFile(jar.getValue().toFile())) {
+        if (zip.stream().anyMatch(entry -> entry.getName().matches("(?!.*/internal/).*\\.class"))) {
+          withApi.add(jar.getKey());
+        }
+      }
+    }
+    withApi.remove("outbox-test-support");
+
+    assertThat(artifacts(Release.LATEST)).containsExactlyInAnyOrderElementsOf(withApi);
+  }
+
   /** japicmp takes a new annotation element for an abstract method, even if it has a default. */
   private static boolean hasOnlyNewOptionalElements(JApiClass type) {
     return type.getNewClass().filter(CtClass::isAnnotation).isPresent()
@@ -124,9 +154,7 @@ class JavaApiIT {
   private static JarArchiveComparator comparator(Release release, Set<Path> current)
       throws IOException {
     List<String> released = new ArrayList<>();
-    for (String artifactId : artifacts(release)) {
-      released.add(release.jar(artifactId).toString());
-    }
+    release.jars().values().forEach(jar -> released.add(jar.toString()));
     released.add(release.monitorJar().toString()); // has libraries that we may no longer use
 
     JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();

@@ -18,9 +18,9 @@ class PartialUpgradeIT {
 
   @ParameterizedTest(name = "with the {0} plugin")
   @ValueSource(strings = {"released", "current"})
-  void should_deliver_on_every_schema_version_since_the_latest_release(
+  void should_deliver_on_every_schema_version_since_the_second_release(
       String plugin, @TempDir Path plugins) throws Exception {
-    upgradeStepByStep(Release.LATEST, plugin, plugins);
+    upgradeStepByStep(Release.SECOND, plugin, plugins);
   }
 
   @ParameterizedTest(name = "with the {0} plugin")

@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
@@ -14,9 +16,11 @@ import org.junit.jupiter.api.Assumptions;
 enum Release {
   /** Relays with Debezium's own class, and has no outboxctl, chart or starter. */
   FIRST("dfd95a8"),
-  SECOND("0488192d");
+  /** Has only PostgreSQL, and neither sends nor recognizes probes. */
+  SECOND("0488192d"),
+  THIRD("7aafc2c4");
 
-  static final Release LATEST = SECOND;
+  static final Release LATEST = THIRD;
 
   private final String commit;
 
@@ -58,6 +62,15 @@ enum Release {
     return artifact(artifactId + "-\\d.*\\.jar");
   }
 
+  /** The library jar of each module that was built, by artifact ID. */
+  Map<String, Path> jars() throws IOException {
+    Map<String, Path> jars = new TreeMap<>();
+    for (Path jar : artifacts("outbox-[a-z0-9-]+-\\d[\\d.]+(-SNAPSHOT)?\\.jar")) {
+      jars.put(jar.getFileName().toString().replaceFirst("-\\d.*", ""), jar);
+    }
+    return jars;
+  }
+
   Path pluginArchive() throws IOException {
     return artifact("outbox-connect-\\d.*\\.zip");
   }
@@ -77,16 +90,19 @@ enum Release {
   }
 
   private Path artifact(String nameRegex) throws IOException {
-    Pattern pattern = Pattern.compile(".*/target/" + nameRegex);
-    List<Path> found;
-    try (Stream<Path> files =
-        Files.find(path(""), 4, (file, attributes) -> pattern.matcher(file.toString()).matches())) {
-      found = files.toList();
-    }
+    List<Path> found = artifacts(nameRegex);
     assertThat(found)
         .as("released artifact %s [Hint: delete %s to rebuild it]", nameRegex, folder())
         .hasSize(1);
     return found.get(0);
+  }
+
+  private List<Path> artifacts(String nameRegex) throws IOException {
+    Pattern pattern = Pattern.compile(".*/target/" + nameRegex);
+    try (Stream<Path> files =
+        Files.find(path(""), 4, (file, attributes) -> pattern.matcher(file.toString()).matches())) {
+      return files.toList();
+    }
   }
 
   private Path folder() {

@@ -27,7 +27,10 @@ class ReleasedFilesIT {
     "FIRST, schema",
     "SECOND, connector-configs",
     "SECOND, schema",
-    "SECOND, deploy"
+    "SECOND, deploy",
+    "THIRD, connector-configs",
+    "THIRD, schema",
+    "THIRD, deploy"
   })
   void should_keep_every_released_file_name(Release release, String folder) throws IOException {
     release.assumeBuilt();
