@@ -97,7 +97,10 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
       by `outbox.payload.encoding`), and `outbox.prefix` has its prefix. A binary payload or \
       tombstone keeps its exact value, and `outbox.payload.format` is `bytes` or `tombstone`.
 
-      **Other records.** Updates, deletes and truncates of an outbox table are dropped, counted, \
+      **Other records.** A [probe](../guarantees.md#probes) is dropped, counted and logged before \
+      any rule is checked. It is a row with the aggregate type `outbox-probe`, a number as its \
+      aggregate ID, the event type `org.outboxconnect.Probe` and the payload `{}`. \
+      Updates, deletes and truncates of an outbox table are dropped, counted, \
       and logged once per operation. Heartbeats, Debezium's tombstones, transaction metadata, \
       schema changes and other applications' messages pass unchanged. These fail the task under \
       both policies:
@@ -112,7 +115,8 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
 
       **Metrics**, in the worker's group `plugins` with the tags `connector`, `task` and \
       `transformation`: `records-passed-total` (all unchanged records), \
-      `records-quarantined-total` (with the tag `rule`) and `changes-dropped-total` (the tag `op` \
+      `records-quarantined-total` (with the tag `rule`), `probes-dropped-total` and \
+      `changes-dropped-total` (the tag `op` \
       is `u`, `d`, `t` or `other`).
 
       Give the keys in the group Headers the same values as on `OutboxHeaders`, because selected \
@@ -157,7 +161,7 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
 
   /**
    * Returns the given record if nothing is wrong with it, a record for the quarantine topic in its
-   * place, or null for a change of an outbox table that adds no row.
+   * place, or null for a probe or a change of an outbox table that adds no row.
    *
    * @throws DataException if the event breaks a rule and the policy is to fail, if the table lacks
    *     a column, or if the record is a change of another table; the same record fails again until
@@ -167,7 +171,7 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   public @Nullable R apply(R record) {
     Captured captured = tables.capturedBy(record);
     if (captured instanceof Captured.Insert insert) {
-      return checked(record, insert.row());
+      return counters.probes().drops(insert.row()) ? null : checked(record, insert.row());
     }
     if (captured instanceof Captured.NoInsert change) {
       drop(change);

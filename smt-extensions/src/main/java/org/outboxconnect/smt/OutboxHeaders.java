@@ -11,6 +11,7 @@ import org.apache.kafka.connect.components.Versioned;
 import org.apache.kafka.connect.connector.ConnectRecord;
 import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.transforms.Transformation;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.internal.guard.UnknownKeys;
 import org.outboxconnect.relay.internal.header.HeaderSelection;
 import org.outboxconnect.relay.internal.header.HeaderSet;
@@ -24,6 +25,7 @@ import org.outboxconnect.relay.internal.row.OutboxRow;
 import org.outboxconnect.smt.internal.row.CapturedRow;
 import org.outboxconnect.smt.internal.row.Misplacement;
 import org.outboxconnect.smt.internal.row.OutboxTables;
+import org.outboxconnect.smt.internal.row.ProbeFilter;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,7 +45,8 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
   static final String OVERVIEW_DOC =
       """
       Adds the record headers of an outbox event. Put it before Debezium's EventRouter. Records \
-      that are not outbox inserts pass unchanged.
+      that are not outbox inserts pass unchanged. It drops probes, as \
+      [`OutboxGuard`](OutboxGuard.md) does.
 
       Header values are strings, and each name occurs once: an existing header with the same name \
       is replaced.
@@ -81,7 +84,8 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
 
       **Metrics**, in the worker's group `plugins` with the tags `connector`, `task` and \
       `transformation`: `records-expanded-total` (headers added), `records-passed-total` \
-      (unchanged), `trace-contexts-dropped-total` (the tag `part` names the invalid header, \
+      (unchanged), `probes-dropped-total`, \
+      `trace-contexts-dropped-total` (the tag `part` names the invalid header, \
       `traceparent` or `tracestate`) and `tracestate-members-dropped-total` (duplicate keys or \
       excess length).
       """;
@@ -114,19 +118,23 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
   }
 
   /**
-   * Returns a new record with headers for an outbox insert, and the given one for all others.
+   * Returns a new record with headers for an outbox insert, null for a probe, and the given one for
+   * all others.
    *
    * @throws DataException if the row breaks the outbox table's contract; the same record fails
    *     again until the row, the table or the settings change
    */
   @Override
-  public R apply(R record) {
+  public @Nullable R apply(R record) {
     Optional<CapturedRow> row = tables.insertedBy(record);
     if (row.isEmpty()) {
       counters.passed.increment();
       misplacement.warnIfRouted(record);
       misplacement.warnIfOtherOutbox(record);
       return record; // heartbeat, tombstone, delete or another table: not ours to change
+    }
+    if (counters.probes.drops(row.get())) {
+      return null; // in a chain without the guard
     }
     PayloadMarker.requireNoted(row.get(), record.headers());
     HeaderSet headers;
@@ -187,6 +195,7 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
   /** What the metrics show. */
   private static final class Counters {
     final PluginCounters all = new PluginCounters();
+    final ProbeFilter probes = new ProbeFilter(all);
     final LongAdder passed =
         all.counter(
             "records-passed-total",

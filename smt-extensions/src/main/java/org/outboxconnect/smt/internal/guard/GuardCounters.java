@@ -9,6 +9,7 @@ import java.util.concurrent.atomic.LongAdder;
 import org.apache.kafka.common.metrics.PluginMetrics;
 import org.outboxconnect.relay.internal.guard.Rule;
 import org.outboxconnect.relay.internal.plugin.PluginCounters;
+import org.outboxconnect.smt.internal.row.ProbeFilter;
 
 /** What the guard counts, and what of it came for the first time. Safe for use by many threads. */
 public final class GuardCounters {
@@ -21,6 +22,7 @@ public final class GuardCounters {
   private final Map<Rule, LongAdder> quarantined = new EnumMap<>(Rule.class);
   private final Map<String, LongAdder> dropped =
       Map.of("u", changes("u"), "d", changes("d"), "t", changes("t"), OTHER, changes(OTHER));
+  private final ProbeFilter probes = new ProbeFilter(all);
   private final Set<Object> seen = ConcurrentHashMap.newKeySet();
 
   /** Declares all counters. */
@@ -45,6 +47,11 @@ public final class GuardCounters {
   /** Shows all of them. */
   public void showIn(PluginMetrics metrics) {
     all.showIn(metrics);
+  }
+
+  /** Counts the probes that it recognizes. */
+  public ProbeFilter probes() {
+    return probes;
   }
 
   /** Counts a record that went on. */

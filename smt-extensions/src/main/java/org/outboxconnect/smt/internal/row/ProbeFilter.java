@@ -1,0 +1,42 @@
+package org.outboxconnect.smt.internal.row;
+
+import java.util.concurrent.atomic.LongAdder;
+import org.outboxconnect.relay.internal.plugin.PluginCounters;
+import org.outboxconnect.relay.internal.row.Column;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Recognizes the rows that {@code outbox_cdc_probe} inserts. OutboxCdcSource drops them itself, but
+ * some can still be in the slot when Debezium's own class takes over. Thread-safe.
+ */
+public final class ProbeFilter {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ProbeFilter.class);
+
+  private final LongAdder dropped;
+
+  /** Declares its counter. */
+  public ProbeFilter(PluginCounters counters) {
+    dropped =
+        counters.counter("probes-dropped-total", "Probes of OutboxCdcSource that were dropped");
+  }
+
+  /** Whether the row is a probe, which is then counted and logged. */
+  public boolean drops(CapturedRow row) {
+    if (!isProbe(row)) {
+      return false;
+    }
+    dropped.increment();
+    LOG.info("Dropped {}, which is a probe of OutboxCdcSource", row);
+    return true;
+  }
+
+  /** Events of earlier releases may have the two types, so the other columns must match too. */
+  private static boolean isProbe(CapturedRow row) {
+    return "outbox-probe".equals(row.textIfAny(Column.AGGREGATE_TYPE))
+        && "org.outboxconnect.Probe".equals(row.textIfAny(Column.EVENT_TYPE))
+        && "{}".equals(row.textIfAny(Column.PAYLOAD))
+        && String.valueOf(row.textIfAny(Column.AGGREGATE_ID)).matches("[0-9]+");
+  }
+}
