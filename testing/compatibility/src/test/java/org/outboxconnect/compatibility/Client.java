@@ -14,7 +14,7 @@ public interface Client extends ReleasedClassLoader.Adapter {
 
   static Client released(Release release) throws Exception {
     return ReleasedClassLoader.instantiate(
-        release.jar("outbox-client"), Client.class, ClientAdapter.class);
+        release.jars().values(), Client.class, ClientAdapter.class);
   }
 
   static Client current() {

@@ -79,7 +79,7 @@ public final class ClientAdapter implements Client {
               }
               try (PreparedStatement insert =
                   connection.prepareStatement("INSERT INTO effects VALUES (?)")) {
-                insert.setObject(1, message.id());
+                insert.setString(1, message.id().toString());
                 insert.executeUpdate();
               }
             });

@@ -51,7 +51,7 @@ final class Installation {
         .load()
         .migrate();
     consumerMigrator.execute(
-        "CREATE TABLE effects (id uuid)", // no key, so that a duplicate shows
+        "CREATE TABLE effects (id text)", // no key, so that a duplicate shows
         "GRANT SELECT, INSERT ON inbox, effects TO consumer",
         "GRANT SELECT, INSERT, UPDATE, DELETE ON inbox_progress, inbox_attempt, inbox_parked TO consumer");
     for (Outbox outbox : Outbox.values()) {

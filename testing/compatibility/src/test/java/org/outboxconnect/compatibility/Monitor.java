@@ -12,7 +12,7 @@ public interface Monitor extends ReleasedClassLoader.Adapter {
 
   static Monitor released(Release release) throws Exception {
     return ReleasedClassLoader.instantiate(
-        release.monitorJar(), Monitor.class, MonitorAdapter.class);
+        List.of(release.monitorJar()), Monitor.class, MonitorAdapter.class);
   }
 
   static Monitor current() {

@@ -14,6 +14,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.outboxconnect.stack.EmbeddedStack;
@@ -64,7 +65,7 @@ final class MonitorFiles {
     long[] minutes = released.minuteBytes(file);
     assertThat(Arrays.stream(minutes).sum()).as("WAL bytes in the released history").isPositive();
 
-    runCurrentMonitor(stack, url, folder);
+    runMonitor(Current.monitorJar(), url, SLOT, folder);
 
     Monitor current = Monitor.current();
     assertThat(current.minuteBytes(file)).startsWith(minutes).hasSizeGreaterThan(minutes.length);
@@ -72,7 +73,8 @@ final class MonitorFiles {
         .containsOnly(Duration.ofHours(2));
   }
 
-  private static void runCurrentMonitor(EmbeddedStack stack, String url, Path folder) {
+  /** Runs a monitor as role watcher until it has seen the slot, and returns its metrics. */
+  static String runMonitor(Path jar, String url, String slot, Path folder) throws Exception {
     String address = "127.0.0.1:" + FreePorts.next();
     Map<String, String> environment =
         Map.of(
@@ -87,26 +89,25 @@ final class MonitorFiles {
             "OUTBOX_MONITOR_SERVERS_0_USER",
             "watcher",
             "OUTBOX_MONITOR_SERVERS_0_PASSWORD_FILE",
-            stack.secretsFolder().resolve("db-password").toString());
+            Files.writeString(folder.resolve("password"), Database.PASSWORD).toString());
     List<String> command =
-        JavaCommand.of(Current.monitorJar().toString(), "org.outboxconnect.monitor.command.Main")
+        JavaCommand.of(jar.toAbsolutePath().toString(), "org.outboxconnect.monitor.command.Main")
             .arguments("run");
     HttpClient http = HttpClient.newHttpClient();
-    HttpRequest slots =
-        HttpRequest.newBuilder(URI.create("http://" + address + "/api/v1/slots")).build();
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create("http://" + address + "/metrics")).build();
+    Callable<String> metrics =
+        () -> http.send(request, HttpResponse.BodyHandlers.ofString()).body();
     try (ChildProcess monitor =
-        ChildProcess.start(
-            "monitor", command, environment, folder, stack.workFolder().log("monitor"))) {
+        ChildProcess.start("monitor", command, environment, folder, folder.resolve("log"))) {
       Wait.require(
           "the monitor's first poll",
           UpgradeIT.TIMEOUT,
-          () ->
-              !monitor.isAlive()
-                  || http.send(slots, HttpResponse.BodyHandlers.ofString())
-                      .body()
-                      .contains("\"" + SLOT + "\""));
+          () -> !monitor.isAlive() || metrics.call().contains("slot=\"" + slot + "\""));
       assertThat(monitor.isAlive()).as("monitor is running: %s", monitor.logTail(10)).isTrue();
+      String result = metrics.call();
       monitor.stop(UpgradeIT.TIMEOUT); // saves the history
+      return result;
     }
   }
 }

@@ -1,44 +1,62 @@
 package org.outboxconnect.compatibility;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
+import java.io.BufferedReader;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.io.PrintWriter;
+import java.io.Reader;
+import java.io.StringWriter;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
+import java.time.Clock;
+import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
-/** Runs a packaged outboxctl as a script would, with only the given environment. */
-record Outboxctl(Path jar, Map<String, String> environment, Path folder) {
+/**
+ * Runs a packaged outboxctl with only the given environment. Each jar has a class loader of its
+ * own, because a JVM for each command would take minutes.
+ */
+record Outboxctl(Path jar, Map<String, String> environment) {
+
+  private static final String PACKAGE = "org.outboxconnect.operations.internal.";
+  private static final Map<Path, ClassLoader> LOADERS = new HashMap<>(); // open until the JVM exits
 
   record Result(int exitCode, String out, String err) {}
 
-  Result run(String... arguments) throws IOException, InterruptedException {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Duser.home=" + folder));
-    command.addAll(List.of("-jar", jar.toAbsolutePath().toString()));
-    command.addAll(List.of(arguments));
-    Path out = folder.resolve("out");
-    Path err = folder.resolve("err");
-    ProcessBuilder builder =
-        new ProcessBuilder(command)
-            .directory(folder.toFile())
-            .redirectOutput(out.toFile())
-            .redirectError(err.toFile());
-    builder.environment().clear();
-    builder.environment().putAll(environment);
-    Process process = builder.start();
+  /** The arguments are separated by spaces. */
+  Result run(String arguments) throws IOException, ReflectiveOperationException {
+    StringWriter out = new StringWriter();
+    StringWriter err = new StringWriter();
+    ClassLoader loader = loader();
+    Object terminal =
+        loader
+            .loadClass(PACKAGE + "cli.Terminal")
+            .getConstructors()[0]
+            .newInstance(
+                new BufferedReader(Reader.nullReader()),
+                new PrintWriter(out),
+                new PrintWriter(err),
+                false,
+                environment,
+                Clock.systemUTC());
+    Thread thread = Thread.currentThread();
+    ClassLoader before = thread.getContextClassLoader();
+    thread.setContextClassLoader(loader); // Kafka's clients load their plugins with it
     try {
-      process.getOutputStream().close();
-      assertThat(process.waitFor(UpgradeIT.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
-          .as("end of %s", command)
-          .isTrue();
-      return new Result(process.exitValue(), Files.readString(out), Files.readString(err));
+      Object exitCode =
+          loader
+              .loadClass(PACKAGE + "Outboxctl")
+              .getMethod("run", terminal.getClass(), String[].class)
+              .invoke(null, terminal, arguments.split(" ", -1));
+      return new Result((Integer) exitCode, out.toString(), err.toString());
     } finally {
-      process.destroyForcibly();
+      thread.setContextClassLoader(before);
     }
+  }
+
+  private ClassLoader loader() throws IOException {
+    URL[] path = {jar.toUri().toURL()};
+    return LOADERS.computeIfAbsent(
+        jar, unused -> new URLClassLoader(path, ClassLoader.getPlatformClassLoader()));
   }
 }

@@ -101,15 +101,18 @@ final class Relays {
   void startWorkerWith(Path archive) throws IOException {
     installPlugin(archive, plugins);
     stack.connect().workers().get(0).start();
-    awaitRunning();
   }
 
   /** Keeps names and offsets, and returns when OutboxCdcSource has stored an offset for each. */
   void switchToCurrentPresets() {
-    cdcConnectors(this::current, (outbox, file) -> file).forEach(rest()::put);
+    currentPresets().forEach(rest()::put);
     await("offsets of OutboxCdcSource")
         .atMost(UpgradeIT.TIMEOUT)
         .until(() -> areOfOutboxCdcSource(offsets()));
+  }
+
+  List<ConnectorFile> currentPresets() {
+    return cdcConnectors(this::current, (outbox, file) -> file);
   }
 
   /** Whether OutboxCdcSource has stored the offset of each CDC connector. */
@@ -152,7 +155,7 @@ final class Relays {
         .until(this::offsets, offsets -> offsets.size() == all().size());
   }
 
-  private void awaitRunning() {
+  void awaitRunning() {
     all().forEach(connector -> rest().awaitRunning(connector.name()));
   }
 

@@ -6,28 +6,33 @@ import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
+import java.util.Collection;
+import java.util.Enumeration;
 
 /**
- * Runs a test class against a released jar. Product classes come from that jar or not at all; the
+ * Runs a test class against released jars. Product classes come from those jars or not at all; the
  * JDK, libraries and other test classes are shared with the test.
  */
 final class ReleasedClassLoader extends URLClassLoader {
 
   private final String adapter;
 
-  private ReleasedClassLoader(Path jar, Class<?> adapter) throws IOException {
-    super(new URL[] {jar.toUri().toURL(), location(adapter)}, adapter.getClassLoader());
+  private ReleasedClassLoader(Collection<Path> jars, Class<?> adapter) throws IOException {
+    super(new URL[] {location(adapter)}, adapter.getClassLoader());
+    for (Path jar : jars) {
+      addURL(jar.toRealPath().toUri().toURL());
+    }
     this.adapter = adapter.getName();
   }
 
-  /** Creates an instance of {@code adapter} that is linked to the classes of {@code jar}. */
-  static <T extends Adapter> T instantiate(Path jar, Class<T> type, Class<? extends T> adapter)
-      throws Exception {
-    ClassLoader loader = new ReleasedClassLoader(jar, adapter); // open until the JVM exits
+  /** Creates an instance of {@code adapter} that is linked to the classes of {@code jars}. */
+  static <T extends Adapter> T instantiate(
+      Collection<Path> jars, Class<T> type, Class<? extends T> adapter) throws Exception {
+    ClassLoader loader = new ReleasedClassLoader(jars, adapter); // open until the JVM exits
     T instance = type.cast(loader.loadClass(adapter.getName()).getConstructor().newInstance());
-    assertThat(Path.of(location(instance.productClass()).toURI()).toRealPath())
+    assertThat(instance.productClass().getClassLoader())
         .as("origin of %s", instance.productClass())
-        .isEqualTo(jar.toRealPath());
+        .isSameAs(loader);
     return instance;
   }
 
@@ -46,6 +51,14 @@ final class ReleasedClassLoader extends URLClassLoader {
       Class<?> loaded = findLoadedClass(name);
       return loaded != null ? loaded : findClass(name);
     }
+  }
+
+  /** The working tree may have service providers that the release lacks. */
+  @Override
+  public Enumeration<URL> getResources(String name) throws IOException {
+    return name.startsWith("META-INF/services/org.outboxconnect.")
+        ? findResources(name)
+        : super.getResources(name);
   }
 
   /** Calls the product through API that both the release and the working tree have. */

@@ -18,7 +18,6 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
@@ -41,8 +40,8 @@ class ReleasedOptionsIT {
   }
 
   @Test
-  void should_keep_the_commands_and_options_of_outboxctl(@TempDir Path folder) throws Exception {
-    Set<String> released = outboxctlOptions(release.outboxctlJar(), folder);
+  void should_keep_the_commands_and_options_of_outboxctl() throws Exception {
+    Set<String> released = outboxctlOptions(release.outboxctlJar());
 
     assertThat(released)
         .contains(
@@ -50,7 +49,7 @@ class ReleasedOptionsIT {
             "outboxctl_install flag_opts --print-sql",
             "outboxctl_install arg_opts --relay",
             "outboxctl_install --relay polling");
-    assertKept(released, outboxctlOptions(Current.outboxctlJar(), folder));
+    assertKept(released, outboxctlOptions(Current.outboxctlJar()));
   }
 
   @Test
@@ -87,11 +86,10 @@ class ReleasedOptionsIT {
   }
 
   /** The completion script lists each command's subcommands, options and enumerated values. */
-  private static Set<String> outboxctlOptions(Path jar, Path folder) throws Exception {
+  private static Set<String> outboxctlOptions(Path jar) throws Exception {
     Set<String> options = new TreeSet<>();
     String command = "";
-    for (String line :
-        new Outboxctl(jar, Map.of(), folder).run("completion").out().lines().toList()) {
+    for (String line : new Outboxctl(jar, Map.of()).run("completion").out().lines().toList()) {
       Matcher start = COMMAND.matcher(line);
       Matcher words = WORDS.matcher(line);
       if (start.matches()) {

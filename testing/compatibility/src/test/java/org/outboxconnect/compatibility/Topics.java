@@ -60,6 +60,23 @@ final class Topics implements AutoCloseable {
     return events.stream().filter(event -> !firstDeliveries.containsKey(event.id())).toList();
   }
 
+  /** The topics in which any of these IDs has arrived, up to their current ends. */
+  List<String> topicsOf(Collection<String> ids) {
+    await()
+        .atMost(UpgradeIT.TIMEOUT)
+        .pollInSameThread()
+        .until(
+            () -> {
+              poll();
+              return consumer.endOffsets(consumer.assignment()).entrySet().stream()
+                  .allMatch(end -> consumer.position(end.getKey()) >= end.getValue());
+            });
+    return firstDeliveries.entrySet().stream()
+        .filter(delivery -> ids.contains(delivery.getKey().toString()))
+        .map(delivery -> delivery.getValue().topic())
+        .toList();
+  }
+
   long offset(Event event) {
     return firstDeliveries.get(event.id()).offset();
   }

@@ -2,6 +2,7 @@ package org.outboxconnect.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Path;
@@ -27,8 +28,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Runs each release, upgrades schema, plugin and connector files in turn under load, and then
- * checks the result. The tests share that installation and run in any order, so each uses its own
- * aggregates.
+ * checks the result. The tests share that installation and most run in any order, so each uses its
+ * own aggregates.
  */
 @Tag("ci")
 @ParameterizedClass(name = "from {0}")
@@ -127,6 +128,7 @@ class UpgradeIT {
         .hasSize(written.size() - deliveredByRelease.size());
 
     relays.startWorkerWith(Current.pluginArchive());
+    relays.awaitRunning();
     pipeline.awaitFlow();
 
     relays.switchToCurrentPresets();
@@ -144,17 +146,15 @@ class UpgradeIT {
 
   /** Runs first, because other tests resolve the parked events and dead letters. */
   @Test
-  @Tag("soak") // it starts 38 JVMs
   @Order(1)
-  void should_keep_the_json_output_of_outboxctl(@TempDir Path folder) throws Exception {
-    if (release != Release.FIRST) {
-      topics.awaitDelivery(writers.committed());
-      OutboxctlJson json = new OutboxctlJson(release, pipeline, folder);
-      json.compareProducerCommands(parked.get(0), quarantined);
-      json.compareConsumerCommands(deadLetters.get(0));
-      json.compareFileCommands();
-      json.assertAll();
-    }
+  void should_keep_the_output_of_outboxctl(@TempDir Path folder) throws Exception {
+    assumeTrue(release != Release.FIRST, "the first release has no outboxctl");
+    topics.awaitDelivery(writers.committed());
+    OutboxctlOutput output = new OutboxctlOutput(release, pipeline, folder);
+    output.compareProducerCommands(parked.get(0), quarantined);
+    output.compareConsumerCommands(deadLetters.get(0));
+    output.compareFileCommands();
+    output.assertAll();
   }
 
   @Test
@@ -283,6 +283,24 @@ class UpgradeIT {
   @Test
   void should_continue_the_released_monitor_history(@TempDir Path folder) throws Exception {
     MonitorFiles.checkHistory(release, pipeline.stack, databases.producerAdmin, folder);
+  }
+
+  @Test
+  @Order(Order.DEFAULT + 1)
+  void should_drop_probes_after_a_switch_to_debeziums_class() throws Exception {
+    assumeTrue(release == Release.LATEST, "the result does not depend on the release");
+    try {
+      new ProbeSwitch(pipeline).toDebezium();
+    } finally {
+      relays.switchToCurrentPresets();
+    }
+  }
+
+  @Test
+  @Order(Order.DEFAULT + 2)
+  void should_roll_back_without_publishing_a_probe() throws Exception {
+    assumeTrue(release != Release.FIRST, "the manual has no rollback to the first release");
+    new ProbeSwitch(pipeline).backTo(release);
   }
 
   /** Runs the released consumer until it has applied these events and dead-lettered the poison. */

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -15,9 +16,10 @@ import org.outboxconnect.stack.postgres.PostgresServer;
 
 /**
  * Runs commands with the released and the current outboxctl, on the same servers. The current one
- * must exit with the same code, and print every released JSON field with the same type.
+ * must exit with the same code, and print every released JSON field with the same type. The
+ * released columns of a text table must keep their positions.
  */
-final class OutboxctlJson {
+final class OutboxctlOutput {
 
   /** They describe one run, and so may differ between two. */
   private static final Set<String> OPTIONAL = Set.of("messages", "warnings");
@@ -31,15 +33,10 @@ final class OutboxctlJson {
   private final Outboxctl current;
   private final SoftAssertions softly = new SoftAssertions();
 
-  OutboxctlJson(Release release, Pipeline pipeline, Path folder) throws Exception {
+  OutboxctlOutput(Release release, Pipeline pipeline, Path folder) throws Exception {
     this.release = release;
     this.folder = folder;
     server = pipeline.stack.postgres();
-    // Beside the integration tests, a new JVM needs more than the default 15 s to reach Kafka.
-    Path timeouts =
-        Files.writeString(
-            folder.resolve("kafka.properties"),
-            "request.timeout.ms=90000\ndefault.api.timeout.ms=90000\n");
     Map<String, String> environment =
         Map.of(
             "PGHOST", server.host(),
@@ -48,26 +45,25 @@ final class OutboxctlJson {
             "PGUSER", server.user(),
             "PGPASSWORD", server.password(),
             "OUTBOXCTL_CONNECT", pipeline.stack.connect().workers().get(0).restUrl(),
-            "OUTBOXCTL_COMMAND_CONFIG", timeouts.toString(),
             "OUTBOXCTL_BOOTSTRAP_SERVER", pipeline.kafka());
-    released = new Outboxctl(release.outboxctlJar(), environment, folder);
-    current = new Outboxctl(Current.outboxctlJar(), environment, folder);
+    released = new Outboxctl(release.outboxctlJar(), environment);
+    current = new Outboxctl(Current.outboxctlJar(), environment);
   }
 
   void compareProducerCommands(Event parked, Event quarantined) throws Exception {
-    compare("outboxes[].relay", "status");
+    compareWithTable("outboxes[].relay", "status");
     compare("findings[].", "doctor");
     compare("outbox", "install --yes --outbox outbox");
     compare("test_event.id", "install --yes --outbox outbox --test-event");
     compare("findings", "recover --dry-run --outbox outbox");
     compare("results[].rows", "cleanup --yes");
-    compare("totals[].", "audit --outbox mail_events --wait 1s");
+    compareWithTable("totals[].", "audit --outbox mail_events --wait 1s");
     compare(
         "replay.id",
         "replay --yes --again --outbox billing.invoice_events --aggregate-type invoice --aggregate-id RETAINED-0");
-    compare("parked[].", "parked list --outbox mail_events");
+    compareWithTable("parked[].", "parked list --outbox mail_events");
     compare("event.", "parked show --payload --outbox mail_events " + parked.id());
-    compare("quarantined[].", "quarantine list --outbox billing.invoice_events");
+    compareWithTable("quarantined[].", "quarantine list --outbox billing.invoice_events");
     compare(
         "content.",
         "quarantine show --payload --outbox billing.invoice_events " + quarantined.id());
@@ -75,8 +71,8 @@ final class OutboxctlJson {
 
   void compareConsumerCommands(Event deadLetter) throws Exception {
     String url = " --url postgres://%s:%d/consumer".formatted(server.host(), server.port());
-    compare("consumers[].", "status" + url);
-    compare("dead_letters[].", "dead-letters list" + url);
+    compareWithTable("consumers[].", "status" + url);
+    compareWithTable("dead_letters[].", "dead-letters list" + url);
     compare("content.", "dead-letters show --payload " + deadLetter.id() + url);
   }
 
@@ -94,8 +90,8 @@ final class OutboxctlJson {
         }
         """);
     compare("config.", "config render");
-    compare("findings[].", "config check connector.json");
-    compare("dual_writes[].", "scan .");
+    compare("findings[].", "config check " + folder.resolve("connector.json"));
+    compare("dual_writes[].", "scan " + folder);
     compare("error", "status --no-such-option");
   }
 
@@ -103,9 +99,33 @@ final class OutboxctlJson {
     softly.assertAll();
   }
 
+  private void compareWithTable(String field, String command) throws Exception {
+    compare(field, command);
+    List<String> before = columns(whenReachable(released, command));
+    List<String> after = columns(whenReachable(current, command));
+
+    var columns = softly.assertThat(after).as("columns of [%s] [Hint: add columns last]", command);
+    if (release == Release.SECOND && command.equals("status")) {
+      columns.containsSubsequence(before); // the third release has INSTANCES between them
+    } else {
+      columns.startsWith(before.toArray(String[]::new));
+    }
+  }
+
+  /** Of the first table. */
+  private static List<String> columns(Outboxctl.Result result) {
+    return result
+        .out()
+        .lines()
+        .filter(line -> line.matches("[A-Z_]+(  +[A-Z_]+)+"))
+        .map(line -> List.of(line.split(" +", -1)))
+        .findFirst()
+        .orElseThrow(() -> new AssertionError("No table in " + result));
+  }
+
   /** The released output must have {@code field}, which proves that the command found data. */
   private void compare(String field, String command) throws Exception {
-    String[] arguments = (command + " --output json").split(" ", -1);
+    String arguments = command + " --output json";
     Outboxctl.Result before = whenReachable(released, arguments);
     Outboxctl.Result after = whenReachable(current, arguments);
     Set<String> expected = fields(before);
@@ -126,8 +146,8 @@ final class OutboxctlJson {
         .isEqualTo(before.exitCode());
   }
 
-  /** On a busy machine, a new JVM can exceed outboxctl's timeout for Kafka Connect. */
-  private static Outboxctl.Result whenReachable(Outboxctl outboxctl, String[] arguments)
+  /** On a busy machine, a command can exceed outboxctl's timeout for Kafka Connect. */
+  private static Outboxctl.Result whenReachable(Outboxctl outboxctl, String arguments)
       throws Exception {
     Outboxctl.Result result = outboxctl.run(arguments);
     for (int retries = 3; retries > 0 && result.exitCode() == UNREACHABLE; retries--) {

@@ -1,0 +1,139 @@
+package org.outboxconnect.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.outboxconnect.stack.connect.ConnectRest;
+import org.outboxconnect.stack.connect.ConnectorFile;
+
+/** Replaces the current connectors with others, while each slot holds a probe and then events. */
+final class ProbeSwitch {
+
+  private static final String CHAIN = "guard,headers,outbox";
+
+  private final Pipeline pipeline;
+  private final Database admin;
+  private final ConnectRest rest;
+  private final List<ConnectorFile> connectors;
+  private final List<String> probes = new ArrayList<>();
+
+  ProbeSwitch(Pipeline pipeline) {
+    this.pipeline = pipeline;
+    admin = pipeline.databases.producerAdmin;
+    rest = pipeline.stack.connect().rest();
+    connectors = pipeline.relays.currentPresets();
+  }
+
+  /** Follows "Debezium's own class" in the connector guide. */
+  void toDebezium() throws Exception {
+    stopWithProbes();
+
+    for (ConnectorFile connector : connectors) {
+      rest.put(asDebezium(connector));
+    }
+
+    resumeAndCheck();
+  }
+
+  private ConnectorFile asDebezium(ConnectorFile connector) {
+    ConnectorFile file =
+        ConnectorFile.read(Current.path("connector-configs/outbox-debezium.json"))
+            .secretsFolder(pipeline.stack.secretsFolder())
+            .named(connector.name())
+            .with(
+                "heartbeat.action.query",
+                "SELECT outbox_beat('%s')".formatted(connector.value("slot.name")));
+    for (String key : connector.keys()) {
+      if (key.matches("transforms.*|topic.prefix|slot.name|publication.name")) {
+        file = file.with(key, connector.value(key));
+      }
+    }
+    // With a list of types, a probe would be quarantined instead of published.
+    return file.keys().contains("transforms.message.type")
+        ? file.without("message.prefix.exclude.list")
+            .with("transforms.guard.aggregate.types", Outbox.CUSTOM.aggregateType)
+        : file;
+  }
+
+  /** Follows "Rolling back" in the manual. */
+  void backTo(Release release) throws Exception {
+    stopWithProbes();
+
+    pipeline.relays.stopWorker();
+    pipeline.relays.startWorkerWith(release.pluginArchive());
+    for (ConnectorFile connector : connectors) {
+      rest.put(release == Release.SECOND ? forSecondRelease(connector) : connector);
+    }
+
+    resumeAndCheck();
+    await("the marking of retained rows")
+        .atMost(UpgradeIT.TIMEOUT)
+        .until(
+            () -> {
+              pipeline.databases.runHousekeeping();
+              return admin.column("SELECT id FROM outbox WHERE published_at IS NULL").isEmpty();
+            });
+  }
+
+  private static ConnectorFile forSecondRelease(ConnectorFile connector) throws IOException {
+    Matcher block =
+        Pattern.compile("(?s)\n## Rolling back\n.*?```json(.*?)```")
+            .matcher(Files.readString(Current.path("docs/operations/upgrading.md")));
+    assertThat(block.find()).as("the filter in the manual").isTrue();
+    ConnectorFile file = connector.without("producer.override.interceptor.classes");
+    for (Map.Entry<String, JsonNode> key :
+        new ObjectMapper().readTree(block.group(1)).properties()) {
+      file = file.with(key.getKey(), key.getValue().asText());
+    }
+    return file.with(
+        "transforms", connector.value("transforms").replace(CHAIN, file.value("transforms")));
+  }
+
+  private void stopWithProbes() throws SQLException {
+    connectors.forEach(connector -> rest.stop(connector.name()));
+    await("idle slots")
+        .atMost(UpgradeIT.TIMEOUT)
+        .until(() -> admin.column("SELECT 1 FROM pg_replication_slots WHERE active").isEmpty());
+    for (Outbox outbox : Outbox.values()) {
+      for (String slot : outbox.slots()) {
+        writeProbe(outbox, slot);
+      }
+    }
+    pipeline.writers.writeToAll();
+  }
+
+  private void writeProbe(Outbox outbox, String slot) throws SQLException {
+    String id =
+        admin
+            .column(
+                "SELECT probe FROM outbox_cdc_probe('%s', '%s')"
+                    .formatted(slot, outbox.qualifiedName()))
+            .get(0);
+    assertThat(
+            admin.column(
+                """
+                SELECT lsn FROM pg_logical_slot_peek_binary_changes('%1$s', NULL, NULL, 'proto_version', '1', 'publication_names', '%1$s')
+                WHERE position('%2$s'::bytea IN data) > 0"""
+                    .formatted(slot, id)))
+        .as("probe %s in slot %s", id, slot)
+        .hasSize(1);
+    probes.add(id);
+  }
+
+  private void resumeAndCheck() {
+    connectors.forEach(connector -> rest.resume(connector.name()));
+    pipeline.relays.awaitRunning();
+    pipeline.topics.awaitDelivery(pipeline.writers.committed());
+    assertThat(pipeline.topics.topicsOf(probes)).as("topics that have a probe").isEmpty();
+  }
+}
