@@ -95,22 +95,20 @@ class FrozenWorkerIT {
 
   /** The session is not idle then: the server waits for room in the worker's socket. */
   @Test
-  @Tag("soak")
   void should_hand_over_when_the_worker_freezes_while_it_reads_a_large_batch() throws Exception {
     try (ChildProcess worker = startWorker(Map.of("session.timeout.ms", "3000"));
         Connection writer = database.connect()) {
-      awaitHolder("");
+      blockTheRead(writer);
       PollingDatabase.run(
           writer,
-          "BEGIN; LOCK outbox",
           "SELECT outbox_append('order', 'a', 'Placed', to_jsonb(repeat('x', 800000))) FROM generate_series(1, 20)");
-      awaitHolder("AND wait_event_type = 'Lock'");
       signal("STOP", worker);
       PollingDatabase.run(writer, "COMMIT");
       awaitHolder("AND wait_event = 'ClientWrite'");
 
       try (DrivenTask successor = new DrivenTask(database.settings())) {
-        assertThat(successor.await(20)).hasSize(20);
+        successor.acknowledge(successor.await(1)); // the first large event is sent alone
+        assertThat(successor.await(19)).hasSize(19);
       } finally {
         worker.kill();
       }
@@ -134,6 +132,20 @@ class FrozenWorkerIT {
       assertThat(DrivenTask.payloads(task.await(1))).containsExactly("1");
       assertThat(task.count("sessions-opened-total")).isEqualTo(1);
     }
+  }
+
+  /** Retries if the lock blocks another of the task's queries, whose result would be small. */
+  private void blockTheRead(Connection writer) {
+    Wait.require(
+        "the read to wait for the table lock",
+        TIMEOUT,
+        () -> {
+          PollingDatabase.run(writer, "ROLLBACK");
+          awaitHolder("AND wait_event_type <> 'Lock'");
+          PollingDatabase.run(writer, "BEGIN; LOCK outbox");
+          awaitHolder("AND wait_event_type = 'Lock'");
+          return !database.texts(HOLDER + "AND query LIKE '%payload::text%'").isEmpty();
+        });
   }
 
   private void awaitHolder(String condition) {

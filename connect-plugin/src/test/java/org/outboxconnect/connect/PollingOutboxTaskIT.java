@@ -253,7 +253,7 @@ class PollingOutboxTaskIT {
   }
 
   @Test
-  @Tag("soak")
+  @Tag("ci")
   void should_read_on_when_room_is_made_among_too_many_parked_events() throws Exception {
     Map<String, String> settings = database.settings();
     settings.put("aggregate.types", "Good");

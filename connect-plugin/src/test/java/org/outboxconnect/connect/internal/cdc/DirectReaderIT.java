@@ -79,7 +79,6 @@ class DirectReaderIT {
   }
 
   @Test
-  @Tag("soak")
   void should_give_up_a_connection_that_goes_silent_within_a_message() throws Exception {
     try (CdcDatabase database = new CdcDatabase();
         TcpProxy proxy = TcpProxy.to(database.server().host(), database.server().port())) {
