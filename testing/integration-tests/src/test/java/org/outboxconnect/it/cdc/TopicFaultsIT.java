@@ -72,9 +72,15 @@ class TopicFaultsIT {
     CdcRoad road() {
       return ROAD;
     }
+  }
+
+  @Nested
+  class Without_topic_creation {
+
+    @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
 
     @Test
-    void should_fail_with_the_name_of_a_deleted_topic_that_nothing_creates() throws Exception {
+    void should_fail_with_the_name_of_a_deleted_topic() throws Exception {
       new TopicFaults(ROAD).requireFailureThatNamesMissingTopic(ROAD.packagedConnector());
     }
   }

@@ -254,7 +254,6 @@ class EmbeddedRelayIT {
 
   /** OpenTelemetry's agent would replace the trace context with a span of the relay. */
   @Test
-  @Tag("soak")
   void should_keep_the_trace_context_under_a_tracing_agent(@TempDir Path folder) throws Exception {
     String agent =
         "-javaagent:%s -Dotel.traces.exporter=none -Dotel.metrics.exporter=none -Dotel.logs.exporter=none"
@@ -301,7 +300,6 @@ class EmbeddedRelayIT {
   }
 
   @Test
-  @Tag("soak") // a send expires after 30 seconds
   void should_recreate_a_deleted_topic_and_fit_its_batches_to_a_small_limit() throws Exception {
     String topic = outbox.database + ".events";
     ROAD.stack().broker().createTopic(topic, 1, Map.of("max.message.bytes", "5000"));

@@ -13,7 +13,7 @@ import org.outboxconnect.testing.RequiredTool;
  * The store contract for MySQL under {@code PollingOutboxSource}, as {@code config render} prints
  * it.
  */
-@Tag("soak")
+@Tag("ci")
 @RequiredTool("mysqld")
 class MySqlConnectContractIT extends StoreContract {
 
