@@ -4,28 +4,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.testing.RequiredTool;
 
 /** The demo kills its relay. With {@code polling}, a worker runs the store's archive. */
 class DocumentDemoIT {
 
-  @Test
+  @ParameterizedTest
   @Tag("ci")
-  @RequiredTool("mongod")
-  void should_lose_nothing_from_mongodb_when_the_worker_is_killed() throws Exception {
-    assertNothingLost("mongodb", "polling");
+  @RequiredTool({"mongod", "moto_server"})
+  @ValueSource(strings = {"mongodb", "dynamodb"})
+  void should_lose_nothing_when_the_worker_is_killed(String store) throws Exception {
+    assertNothingLost(store, "polling");
   }
 
   @ParameterizedTest
   @Tag("soak")
   @RequiredTool({"mongod", "moto_server"})
-  @CsvSource({"mongodb, embedded", "dynamodb, embedded", "dynamodb, polling"})
-  void should_lose_nothing(String store, String relay) throws Exception {
-    assertNothingLost(store, relay);
+  @ValueSource(strings = {"mongodb", "dynamodb"})
+  void should_lose_nothing_when_the_embedded_relay_is_killed(String store) throws Exception {
+    assertNothingLost(store, "embedded");
   }
 
   @ParameterizedTest

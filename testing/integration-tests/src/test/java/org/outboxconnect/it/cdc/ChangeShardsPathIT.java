@@ -20,7 +20,7 @@ import org.outboxconnect.testing.RequiredTool;
  * From two shards to three while services write, by the commands of sharding.md; and what becomes
  * of events without them.
  */
-@Tag("soak")
+@Tag("ci")
 @RequiredTool("psql")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ChangeShardsPathIT {
@@ -70,6 +70,7 @@ class ChangeShardsPathIT {
   }
 
   @Nested
+  @Tag("soak")
   class When_nobody_waits_for_the_old_connectors {
 
     /** As many as the two events of ten aggregates. */

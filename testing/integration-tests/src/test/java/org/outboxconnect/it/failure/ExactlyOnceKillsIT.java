@@ -39,7 +39,7 @@ class ExactlyOnceKillsIT {
                   CdcRoad.root().resolve("connector-configs/worker-exactly-once.properties")));
 
   @Test
-  @Tag("soak")
+  @Tag("ci")
   void should_show_no_duplicate_to_readers_of_committed_records_when_the_worker_is_killed()
       throws Exception {
     killAndRead("Few", 1, 12, 1); // seven of ten hit

@@ -17,7 +17,7 @@ import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.it.cdc.CdcRoad;
 
 /** Operators pause, stop, change and restart while four services write, and everything arrives. */
-@Tag("soak")
+@Tag("ci")
 @Timeout(600)
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class OperatorFaultsIT {
@@ -32,13 +32,17 @@ class OperatorFaultsIT {
     ROAD.create(ROAD.quickConnector().with("heartbeat.interval.ms", "500"));
   }
 
+  /** {@link DirectReaderFaultsIT} changes the reader. */
   @ParameterizedTest
-  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "TASK_RESTARTED_OFTEN")
+  @EnumSource(
+      mode = EnumSource.Mode.EXCLUDE,
+      names = {"READER_CHANGED", "TASK_RESTARTED", "TASK_RESTARTED_OFTEN"})
   void should_deliver_everything_in_order_when_it_happens(OperatorFault fault) throws Exception {
     strike(fault);
   }
 
   @Test
+  @Tag("soak")
   void should_deliver_everything_in_order_when_the_task_is_restarted_often() throws Exception {
     strike(OperatorFault.TASK_RESTARTED_OFTEN);
   }

@@ -30,7 +30,7 @@ import org.outboxconnect.stack.connect.ConnectorFile;
  * Rows that can't be sent, huge and many open transactions, and writers of all modes; the connector
  * relays rows and messages, and takes aside what it can't send.
  */
-@Tag("soak")
+@Tag("ci")
 @Timeout(600)
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class UnusualLoadIT {
@@ -52,6 +52,7 @@ class UnusualLoadIT {
   }
 
   @Test
+  @Tag("soak")
   void should_deliver_the_good_in_order_and_take_the_bad_aside_when_rows_are_mixed()
       throws Exception {
     BadRows badRows = new BadRows();
@@ -77,6 +78,7 @@ class UnusualLoadIT {
   }
 
   @Test
+  @Tag("soak")
   void should_deliver_a_transaction_of_200_000_events_in_order() throws Exception {
     Ledger ledger = new Ledger();
     try (Connection service = ROAD.service();

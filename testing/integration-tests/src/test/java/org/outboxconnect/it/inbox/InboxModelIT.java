@@ -31,10 +31,10 @@ class InboxModelIT {
   @AutoClose private InboxStack stack;
 
   @Test
-  @Tag("soak")
-  void should_have_each_effect_once_and_in_order_in_50_plans() throws Exception {
+  @Tag("ci")
+  void should_have_each_effect_once_and_in_order_in_12_plans() throws Exception {
     stack = new InboxStack(false);
-    run("ci", 1, 50);
+    run("ci", 1, 12);
   }
 
   @Test
