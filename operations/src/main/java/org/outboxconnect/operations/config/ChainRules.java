@@ -28,6 +28,7 @@ final class ChainRules {
       Pattern.compile(
           "(MaskField|ReplaceField|Cast|HoistField|ExtractField)\\$.*|ValueToKey|TimestampRouter|PartitionRouting"
               + "|DecodeLogicalDecodingMessageContent|ActivateTracingSpan");
+  private static final Pattern REKEYS = Pattern.compile(".*(\\$Key|ValueToKey|PartitionRouting)");
 
   private ChainRules() {}
 
@@ -109,7 +110,7 @@ final class ChainRules {
           "transform-harmful",
           key,
           "EventRouter no longer recognises events, and passes them on unrouted",
-          NOT_FOR_EVENTS);
+          Setup.movingKeys(true, NOT_FOR_EVENTS));
     } else if (setup.usesOurSchema()
         && (ALTERS.matcher(smt.type()).matches() || dropsOurHeaders(setup, smt))) {
       setup.report(
@@ -117,7 +118,7 @@ final class ChainRules {
           "transform-harmful",
           key,
           "it changes the key, partition, payload or headers of events, or fails on them",
-          NOT_FOR_EVENTS);
+          Setup.movingKeys(REKEYS.matcher(smt.type()).matches(), NOT_FOR_EVENTS));
     } else if (setup.usesOurSchema()) {
       setup.warn(
           "transform-unknown",
@@ -202,7 +203,9 @@ final class ChainRules {
             "transform-not-listed",
             key,
             "the SMT never runs",
-            "add it to the key transforms, or remove its keys");
+            Setup.movingKeys(
+                REKEYS.matcher(setup.value(key)).matches(),
+                "add it to the key transforms, or remove its keys"));
       }
     }
   }
@@ -219,7 +222,7 @@ final class ChainRules {
           "router-missing",
           KEY,
           "without EventRouter, rows reach Kafka as change records, keyed by row",
-          "copy the transforms of outbox-cdc.json");
+          Setup.movingKeys(true, "copy the transforms of outbox-cdc.json"));
     } else if (setup.usesOurSchema()) {
       setup.rejected("chain-order", CdcValidation.validateChain(setup.config));
       if (setup.model.transform("OutboxHeaders").isEmpty()) {

@@ -142,13 +142,23 @@ final class KeyRules {
                 setup.report(
                     setup.kind == Kind.CDC, "key-misspelt", key, "Debezium has no such key", hint));
     UnknownKeys.misspelt(CONNECT_KEYS, setup.config.keySet())
-        .forEach((key, hint) -> setup.warn("key-misspelt", key, "Connect ignores this key", hint));
+        .forEach(
+            (key, hint) ->
+                setup.warn(
+                    "key-misspelt",
+                    key,
+                    "Connect ignores this key",
+                    Setup.movingKeys(misspellsKeyConverter(key), hint)));
     for (String key : setup.config.keySet()) {
       if (RENAMED.containsKey(key)) {
         setup.warn(
             "key-renamed", key, "Debezium 2.0 and later ignore it", "use " + RENAMED.get(key));
       }
     }
+  }
+
+  private static boolean misspellsKeyConverter(String key) {
+    return !UnknownKeys.misspelt(Set.of("key.converter"), Set.of(key)).isEmpty();
   }
 
   private static Set<String> readDebeziumKeys() {

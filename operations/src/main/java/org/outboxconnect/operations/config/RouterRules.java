@@ -8,6 +8,7 @@ import java.util.regex.PatternSyntaxException;
 import org.outboxconnect.contract.internal.TopicNaming;
 import org.outboxconnect.contract.internal.Topics;
 import org.outboxconnect.contract.internal.connector.Plugin;
+import org.outboxconnect.relay.internal.guard.UnknownKeys;
 
 /** Debezium's EventRouter, which validates little before the first event. */
 final class RouterRules {
@@ -93,7 +94,8 @@ final class RouterRules {
             "transform-key-unknown",
             router.key(key),
             "EventRouter ignores this key",
-            "correct or remove it");
+            Setup.movingKeys(
+                !UnknownKeys.misspelt(Set.of(KEY), Set.of(key)).isEmpty(), "correct or remove it"));
       }
     }
     CHOICES.forEach(
@@ -173,7 +175,8 @@ final class RouterRules {
           "router-placement",
           key,
           "it wraps the payload or overrides the aggregate's partition",
-          "place columns only in headers");
+          Setup.movingKeys(
+              entry.matches("(?i)[^:]+:\\s*partition.*"), "place columns only in headers"));
     } else if (setup.usesOurSchema()
         && !entry.matches("(id|aggregate_(type|id)|event_type|payload|headers)\\s*:.*")) {
       setup.warn(

@@ -35,6 +35,11 @@ final class Setup {
 
   private static final Pattern HINT = Pattern.compile("(?s)(.*?)\\.? \\[Hint: (.*)]");
 
+  /** The settings that decide the bytes of a record's key, or its partition. */
+  private static final Pattern DECIDES_PARTITION =
+      Pattern.compile(
+          "key\\.converter(\\..*)?|.*\\.table\\.field\\.event\\.key|producer\\.(override\\.)?partitioner\\..*");
+
   final ConnectorFile file;
   final Map<String, String> config;
   final Optional<Map<String, String>> worker;
@@ -143,8 +148,20 @@ final class Setup {
 
   void report(boolean isError, String rule, String key, String effect, String fix) {
     Severity severity = isError ? Severity.REFUSED : Severity.WARNING;
-    findings.add(
-        new Finding(rule, severity, key, "%s %s: %s".formatted(key, state(key), effect), fix));
+    String message = "%s %s: %s".formatted(key, state(key), effect);
+    findings.add(new Finding(rule, severity, key, message, movingKeys(decidesPartition(key), fix)));
+  }
+
+  private static boolean decidesPartition(String key) {
+    return DECIDES_PARTITION.matcher(key).matches();
+  }
+
+  /** A fix, with its side effect if it can change the partition of an aggregate's events. */
+  static String movingKeys(boolean moves, String fix) {
+    return moves
+        ? fix
+            + ". If events were already published, this can move keys to other partitions, which breaks the order per aggregate during the change: first stop the connector and let the consumers catch up"
+        : fix;
   }
 
   private String state(String key) {

@@ -75,6 +75,39 @@ class ConnectorCheckTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      textBlock =
+          """
+      true ; cdc ; key.converter=org.apache.kafka.connect.json.JsonConverter
+      true ; polling ; -key.converter
+      true ; plain ; key.converter=io.confluent.connect.avro.AvroConverter
+      true ; plain ; -key.converter & key.convertor=StringConverter
+      true ; plain ; R.table.field.event.key=id
+      true ; plain ; R.table.field.event.kye=order_id
+      true ; plain ; -transforms & -R.type & -R.table.fields.additional.placement
+      true ; cdc ; R.table.field.event.key=event_type
+      true ; cdc ; R.table.fields.additional.placement=event_type:partition
+      true ; cdc ; P.partitioner.class=com.example.ByTenant
+      true ; cdc ; P.partitioner.ignore.keys=true
+      true ; polling ; transforms=k & transforms.k.type=T.ValueToKey
+      true ; polling ; transforms=k & transforms.k.type=T.HoistField$Key
+      true ; polling ; transforms.k.type=T.HoistField$Key
+      false ; cdc ; P.acks=1
+      false ; cdc ; -value.converter
+      """)
+  void should_say_when_its_advice_moves_keys(boolean movesKeys, String base, String edits)
+      throws IOException {
+    assertThat(ConnectorCheck.check(json(edited(base, edits))))
+        .first()
+        .satisfies(
+            finding ->
+                assertThat(finding.hint().contains("other partitions"))
+                    .as(finding.toString())
+                    .isEqualTo(movesKeys));
+  }
+
   @Test
   void should_give_a_meaning_to_exactly_the_rules_of_the_code() throws IOException {
     // In this package, only the names of rules are strings of hyphenated words.

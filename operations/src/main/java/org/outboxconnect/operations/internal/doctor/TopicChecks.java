@@ -245,7 +245,7 @@ final class TopicChecks {
           "It has 1 partition instead of %d, so a client may have created it by accident"
               .formatted(wanted),
           "Only one consumer of a group can read it",
-          "stop the connector, let the consumers catch up, then add partitions; otherwise events can be read out of order");
+          "stop the connector, let the consumers catch up, then add partitions. That moves keys to other partitions, which breaks the order per aggregate for events that are still unread");
     }
   }
 }
