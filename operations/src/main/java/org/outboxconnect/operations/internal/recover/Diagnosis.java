@@ -32,6 +32,20 @@ final class Diagnosis {
       FROM (SELECT '0/0'::pg_lsn + ?::numeric) AS position (stored)
       """;
 
+  /** What OutboxCdcSource compares when it starts, and would then record as a possible gap. */
+  private static final String PUBLICATION_CHANGED =
+      """
+      SELECT publication_entry <> coalesce(outbox_publication_entry(outbox_table, publication_name::name, shards), '')
+      FROM outbox_registry WHERE outbox_table = ?::regclass AND retired_after IS NULL
+      """;
+
+  private static final String SERVER_CHANGED =
+      """
+      SELECT slot_name FROM outbox_slots WHERE relay_cluster <> outbox_cluster() AND slot_name IN (
+        SELECT shard.slot_name FROM outbox_shards AS shard JOIN outbox_registry USING (outbox_table)
+        WHERE outbox_table = ?::regclass AND possible_gap IS NULL)
+      """;
+
   private record Offset(String lsn, boolean isBeyondWal, boolean isBehindSlot) {}
 
   final Outbox outbox;
@@ -45,6 +59,9 @@ final class Diagnosis {
 
   /** Reasons for a possible gap that the database does not record by itself, by slot. */
   final Map<String, String> gaps = new LinkedHashMap<>();
+
+  /** Whether the publication is no longer the one that OutboxCdcSource has last checked. */
+  final boolean hasChangedPublication;
 
   /** Unpublished rows that no connector will send by itself. */
   final long strandedRows;
@@ -62,6 +79,8 @@ final class Diagnosis {
     for (Connector connector : readers.confirmed()) {
       checkOffsets(connector);
     }
+    this.hasChangedPublication = database.holds(PUBLICATION_CHANGED, outbox.table());
+    checkHistory();
     this.strandedRows = strandedRows();
   }
 
@@ -109,6 +128,26 @@ final class Diagnosis {
             slot,
             "slot \"%s\" was missing or invalidated, with any events that it had not delivered"
                 .formatted(slot));
+      }
+    }
+  }
+
+  /**
+   * Such a gap starts after the last acknowledged heartbeat. That does not hold for a publication
+   * that was only changed, because heartbeats can still pass through it.
+   */
+  private void checkHistory() throws SQLException {
+    for (String slot : database.query(SERVER_CHANGED, row -> row.getString(1), outbox.table())) {
+      gaps.putIfAbsent(
+          slot, "the server was promoted, restored or upgraded, which can undo commits");
+    }
+    for (String slot : hasChangedPublication ? outbox.slots() : List.<String>of()) {
+      String name = outbox.publicationOf(slot);
+      if (!database.holds("SELECT true FROM pg_publication WHERE pubname = ?", name)) {
+        gaps.putIfAbsent(
+            slot,
+            "publication \"%s\" was dropped, so the slot can lack the events that were being written at that moment"
+                .formatted(name));
       }
     }
   }

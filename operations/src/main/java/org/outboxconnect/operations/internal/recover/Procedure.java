@@ -33,6 +33,20 @@ final class Procedure {
           WHERE prpubid = publication.oid AND relname <> 'outbox_heartbeat' AND NOT outbox_is_outbox(prrelid::regclass))
       """;
 
+  /** Without an entry, the connector does not report the same change again after the repair. */
+  private static final String RECORD_CHANGE =
+      """
+      UPDATE outbox_registry SET publication_entry = NULL, possible_gap_at = clock_timestamp(), possible_gap = coalesce(possible_gap,
+        format('publication "%s" was changed or recreated, so the slot can lack the events that were being written at that moment', publication_name))
+      WHERE outbox_table = ?::regclass
+      """;
+
+  private static final String WATCH_PUBLICATION =
+      """
+      UPDATE outbox_registry SET publication_entry = outbox_publication_entry(outbox_table, publication_name::name, shards)
+      WHERE outbox_table = ?::regclass AND publication_entry IS NULL
+      """;
+
   private static final String PUBLICATION = "admin/2_publication.sql";
 
   private final Plan plan;
@@ -54,13 +68,12 @@ final class Procedure {
   Plan plan(List<Diagnosis> diagnoses, boolean deleteResent) throws SQLException {
     diagnoses.forEach(this::selectConnectors);
     diagnoses.forEach(diagnosis -> diagnosis.findings().forEach(plan::note));
-    Map<String, String> gaps = new LinkedHashMap<>();
-    diagnoses.forEach(diagnosis -> gaps.putAll(diagnosis.gaps));
-    gaps.forEach(
-        (slot, reason) ->
-            plan.step(
-                "Record a possible gap for slot " + slot,
-                () -> database.execute("SELECT outbox_note_gap(?, ?)", slot, reason)));
+    List<String> changed =
+        diagnoses.stream()
+            .filter(diagnosis -> diagnosis.hasChangedPublication)
+            .map(diagnosis -> diagnosis.outbox.table())
+            .toList();
+    planGaps(diagnoses, changed);
     for (String name : toReset) {
       plan.step(
           "Stop connector %s and delete its offsets, so that it starts at the slot".formatted(name),
@@ -71,6 +84,11 @@ final class Procedure {
     }
     List<Diagnosis> repaired = diagnoses.stream().filter(this::needsRepair).toList();
     planRepairs(repaired);
+    for (String table : changed) {
+      plan.step(
+          "Accept the publication of %s as it is now".formatted(table),
+          () -> database.execute(WATCH_PUBLICATION, table));
+    }
     replacement.planConnectors(plan, diagnoses);
     for (String name : toResume) {
       plan.step("Resume connector " + name, () -> control.resume(name));
@@ -88,6 +106,21 @@ final class Procedure {
           "On Strimzi, set spec.state: stopped in the KafkaConnector first, and spec.state: running afterwards.");
     }
     return plan;
+  }
+
+  private void planGaps(List<Diagnosis> diagnoses, List<String> changed) {
+    Map<String, String> gaps = new LinkedHashMap<>();
+    diagnoses.forEach(diagnosis -> gaps.putAll(diagnosis.gaps));
+    gaps.forEach(
+        (slot, reason) ->
+            plan.step(
+                "Record a possible gap for slot " + slot,
+                () -> database.execute("SELECT outbox_note_gap(?, ?)", slot, reason)));
+    for (String table : changed) {
+      plan.step(
+          "Record the change of the publication of %s as a possible gap".formatted(table),
+          () -> database.execute(RECORD_CHANGE, table));
+    }
   }
 
   private void planResend(Diagnosis diagnosis, long rows, boolean deleteResent) {

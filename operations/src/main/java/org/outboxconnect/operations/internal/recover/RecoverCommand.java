@@ -220,9 +220,9 @@ public final class RecoverCommand extends Subcommand {
     for (Diagnosis diagnosis : diagnoses) {
       String table = diagnosis.outbox.table();
       OutboxProblem problem = diagnosis.outbox.problem(context.database());
-      String stored =
+      String start =
           context.database().qualify("outbox_gap_starts") == null
-              ? null
+              ? deliveredUntil.get(table)
               : context.database().text(GAP_START, table);
       if (problem != null) {
         output.error("%s [Hint: %s]".formatted(problem.text(), problem.remedy()));
@@ -234,7 +234,7 @@ public final class RecoverCommand extends Subcommand {
               context
                   .database()
                   .text("SELECT possible_gap FROM outbox_status WHERE outbox_table = ?", table),
-              stored == null ? deliveredUntil.get(table) : stored,
+              start,
               problem == null ? null : problem.code()));
     }
     output.field("outboxes", results);
@@ -270,7 +270,7 @@ public final class RecoverCommand extends Subcommand {
         Callable<Boolean> isRunning =
             () -> control.status(connector.name()).state().equals("RUNNING");
         if (!(applied ? control.await(isRunning) : isRunning.call())) {
-          throw Control.notRunning(control.status(connector.name()));
+          throw control.notRunning(control.status(connector.name()));
         }
       }
     }

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.operations.internal.Ctl;
@@ -72,6 +73,41 @@ class RecoverIT {
     assertThat(result.path("possible_gap").asText()).contains("slot \"outbox\"");
     assertThat(Instant.parse(result.path("delivered_until").asText())).isBefore(Instant.now());
     assertThat(delivered(5)).endsWith("4", "5");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "true | DROP PUBLICATION outbox",
+        "false | ALTER PUBLICATION outbox DROP TABLE outbox",
+        "false | ALTER PUBLICATION outbox DROP TABLE outbox; ALTER PUBLICATION outbox ADD TABLE outbox",
+        "true | UPDATE outbox_slots SET relay_cluster = 'the previous primary'"
+      })
+  @Tag("ci")
+  void should_report_the_gap_that_the_monitor_will_show(boolean hasPeriod, String fault)
+      throws Exception {
+    shop.start(shop.connector("outbox-cdc.json"));
+    shop.await("SELECT count(acknowledged) > 0 FROM outbox_heartbeat");
+    stop();
+    shop.run(fault);
+    write(1, 1);
+
+    Ctl.Result result = recover("--output=json").exits(0);
+
+    delivered(1);
+    String shown = shop.texts("SELECT possible_gap FROM outbox_status").get(0);
+    JsonNode reported = result.json().at("/outboxes/0");
+    assertThat(shown).isNotNull();
+    assertThat(result.err()).contains("may have lost").doesNotContain("No loss");
+    // After a promotion, the period ends when the connector registers again.
+    assertThat(shown)
+        .startsWith(reported.path("possible_gap").asText().replaceFirst("Z and .*", ""));
+    assertThat(shown.contains("between " + reported.path("delivered_until").asText()))
+        .isEqualTo(hasPeriod);
+    assertThat(reported.hasNonNull("delivered_until")).isEqualTo(hasPeriod);
+    shop.run("SELECT outbox_clear_gap()");
+    assertThat(recover().exits(0).text()).contains("Nothing to do").doesNotContain("lost");
   }
 
   @Test
