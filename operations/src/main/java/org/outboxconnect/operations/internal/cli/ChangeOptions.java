@@ -19,7 +19,7 @@ public final class ChangeOptions {
 
   // A command applies a second plan if it cannot derive that before the first one has run.
   private final List<String> shown = new ArrayList<>();
-  private boolean hasApplied;
+  private final List<String> completed = new ArrayList<>();
 
   /** Creates the options. */
   public ChangeOptions() {}
@@ -34,8 +34,8 @@ public final class ChangeOptions {
     Context context = plan.context();
     Output output = context.output();
     show(plan, output);
-    output.field("applied", hasApplied);
-    if (plan.isEmpty() && hasApplied) {
+    reportCompleted(output);
+    if (plan.isEmpty() && !completed.isEmpty()) {
       return true;
     } else if (plan.isEmpty() || dryRun) {
       output.message(plan.isEmpty() ? "Nothing to do." : "Dry run: nothing was changed.");
@@ -44,16 +44,35 @@ public final class ChangeOptions {
     if (!yes) {
       confirm(context.terminal());
     }
-    int done = 0;
-    for (Plan.Step step : plan.steps) {
-      if (plan.steps.size() > 1) {
-        output.message("Step %d of %d…".formatted(++done, plan.steps.size()));
-      }
-      step.action().run();
+    for (int done = 0; done < plan.steps.size(); done++) {
+      run(plan.steps, done, output);
     }
-    hasApplied = true;
-    output.field("applied", true);
     return true;
+  }
+
+  private void run(List<Plan.Step> steps, int done, Output output) throws Exception {
+    Plan.Step step = steps.get(done);
+    if (steps.size() > 1) {
+      output.message("Step %d of %d…".formatted(done + 1, steps.size()));
+    }
+    try {
+      step.action().run();
+    } catch (Exception failure) {
+      output.field("failed_step", step.description());
+      if (done > 0) {
+        output.message(
+            "Applied the first %d of %d steps, which remain in effect. Step %d did not finish: %s."
+                .formatted(done, steps.size(), done + 1, step.description()));
+      }
+      throw failure;
+    }
+    completed.add(step.description());
+    reportCompleted(output);
+  }
+
+  private void reportCompleted(Output output) {
+    output.field("applied", !completed.isEmpty());
+    output.field("completed", completed);
   }
 
   private void show(Plan plan, Output output) {
@@ -69,17 +88,18 @@ public final class ChangeOptions {
     plan.warnings.forEach(output::warning);
   }
 
-  private static void confirm(Terminal terminal) throws IOException {
+  private void confirm(Terminal terminal) throws IOException {
+    String nothing = completed.isEmpty() ? "Nothing" : "Nothing more";
     terminal.err().print("Apply this plan? [y/N] ");
     terminal.err().flush();
     String answer = terminal.in().readLine();
     if (answer == null) {
       terminal.err().println();
       throw CommandException.usage(
-          "There is no input to confirm the plan, so nothing was changed", "add --yes");
+          "There is no input to confirm the plan. " + nothing + " was changed", "add --yes");
     }
     if (!answer.strip().matches("(?i)y|yes")) {
-      throw CommandException.refused("Nothing was changed", "");
+      throw CommandException.refused(nothing + " was changed", "");
     }
   }
 }

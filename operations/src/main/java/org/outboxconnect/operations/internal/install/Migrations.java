@@ -176,6 +176,27 @@ record Migrations(SchemaScripts part, String schema, int installed) {
         "Apply the %s migrations V%d to V%d in schema %s"
             .formatted(name(), installed + 1, part.scripts().size(), schema),
         printed,
-        () -> SchemaMigrator.migrate(database.dataSource(), part, schema, followUp));
+        () -> migrate(plan.context(), followUp));
+  }
+
+  /** Each migration commits by itself, so those before a failed one remain. */
+  private void migrate(Context context, IntFunction<String> followUp) throws SQLException {
+    Database database = context.database();
+    try {
+      SchemaMigrator.migrate(database.dataSource(), part, schema, followUp);
+    } catch (SQLException | RuntimeException failure) {
+      try {
+        int reached = SchemaMigrator.versions(database.connection(), part).getOrDefault(schema, 0);
+        if (reached > installed) {
+          context.output().field("applied", true);
+          context
+              .output()
+              .message("Applied the %s migrations up to V%d.".formatted(name(), reached));
+        }
+      } catch (SQLException unreadable) {
+        context.output().warning("Some migrations may have been applied.");
+      }
+      throw failure;
+    }
   }
 }

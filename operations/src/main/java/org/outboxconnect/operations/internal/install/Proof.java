@@ -264,7 +264,7 @@ final class Proof {
     // After a change, the previous task can still fail, for example with the previous password.
     Connector status = control.statusAfterRestart(connector.name(), FAILURE_GRACE);
     if (status.state().matches("FAILED|STOPPED|PAUSED")) {
-      throw Control.notRunning(status);
+      throw control.notRunning(status);
     }
     return status.state().equals("RUNNING");
   }

@@ -95,7 +95,14 @@ public record Control(Context context, Duration timeout) {
   }
 
   /** The error for a connector that does not run, with the most useful line of its trace. */
-  public static CommandException notRunning(Connector connector) {
+  public CommandException notRunning(Connector connector) {
+    if (connector.state().matches("STOPPED|PAUSED")) {
+      return CommandException.refused(
+          "Connector [%s] is %s, so it delivers no events"
+              .formatted(connector.name(), connector.state()),
+          "resume it with %s, or set spec.state: running under Strimzi"
+              .formatted(context.connect().curl("PUT", connector.name(), "/resume")));
+    }
     String cause = Traces.cause(connector.traces());
     return CommandException.refused(
         "Connector [%s] is %s%s"

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.Statement;
+import java.util.List;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.DisplayNameGeneration;
@@ -15,8 +16,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
+import org.outboxconnect.operations.internal.Operator;
+import org.outboxconnect.stack.process.Wait;
 
 /** {@code install} and {@code uninstall} with a worker. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -236,6 +241,63 @@ class InstallIT {
         .isEqualTo(reference);
     shop.append(1, 1, 1);
     assertThat(shop.records(shop.topic(), 1)).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"STOPPED", "PAUSED"})
+  @Tag("ci")
+  void should_say_what_it_has_applied_when_the_connector_does_not_run(String state)
+      throws Exception {
+    InstallDatabaseIT.installReleased(shop);
+    shop.createRelayUser();
+    shop.start(
+        shop.connector("outbox-debezium.json")
+            .with("heartbeat.action.query", "SELECT pg_logical_emit_message(true, 'beat', '')"));
+    if (state.equals("STOPPED")) {
+      shop.rest().stop(shop.name());
+    } else {
+      shop.rest().pause(shop.name());
+    }
+    Wait.require(
+        state, Installation.DEADLINE, () -> shop.rest().status(shop.name()).state().equals(state));
+
+    Ctl.Result result = shop.ctl().run("install", "--yes", "--output=json").exits(1);
+
+    assertThat(shop.texts("SELECT to_regclass('outbox_status')")).doesNotContainNull();
+    JsonNode json = result.json();
+    assertThat(json.path("applied").asBoolean()).isTrue();
+    List<JsonNode> plan = json.path("plan").valueStream().toList();
+    assertThat(json.path("completed")).containsExactlyElementsOf(plan.subList(0, plan.size() - 1));
+    assertThat(json.path("failed_step")).isEqualTo(plan.get(plan.size() - 1));
+    assertThat(result.err()).contains("%d of %d steps".formatted(plan.size() - 1, plan.size()));
+    new Operator(shop).paste(Operator.commands(json.path("error").asText()).get(0));
+    shop.rest().awaitRunning(shop.name());
+  }
+
+  /** This is the command that the monitor advises. */
+  @ParameterizedTest
+  @ValueSource(strings = {"cdc", "polling"})
+  @Tag("ci")
+  void should_replace_a_deleted_connector_and_deliver_what_has_waited(String relay)
+      throws Exception {
+    install(shop.ctl(), "--relay=" + relay, "--no-test-event").exits(0);
+    shop.rest().delete(shop.name());
+    shop.await(
+        "SELECT count(*) = 0 FROM pg_stat_activity WHERE usename = current_database() || '_connector'");
+    shop.run("SELECT outbox_write('%s', '1', 'Placed', '1')".formatted(shop.name()));
+    Operator operator = new Operator(shop);
+
+    operator
+        .paste(
+            "outboxctl install --outbox public.outbox --name %s --connect %s %s"
+                .formatted(
+                    shop.name(),
+                    Installation.stack().connect().worker(0).restUrl(),
+                    operator.url()))
+        .exits(0);
+
+    assertThat(shop.records(shop.topic(), 1)).hasSize(1);
+    assertThat(shop.rest().status(shop.name()).state()).isEqualTo("RUNNING");
   }
 
   private Ctl.Result install(Ctl ctl, String... arguments) {
