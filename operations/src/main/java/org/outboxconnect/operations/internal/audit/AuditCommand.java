@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
       "Compare retained events with the topics.",
       "Exits with 1 if events are missing, altered or out of order. Duplicates are"
           + " reported, but are not a finding. It prints no payloads and changes nothing. It"
-          + " needs outbox_owner, and Read and DescribeConfigs on the topics."
+          + " needs the outbox's owner role, and Read and DescribeConfigs on the topics."
     })
 public final class AuditCommand extends Subcommand {
 

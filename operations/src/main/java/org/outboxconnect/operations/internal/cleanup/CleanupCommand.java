@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
     description = {
       "Mark delivered rows, delete expired ones, maintain partitions, and prune the inbox.",
       "It never deletes an unpublished event. Under CDC, one run notes the new rows and"
-          + " a later run marks them. It needs outbox_housekeeper, or outbox_owner for"
+          + " a later run marks them. It needs the outbox's housekeeper role, or its owner role for"
           + " partitions."
     })
 public final class CleanupCommand extends Subcommand {
@@ -68,15 +68,17 @@ public final class CleanupCommand extends Subcommand {
       throw CommandException.usage("--every is zero", "use 1s or more");
     }
     Round first = plan(context, retention);
-    Plan plan = first.asPlan(context);
+    Plan plan = first.asPlan();
     Instant cutoff = context.terminal().clock().instant().minus(retention);
     plan.note("--keep %s keeps the events that were published since %s.".formatted(keep, cutoff));
     if (interval == null) {
       change.apply(plan);
+      first.reportCompleted();
       return first.exitCode();
     }
     plan.note("The plan repeats every %s.".formatted(Times.format(interval)));
     if (change.apply(plan)) {
+      first.reportCompleted();
       repeat(context, retention, interval);
     }
     return ExitCode.OK;
@@ -92,7 +94,7 @@ public final class CleanupCommand extends Subcommand {
         context.disconnect(); // the connection may have been dropped meanwhile
         plan(context, retention).run();
       } catch (SQLException | RuntimeException failure) {
-        context.output().error(Failures.explain(failure).toLine());
+        context.output().error(Failures.explain(failure, context).toLine());
       }
     }
   }
@@ -102,7 +104,7 @@ public final class CleanupCommand extends Subcommand {
       return planStore(context, retention);
     }
     Database database = context.database();
-    Round round = new Round(context.output());
+    Round round = new Round(context);
     boolean hasInbox = database.locate("inbox_progress").isPresent();
     for (Outbox outbox : hasInbox ? selected.allIfInstalled(database) : selected.all(database)) {
       addOutbox(round, database, outbox, retention);
@@ -120,7 +122,7 @@ public final class CleanupCommand extends Subcommand {
     allowOnStore(
         "--keep", "--every", "--outbox", "--inbox-keep", "--inbox-source", "--trust-offsets");
     StoreAdmin store = context.store();
-    Round round = new Round(context.output());
+    Round round = new Round(context);
     boolean hasInbox = store.inbox().isInstalled();
     for (OutboxAdmin outbox : hasInbox ? selected.allIfInstalled(store) : selected.all(store)) {
       round.add(

@@ -24,14 +24,17 @@ final class Round {
 
   record Result(String table, String outcome, long rows) {}
 
+  private final Context context;
   private final Output output;
   private final List<Job> jobs = new ArrayList<>();
   private final List<String> skipped = new ArrayList<>();
   private final List<Result> results = new ArrayList<>();
+  private final List<String> completed = new ArrayList<>();
   private ExitCode exitCode = ExitCode.OK;
 
-  Round(Output output) {
-    this.output = output;
+  Round(Context context) {
+    this.context = context;
+    this.output = context.output();
   }
 
   void add(String table, String outcome, String description, Work work) {
@@ -42,7 +45,7 @@ final class Round {
     skipped.add(reason);
   }
 
-  Plan asPlan(Context context) {
+  Plan asPlan() {
     Plan plan = new Plan(context);
     jobs.forEach(job -> plan.step(job.description(), () -> run(job)));
     skipped.forEach(plan::warn);
@@ -57,15 +60,21 @@ final class Round {
     try {
       long rows = job.work().run();
       results.add(new Result(job.table(), job.outcome(), rows));
+      completed.add(job.description());
       output.field("results", results);
       if (rows > 0) {
         output.message("%s: %s %d rows.".formatted(job.table(), job.outcome(), rows));
       }
     } catch (SQLException | CommandException | StoreAdminException failure) {
-      CommandException explained = Failures.explain(failure);
+      CommandException explained = Failures.explain(failure, context);
       output.error(job.table() + ": " + explained.toLine());
       exitCode = explained.exitCode();
     }
+  }
+
+  /** A job that fails does not stop the plan, which therefore counts it as completed. */
+  void reportCompleted() {
+    output.field("completed", completed);
   }
 
   ExitCode exitCode() {

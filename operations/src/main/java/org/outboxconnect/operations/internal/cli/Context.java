@@ -15,6 +15,7 @@ import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Database;
 import org.outboxconnect.operations.internal.server.Kafka;
 import org.outboxconnect.operations.internal.server.Outbox;
+import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.storeadmin.StoreAdmin;
 import org.outboxconnect.storeadmin.StoreUrl;
 
@@ -79,6 +80,18 @@ public final class Context implements AutoCloseable {
       }
     }
     return database;
+  }
+
+  /** For a hint: the name of one of the installation's roles, or else how to find it. */
+  public String role(String purpose) {
+    String unknown = "outbox_role('%s')".formatted(purpose);
+    try {
+      return database == null
+          ? unknown
+          : Roles.find(database).map(roles -> roles.name(purpose)).orElse(unknown);
+    } catch (SQLException aborted) {
+      return unknown;
+    }
   }
 
   /** Whether {@code --url} names a database other than PostgreSQL. */

@@ -16,7 +16,7 @@ public final class Failures {
   private Failures() {}
 
   /** Explains the first exception in the chain of causes that is of a known kind. */
-  public static CommandException explain(Throwable failure) {
+  public static CommandException explain(Throwable failure, Context context) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof CommandException known) {
         return known;
@@ -29,7 +29,7 @@ public final class Failures {
             };
         return CommandException.hinted(code, String.valueOf(store.getMessage()));
       } else if (cause instanceof SQLException sql) {
-        return explain(sql);
+        return explain(sql, context);
       } else if (cause instanceof TimeoutException || cause instanceof AuthenticationException) {
         return CommandException.unreachable(
             "Cannot reach Kafka: " + cause.getMessage(),
@@ -44,7 +44,7 @@ public final class Failures {
   }
 
   /** Omits the server's DETAIL and CONTEXT, which can quote a row. */
-  private static CommandException explain(SQLException failure) {
+  private static CommandException explain(SQLException failure, Context context) {
     ServerErrorMessage server =
         failure instanceof PSQLException psql ? psql.getServerErrorMessage() : null;
     String message = String.valueOf(server == null ? failure.getMessage() : server.getMessage());
@@ -58,7 +58,9 @@ public final class Failures {
         message,
         switch (hint.isEmpty() ? state : "") {
           case "42501" ->
-              "status needs a member of outbox_monitor, cleanup and parked one of outbox_housekeeper, install a role with CREATEROLE and the ADMIN OPTION on existing outbox_* roles, and most others one of outbox_owner";
+              "status needs a member of %s, cleanup and parked one of %s, install a role with CREATEROLE and the ADMIN OPTION on existing outbox_* roles, and most others one of %s"
+                  .formatted(
+                      context.role("monitor"), context.role("housekeeper"), context.role("owner"));
           case "25006" -> "connect to the primary";
           default -> hint;
         });

@@ -2,6 +2,7 @@ package org.outboxconnect.operations.internal.cli;
 
 import static java.util.Objects.requireNonNull;
 
+import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -38,17 +39,26 @@ public abstract class Subcommand implements Callable<Integer> {
   public final Integer call() {
     RootCommand root = (RootCommand) requireNonNull(spec).root().userObject();
     Output output = new Output(root);
-    try (Context context = new Context(root, output)) {
-      return run(context).code();
-    } catch (Exception failure) {
-      CommandException explained = Failures.explain(failure);
-      output.error(ArgumentErrors.redact(explained.toLine()));
-      if (root.terminal.environment().containsKey("OUTBOXCTL_DEBUG")) {
-        failure.printStackTrace(root.terminal.err());
+    Context context = new Context(root, output);
+    try (context) {
+      try {
+        return run(context).code();
+      } catch (Exception failure) {
+        return report(failure, context); // while the database can still name its roles
       }
-      return explained.exitCode().code();
+    } catch (SQLException | RuntimeException closing) {
+      return report(closing, context);
     } finally {
       output.flush();
     }
+  }
+
+  private static int report(Exception failure, Context context) {
+    CommandException explained = Failures.explain(failure, context);
+    context.output().error(ArgumentErrors.redact(explained.toLine()));
+    if (context.terminal().environment().containsKey("OUTBOXCTL_DEBUG")) {
+      failure.printStackTrace(context.terminal().err());
+    }
+    return explained.exitCode().code();
   }
 }

@@ -96,15 +96,26 @@ final class DatabaseChecks {
         slots(state);
       }
     }
-    if (outboxes.stream().anyMatch(Outbox::needsSlot)) {
-      for (ServerRisk risk : ServerRisk.of(database)) {
-        report.warn(
-            risk.rule(), database.url().database(), risk.problem(), risk.impact(), risk.fix());
-      }
-    }
+    server(
+        outboxes.stream()
+            .filter(Outbox::needsSlot)
+            .flatMap(each -> each.slots().stream())
+            .toList());
     new GrantChecks(database, report).run(outboxes);
     new AdoptionChecks(database, report).run();
     return outboxes;
+  }
+
+  private void server(List<String> slots) throws SQLException {
+    String name = database.url().database();
+    for (ServerRisk risk :
+        slots.isEmpty() ? List.<ServerRisk>of() : ServerRisk.of(database, slots)) {
+      if (risk.isHarmful()) {
+        report.error(risk.rule(), name, risk.problem(), risk.impact(), risk.fix());
+      } else {
+        report.warn(risk.rule(), name, risk.problem(), risk.impact(), risk.fix());
+      }
+    }
   }
 
   private void withoutRegistry() throws SQLException {

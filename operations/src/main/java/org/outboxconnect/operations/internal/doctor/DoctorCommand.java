@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
     name = "doctor",
     description = {
       "Check the database, Connect and Kafka against each other.",
-      "It checks each server whose address is given, changes nothing, and lists what it could not check. Any finding gives exit code 1. It needs outbox_owner (outbox_monitor for most checks), and Describe and DescribeConfigs on the topics."
+      "It checks each server whose address is given, changes nothing, and lists what it could not check. Any finding gives exit code 1. It needs the outbox's owner role (its monitor role for most checks), and Describe and DescribeConfigs on the topics."
     })
 public final class DoctorCommand extends Subcommand {
 

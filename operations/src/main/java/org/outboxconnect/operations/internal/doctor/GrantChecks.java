@@ -69,6 +69,7 @@ final class GrantChecks {
       }
       report.ifPermitted("Grants to other roles", () -> unrelatedRoles(state.table()));
     }
+    new StrayGrants(database, report, roles).run();
     new AccessChecks(database, report, roles).run();
     if (outboxes.stream().anyMatch(Outbox::messages)) {
       messages();

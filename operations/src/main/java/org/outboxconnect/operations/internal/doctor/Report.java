@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.outboxconnect.operations.config.Finding;
 import org.outboxconnect.operations.config.Severity;
 import org.outboxconnect.operations.internal.cli.CommandException;
@@ -44,12 +45,15 @@ final class Report {
     }
   }
 
+  private final Context context;
   private final Output output;
   private final Set<Diagnosis> findings = new LinkedHashSet<>();
   private final Set<String> unchecked = new LinkedHashSet<>();
+  private final Set<String> failed = new LinkedHashSet<>();
   private ExitCode failure = ExitCode.OK;
 
   Report(Context context) {
+    this.context = context;
     this.output = context.output();
   }
 
@@ -103,7 +107,7 @@ final class Report {
       if (!"42501".equals(e.getSQLState())) {
         throw e;
       }
-      unchecked(what, "connect as a member of outbox_owner.");
+      unchecked(what, "connect as a member of %s.".formatted(context.role("owner")));
     }
   }
 
@@ -113,11 +117,11 @@ final class Report {
       check.run();
       return true;
     } catch (Exception e) {
-      CommandException explained = Failures.explain(e);
+      CommandException explained = Failures.explain(e, context);
       if (explained.exitCode() == ExitCode.USAGE) {
         throw explained;
       }
-      unchecked(what, explained.toLine());
+      failed.add(what + ": " + output.advice(explained.toLine()));
       if (failure != ExitCode.UNREACHABLE) {
         failure = explained.exitCode();
       }
@@ -132,7 +136,7 @@ final class Report {
             .sorted(Comparator.comparing(Diagnosis::severity))
             .toList();
     output.field("findings", shown);
-    output.field("unchecked", unchecked);
+    output.field("unchecked", Stream.concat(failed.stream(), unchecked.stream()).toList());
     if (!output.isJson()) {
       for (Diagnosis found : shown) {
         output.message(
@@ -145,10 +149,22 @@ final class Report {
       }
       unchecked.forEach(line -> output.message("Not checked. " + line));
     }
-    output.message(
-        shown.isEmpty()
-            ? (unchecked.isEmpty() ? "No findings." : "No findings in what was checked.")
-            : "Findings: " + shown.size() + ".");
+    conclude(shown.size());
     return failure != ExitCode.OK || shown.isEmpty() ? failure : ExitCode.FINDINGS;
+  }
+
+  /** The checks that failed come last, so that the report cannot be taken for a clean one. */
+  private void conclude(int count) {
+    if (count > 0) {
+      output.message("Findings: " + count + ".");
+    } else if (failed.isEmpty() && !context.hasDatabase()) {
+      output.message("No findings, but the database was not checked: add --url.");
+    } else if (failed.isEmpty()) {
+      output.message(unchecked.isEmpty() ? "No findings." : "No findings in what was checked.");
+    }
+    failed.forEach(line -> output.message("Not checked. " + line));
+    if (!failed.isEmpty()) {
+      output.field("error", "Not checked. " + String.join(" ", failed));
+    }
   }
 }

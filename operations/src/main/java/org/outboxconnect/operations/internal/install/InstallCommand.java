@@ -248,7 +248,8 @@ public final class InstallCommand extends Subcommand {
           .forEach(Rendered::requireUsableNames);
     }
     if (target.relay() == Relay.CDC) {
-      ServerRisk.of(context.database()).forEach(risk -> context.output().warning(risk.sentences()));
+      ServerRisk.of(context.database(), target.planned().slots())
+          .forEach(risk -> context.output().warning(risk.sentences()));
     }
     Roles roles = setup.planTables(adoption, sharesRoles);
     requireAdmin(context, roles, "owner");

@@ -131,12 +131,24 @@ final class OutboxSetup {
       // In the transaction that creates the roles, because a second run would not know of it.
       int block = Sql.files(home, ROLES).size();
       statements.set(block, statements.get(block) + roles.aliases(database));
+      warnOfSharedRoles(roles);
     }
     prepare(
         "Create the roles %s, %s and the others if they are missing, and grant them their privileges"
             .formatted(roles.name("owner"), roles.name("writer")),
         statements);
     return roles;
+  }
+
+  /** Not a warning of the plan, which --print-sql does not show. */
+  private void warnOfSharedRoles(Roles roles) throws SQLException {
+    if (!Roles.isFirst(database)) {
+      plan.context()
+          .output()
+          .warning(
+              "This installation gets the roles %s. Do not grant outbox_writer or another role without the suffix for it: those are taken on this server, so they give no access here, and can give access to another outbox. Only outbox_monitor works for both. [Hint: to use the same roles for both outboxes instead, add --shared-roles to the first run]"
+                  .formatted(String.join(", ", roles.names())));
+    }
   }
 
   private void requireFreeTable(String table) throws SQLException {

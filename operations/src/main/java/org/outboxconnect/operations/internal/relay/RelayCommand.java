@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
     name = "relay",
     description = {
       "Poll an outbox and publish its events, without Kafka Connect, until stopped.",
-      "Run several for availability: they share the outbox and take over from each other. It needs --bootstrap-server and a member of outbox_poller, and waits for servers that are down. It logs to standard error."
+      "Run several for availability: they share the outbox and take over from each other. It needs --bootstrap-server and a member of the outbox's poller role, and waits for servers that are down. It logs to standard error."
     })
 public final class RelayCommand extends Subcommand {
 

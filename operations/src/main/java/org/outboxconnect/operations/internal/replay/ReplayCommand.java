@@ -32,7 +32,7 @@ import picocli.CommandLine.Option;
       "Publish retained events again.",
       "They keep their IDs and their order per aggregate, and get the header"
           + " outboxReplayId. The same command resumes an interrupted replay, and does nothing"
-          + " after it has completed. On PostgreSQL it needs outbox_owner."
+          + " after it has completed. On PostgreSQL it needs the outbox's owner role."
     })
 public final class ReplayCommand extends Subcommand {
 

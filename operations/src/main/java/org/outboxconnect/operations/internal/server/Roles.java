@@ -87,9 +87,8 @@ public record Roles(String suffix) {
    * the server answers to the shared roles already, that goes only for outbox_monitor.
    */
   public String aliases(Database database) throws SQLException {
-    boolean isFirst = SHARED.areFree(database, "rolname <> 'outbox_monitor' AND " + IS_ALIAS);
     StringBuilder sql = new StringBuilder();
-    for (String purpose : isFirst ? PURPOSES : List.of("monitor")) {
+    for (String purpose : isFirst(database) ? PURPOSES : List.of("monitor")) {
       String shared = SHARED.name(purpose);
       if (!database.holds("SELECT to_regrole(?) IS NOT NULL", shared)) {
         sql.append("CREATE ROLE %s NOLOGIN;\n".formatted(shared));
@@ -97,6 +96,11 @@ public record Roles(String suffix) {
       sql.append("GRANT %s TO %s;\n".formatted(name(purpose), shared));
     }
     return sql.toString();
+  }
+
+  /** Whether the shared roles are free to stand for those of a new installation. */
+  public static boolean isFirst(Database database) throws SQLException {
+    return SHARED.areFree(database, "rolname <> 'outbox_monitor' AND " + IS_ALIAS);
   }
 
   /** Refuses if a role exists and the current one may not grant it. */

@@ -1,20 +1,39 @@
 package org.outboxconnect.operations.internal.server;
 
+import static java.util.Objects.requireNonNull;
+
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.outboxconnect.internal.standby.SynchronousStandbys;
 
-/** A property of the PostgreSQL server that endangers CDC, in the form of a doctor's finding. */
-public record ServerRisk(String rule, String problem, String impact, String fix) {
+/**
+ * A property of the PostgreSQL server that makes CDC unsafe, in the form of a doctor's finding.
+ *
+ * @param isHarmful whether it does harm already
+ */
+public record ServerRisk(
+    String rule, String problem, String impact, String fix, boolean isHarmful) {
+
+  /** Without pg_read_all_stats, the state is hidden. */
+  private static final String SYNCHRONOUS =
+      """
+      SELECT slot_name FROM pg_replication_slots JOIN pg_stat_replication ON pid = active_pid
+      WHERE slot_name = ANY (?::name[]) AND sync_state IN ('sync', 'quorum') ORDER BY 1
+      """;
 
   /** By major version. docs/compatibility.md gives the reasons. */
   private static final Map<Integer, Integer> MINIMUM_MINOR =
       Map.of(14, 18, 15, 15, 16, 11, 17, 7, 18, 1);
 
-  /** The risks of the server behind a connection. */
-  public static List<ServerRisk> of(Database database) throws SQLException {
-    List<ServerRisk> risks = new ArrayList<>();
+  private ServerRisk(String rule, String problem, String impact, String fix) {
+    this(rule, problem, impact, fix, false);
+  }
+
+  /** The risks of the server behind a connection, for the connectors of these slots. */
+  public static List<ServerRisk> of(Database database, List<String> slots) throws SQLException {
+    List<ServerRisk> risks = new ArrayList<>(ofStandbys(database, slots));
     int version = (int) database.number("SHOW server_version_num");
     int major = version / 10_000;
     int minor = version % 10_000;
@@ -39,6 +58,23 @@ public record ServerRisk(String rule, String problem, String impact, String fix)
               "set idle_replication_slot_timeout to 0, or write RETAINED events"));
     }
     return risks;
+  }
+
+  private static List<ServerRisk> ofStandbys(Database database, List<String> slots)
+      throws SQLException {
+    SynchronousStandbys standbys =
+        new SynchronousStandbys(requireNonNull(database.text("SHOW synchronous_standby_names")));
+    List<String> chosen =
+        database.query(SYNCHRONOUS, row -> row.getString(1), (Object) slots.toArray(String[]::new));
+    return chosen.isEmpty() && !standbys.matchesConnector()
+        ? List.of()
+        : List.of(
+            new ServerRisk(
+                "synchronous-standby",
+                standbys.problem(chosen),
+                SynchronousStandbys.IMPACT,
+                SynchronousStandbys.FIX,
+                !chosen.isEmpty()));
   }
 
   /** The finding as one message. */

@@ -32,7 +32,7 @@ import picocli.CommandLine.Option;
     name = "status",
     description = {
       "Show each outbox with its relay, the instances that poll it, its delay, and the events that need attention.",
-      "With --connect it also shows the connectors. Exits with 1 if anything needs attention. It needs outbox_monitor, and pg_monitor to count dead letters."
+      "With --connect it also shows the connectors. Exits with 1 if anything needs attention. It needs the outbox's monitor role, and pg_monitor to count dead letters."
     })
 public final class StatusCommand extends Subcommand {
 
@@ -98,7 +98,8 @@ public final class StatusCommand extends Subcommand {
       }
     }
     if (homes.size() > 1 && outboxes.isEmpty()) {
-      throw CommandException.refused("No outbox can be read", "grant outbox_monitor to this role");
+      throw CommandException.refused(
+          "No outbox can be read", "grant %s to this role".formatted(context.role("monitor")));
     }
     String unchecked =
         context.hasConnect() || isEmbeddedOnly ? "" : " Add --connect to check the connectors too.";

@@ -25,7 +25,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "parked",
     description =
-        "List, show, retry or discard the events that the polling relay has parked. On PostgreSQL it needs outbox_housekeeper, and show needs outbox_owner.",
+        "List, show, retry or discard the events that the polling relay has parked. On PostgreSQL it needs the outbox's housekeeper role, and show needs its owner role.",
     subcommands = {
       ParkedCommand.ListEvents.class,
       ParkedCommand.Show.class,

@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "quarantine",
     description =
-        "List, show, retry or discard quarantined events. Needs outbox_owner and --bootstrap-server.",
+        "List, show, retry or discard quarantined events. Needs the outbox's owner role and --bootstrap-server.",
     subcommands = {
       QuarantineCommand.ListEvents.class,
       QuarantineCommand.Show.class,

@@ -7,6 +7,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -14,6 +15,8 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
 import org.outboxconnect.operations.internal.Operator;
@@ -140,6 +143,55 @@ class DoctorIT {
     assertThat(wrongPassword.run("doctor").exits(3).out())
         .contains("Not checked. The database: Cannot reach", "no-connector");
     Ctl.PLAIN.run("doctor").exits(2);
+  }
+
+  @Test
+  void should_end_with_the_reason_when_it_cannot_check_the_database() {
+    Ctl ctl = Ctl.PLAIN.with("OUTBOXCTL_URL", shop.url(shop.postgres().user(), "wrong"));
+
+    String text = ctl.run("doctor").exits(3).out();
+
+    assertThat(text).doesNotContain("No findings");
+    assertThat(text.lines()).last().asString().contains("The database", "password");
+    assertThat(ctl.run("doctor", "-o", "json").json().path("error").asText()).contains("password");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"debezium, Debezium Streaming", "direct, outbox-cdc"})
+  @Tag("ci")
+  void should_name_a_setting_that_makes_the_connector_a_synchronous_standby(
+      String reader, String application) throws Exception {
+    shop.installSchema();
+    shop.start(shop.connector("outbox-cdc.json").with("reader", reader));
+    shop.await("SELECT flush_lsn IS NOT NULL FROM pg_stat_replication");
+    assertThat(shop.texts("SELECT application_name FROM pg_stat_replication"))
+        .containsExactly(application);
+    Ctl ctl = shop.ctl().withoutConnect().withoutKafka();
+    try {
+      setSynchronousStandbys("FIRST 1 (standby1, *)");
+      shop.await("SELECT sync_state = 'sync' FROM pg_stat_replication");
+      assertThat(ctl.run("doctor").exits(1).out())
+          .contains("ERROR synchronous-standby", "failover.md");
+
+      setSynchronousStandbys("standby1");
+      ctl.run("doctor").exits(0);
+
+      shop.rest().stop(shop.name());
+      shop.await("SELECT count(*) = 0 FROM pg_stat_replication");
+      setSynchronousStandbys("ANY 1 (\"%s\")".formatted(application.toUpperCase(Locale.ROOT)));
+      assertThat(ctl.run("doctor").exits(1).out()).contains("WARNING synchronous-standby");
+      assertThat(ctl.run("install", "--dry-run").exits(0).err())
+          .contains("synchronous_standby_names", "failover.md");
+    } finally {
+      setSynchronousStandbys("");
+    }
+  }
+
+  private void setSynchronousStandbys(String value) throws SQLException {
+    shop.run(
+        "ALTER SYSTEM SET synchronous_standby_names = '%s'".formatted(value),
+        "SELECT pg_reload_conf()");
+    shop.await("SELECT current_setting('synchronous_standby_names') = '%s'".formatted(value));
   }
 
   @Test

@@ -104,6 +104,67 @@ class SharedServerIT {
 
   @Test
   @Tag("ci")
+  void should_report_a_shared_role_that_was_granted_for_another_database() throws Exception {
+    try (WorkFolder folder = WorkFolder.create();
+        PostgresServer server = PostgresServer.builder().start(folder)) {
+      String root = server.user();
+      String url =
+          "postgres://%s:%s@%s:%d/"
+              .formatted(root, server.password(), server.host(), server.port());
+      Ctl shops = Ctl.PLAIN.with("OUTBOXCTL_URL", url + "shop");
+      Ctl billing = Ctl.PLAIN.with("OUTBOXCTL_URL", url + "billing");
+      run(server, "postgres", root, "CREATE DATABASE shop", "CREATE DATABASE billing");
+      assertThat(shops.run("install", "--yes", "--name=shop").exits(0).err())
+          .doesNotContain("--shared-roles");
+      String warnings = billing.run("install", "--yes", "--name=billing").exits(0).err();
+      run(
+          server,
+          "shop",
+          root,
+          "CREATE ROLE shop_svc LOGIN IN ROLE outbox_writer",
+          "CREATE TABLE orders (); GRANT INSERT ON orders TO shop_svc");
+      run(
+          server,
+          "billing",
+          root,
+          "CREATE ROLE \"Billing svc\" LOGIN PASSWORD 'pw'",
+          "GRANT outbox_writer TO \"Billing svc\"");
+      run(server, "shop", "Billing svc", WRITE);
+      assertThatThrownBy(() -> run(server, "billing", "Billing svc", WRITE))
+          .hasMessageContaining("permission denied");
+      assertThat(warnings).contains("outbox_writer_billing", "--shared-roles");
+
+      // Nothing shows yet which database the login is meant for.
+      for (Ctl ctl : List.of(shops, billing)) {
+        assertThat(ctl.run("doctor", "--ignore=slot-inactive,access-replication").exits(0).out())
+            .contains("Billing svc", "outbox_writer_billing")
+            .doesNotContain("shop_svc");
+      }
+      run(server, "billing", root, "CREATE TABLE bills (); GRANT ALL ON bills TO \"Billing svc\"");
+      String report = "";
+      for (Ctl ctl : List.of(shops, billing)) {
+        report = ctl.run("doctor", "--ignore=slot-inactive,access-replication").exits(1).out();
+        assertThat(report).contains("access-stray-grant").doesNotContain("shop_svc");
+      }
+
+      run(server, "billing", root, Operator.commands(report).get(0));
+
+      run(server, "billing", "Billing svc", WRITE);
+      assertThatThrownBy(() -> run(server, "shop", "Billing svc", WRITE))
+          .hasMessageContaining("permission denied");
+      for (Ctl ctl : List.of(shops, billing)) {
+        assertThat(ctl.run("doctor", "--ignore=slot-inactive,access-replication").exits(0).out())
+            .doesNotContain("Billing svc");
+      }
+      run(server, "billing", root, "CREATE ROLE eye LOGIN PASSWORD 'pw' IN ROLE outbox_monitor");
+      Ctl eye = billing.with("OUTBOXCTL_URL", url.replaceFirst("//.*@", "//eye:pw@") + "billing");
+      assertThat(eye.run("doctor").out()).contains("outbox_owner_billing");
+      assertThat(eye.run("cleanup", "--yes").exits(1).err()).contains("outbox_housekeeper_billing");
+    }
+  }
+
+  @Test
+  @Tag("ci")
   void should_give_a_copy_its_own_relay_and_report_the_roles_that_it_shares() throws Exception {
     String name = shop.name();
     shop.run("CREATE ROLE %s_app LOGIN".formatted(name));

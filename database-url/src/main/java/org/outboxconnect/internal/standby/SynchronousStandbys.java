@@ -1,0 +1,44 @@
+package org.outboxconnect.internal.standby;
+
+import java.util.List;
+import java.util.regex.Pattern;
+
+/**
+ * The setting {@code synchronous_standby_names}. PostgreSQL applies it to every replication
+ * connection, so it can choose a CDC connector instead of a standby.
+ *
+ * @param setting a value that PostgreSQL has accepted
+ */
+public record SynchronousStandbys(String setting) {
+
+  /** What happens while a connector is chosen. */
+  public static final String IMPACT =
+      "Commits wait for the connector, which can take seconds, and succeed although no replica has them";
+
+  /** An imperative without a full stop. */
+  public static final String FIX =
+      "list only the standbys in synchronous_standby_names, each by its application_name, as in ANY 1 (standby1, standby2), and reload (docs/operations/failover.md#synchronous-standbys)";
+
+  /** The application_name of Debezium's replication connection, and of the direct reader's. */
+  private static final List<String> READERS = List.of("Debezium Streaming", "outbox-cdc");
+
+  /** FIRST, ANY and the number count as names too, which no reader has. */
+  private static final Pattern NAME = Pattern.compile("(?:\"[^\"]*\")+|\\*|[^\\s,()\"*]+");
+
+  /** Whether it matches a reader. PostgreSQL ignores case, also in a quoted name. */
+  public boolean matchesConnector() {
+    return NAME.matcher(setting)
+        .results()
+        .map(name -> name.group().replaceAll("^\"|\"$", ""))
+        .anyMatch(name -> name.equals("*") || READERS.stream().anyMatch(name::equalsIgnoreCase));
+  }
+
+  /** The cause, given the slots whose connectors are synchronous standbys now. */
+  public String problem(List<String> slots) {
+    return slots.isEmpty()
+        ? "synchronous_standby_names is '%s', which can make the connector a synchronous standby"
+            .formatted(setting)
+        : "synchronous_standby_names is '%s', which has made the connector of slot %s a synchronous standby"
+            .formatted(setting, slots);
+  }
+}
