@@ -25,7 +25,7 @@ groups:
                 and on (server, connector) outbox_finding_severity{finding="connect_unreachable"}
               )
               or (
-                subject:outbox_finding_severity:held{finding=~"task_failed|offset_beyond_wal|connector_skips_outbox|slot_shared", connector=""}
+                subject:outbox_finding_severity:held{finding=~"task_failed|connector_missing|offset_beyond_wal|connector_skips_outbox|slot_shared", connector=""}
                 and on (server) outbox_finding_severity{finding="connect_unreachable"}
               )
               # A monitor that has just started needs several polls to detect these again.
@@ -325,6 +325,14 @@ groups:
           summary: 'Delivery has stopped: connector {{ $labels.connector }} on {{ $labels.server }} is paused or stopped'
           description: 'Events wait until the connector is resumed.'
           runbook_url: docs/runbooks/OutboxConnectorStopped.md
+      - alert: OutboxConnectorMissing
+        expr: subject:outbox_finding_severity:held{finding="connector_missing"} >= 2
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Delivery has stopped: {{ with $labels.slot }}slot {{ . }}{{ else }}{{ $labels.schema }}.{{ $labels.table }}{{ end }} on {{ $labels.server }} has no connector'
+          description: 'Events wait until the connector is created again. Kafka Connect answers, but does not have it.'
+          runbook_url: docs/runbooks/OutboxConnectorMissing.md
       - alert: OutboxTaskNotRunning
         expr: |-
           max without (metric) (subject:outbox_gauges:held{metric="outbox_connector_state", outbox_connector_state="running"}) == 1
@@ -352,6 +360,17 @@ groups:
           runbook_url: docs/runbooks/OutboxTaskRestartLoop.md
 
       # Servers
+      - alert: OutboxSynchronousStandby
+        expr: subject:outbox_finding_severity:held{finding="synchronous_standby"} >= 2
+        labels: {severity: warning}
+        annotations: &OutboxSynchronousStandby
+          summary: 'Commits on {{ $labels.server }} can stall and reach no replica'
+          description: 'synchronous_standby_names matches the CDC connector. The alert is critical while PostgreSQL uses the connector as a synchronous standby.'
+          runbook_url: docs/runbooks/OutboxSynchronousStandby.md
+      - alert: OutboxSynchronousStandby
+        expr: subject:outbox_finding_severity:held{finding="synchronous_standby"} == 3
+        labels: {severity: critical}
+        annotations: *OutboxSynchronousStandby
       - alert: OutboxArchiverFailing
         expr: max without (metric) (subject:outbox_gauges:held{metric="outbox_server_archiver_failing"}) == 1
         for: 10m

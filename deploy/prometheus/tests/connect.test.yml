@@ -38,6 +38,20 @@ tests:
           - {labels: '{alertname="OutboxTaskFailed",severity="critical"}', value: 1}
           - {labels: '{alertname="OutboxConnectUnreachable",severity="warning"}', value: 1}
       - {eval_time: 12m, expr: *firing, exp_samples: []}
+  - name: so does a deleted connector
+    interval: 1m
+    input_series:
+      - *monitor
+      - *up
+      - {series: 'outbox_finding_severity{server="main",finding="connector_missing",slot="outbox"}', values: 2 2 stale}
+      - {series: 'outbox_finding_severity{server="main",finding="connect_unreachable",connector="outbox"}', values: _ _ 1 1 1 stale}
+    promql_expr_test:
+      - {eval_time: 1m, expr: *firing, exp_samples: []}
+      - eval_time: 4m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="OutboxConnectorMissing",severity="warning"}', value: 1}
+      - {eval_time: 7m, expr: *firing, exp_samples: []}
   - name: so does the failed task of a slot
     interval: 1m
     input_series:

@@ -17,6 +17,23 @@ tests:
         expr: *firing
         exp_samples:
           - {labels: '{alertname="OutboxArchiverFailing",severity="warning"}', value: 1}
+  - name: the connector can become, and then becomes, a synchronous standby
+    interval: 1m
+    input_series:
+      - *monitor
+      - *up
+      - {series: 'outbox_finding_severity{server="main",finding="synchronous_standby"}', values: 2 2 2 3 3 3 stale}
+    promql_expr_test:
+      - eval_time: 2m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="OutboxSynchronousStandby",severity="warning"}', value: 1}
+      - eval_time: 5m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="OutboxSynchronousStandby",severity="warning"}', value: 1}
+          - {labels: '{alertname="OutboxSynchronousStandby",severity="critical"}', value: 1}
+      - {eval_time: 8m, expr: *firing, exp_samples: []}
   - name: the WAL directory is too large
     interval: 1m
     input_series:

@@ -169,7 +169,13 @@ public final class Look {
     return senderVisible
         ? Reading.known(
             new WalSender(
-                application, "streaming", new Lsn(sent), replyTime, Duration.ZERO, waitEvent))
+                application,
+                "streaming",
+                new Lsn(sent),
+                replyTime,
+                Duration.ZERO,
+                waitEvent,
+                false))
         : Reading.unknown(Reason.MISSING_PRIVILEGE, "pg_read_all_stats");
   }
 

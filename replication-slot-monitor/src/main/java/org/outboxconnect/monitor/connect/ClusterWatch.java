@@ -34,9 +34,6 @@ final class ClusterWatch implements AutoCloseable {
 
   private static final Logger LOG = System.getLogger(ClusterWatch.class.getName());
 
-  /** The connector name of the status that reports a discovery problem. */
-  private static final String UNIDENTIFIED = "(unidentified)";
-
   private static final String NOT_POLLED = "not polled yet";
 
   private final ConnectClusterConfig config;
@@ -48,11 +45,13 @@ final class ClusterWatch implements AutoCloseable {
   private final Map<String, Future<?>> pendingByServer = new HashMap<>();
   private final Map<String, Result> results = new ConcurrentHashMap<>();
   private volatile Discovery watched;
+  private volatile String worker = "";
 
   /**
    * One poll of a connector.
    *
    * @param slot as configured, or else from the connector's settings
+   * @param isAbsent whether the cluster has no connector of this name
    * @param started {@link System#nanoTime} before the first request
    * @param ended the same after the last request
    */
@@ -60,6 +59,7 @@ final class ClusterWatch implements AutoCloseable {
       @Nullable String slot,
       boolean polling,
       Reading<ConnectSample> reading,
+      boolean isAbsent,
       long started,
       long ended) {}
 
@@ -76,7 +76,7 @@ final class ClusterWatch implements AutoCloseable {
     this.restarter = restart == null ? null : new TaskRestarter(restart, rest);
     this.watched =
         config.discoverFor().isEmpty()
-            ? new Discovery(config.connectors(), null)
+            ? new Discovery(config.connectors(), null, false)
             : Discovery.failed(Reason.NOT_APPLICABLE, NOT_POLLED);
   }
 
@@ -111,7 +111,12 @@ final class ClusterWatch implements AutoCloseable {
       probe.expireListing();
     }
     Reading<?> before = watched.problem();
-    watched = Discovery.of(listing, config);
+    Discovery found = Discovery.of(listing, config);
+    worker = probe.url();
+    // Deleted connectors stay until others replace them, so that the advice has their names.
+    if (!found.foundNone() || watched.connectors().isEmpty()) {
+      watched = found;
+    }
     Reading<?> problem = watched.problem();
     if (problem != null && !problem.equals(before)) {
       LOG.log(
@@ -126,12 +131,17 @@ final class ClusterWatch implements AutoCloseable {
     String name = connector.name();
     long started = System.nanoTime();
     Reading<ConnectSample> reading = guarded(() -> probe.read(name));
+    boolean isAbsent =
+        reading.whyUnknown().filter(Reason.FAILED::equals).isPresent()
+            && guarded(() -> Reading.known(probe.isAbsent(name))).value().orElse(false);
+    worker = probe.url();
     ConnectorSettings settings = probe.settings(name);
     String slot = connector.slot() == null ? settings.knownSlot() : connector.slot();
     Result before =
         results.put(
             name,
-            new Result(slot, settings.model().isPolling(), reading, started, System.nanoTime()));
+            new Result(
+                slot, settings.model().isPolling(), reading, isAbsent, started, System.nanoTime()));
     if (before != null && before.reading().whyUnknown().equals(reading.whyUnknown())) {
       return;
     }
@@ -174,11 +184,12 @@ final class ClusterWatch implements AutoCloseable {
                 problem ->
                     new ConnectorStatus(
                         config.name(),
-                        UNIDENTIFIED,
+                        ConnectorStatus.UNIDENTIFIED,
                         config.discoverFor().get(0).name(),
                         null,
                         problem,
-                        0)));
+                        0,
+                        current.foundNone() ? worker : null)));
   }
 
   private ConnectorStatus status(Connector connector) {
@@ -194,7 +205,8 @@ final class ClusterWatch implements AutoCloseable {
         connector.server(),
         result == null ? connector.slot() : result.slot(),
         reading,
-        restarter == null ? 0 : restarter.restarts(connector.name()));
+        restarter == null ? 0 : restarter.restarts(connector.name()),
+        result != null && result.isAbsent() && !isStale(result) ? worker : null);
   }
 
   /** Restarts a connector's failed tasks if that is enabled and due, and there is no objection. */

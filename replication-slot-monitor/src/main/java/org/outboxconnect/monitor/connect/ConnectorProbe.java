@@ -24,6 +24,7 @@ final class ConnectorProbe {
   static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private static final Duration LISTING_INTERVAL = Duration.ofMinutes(1);
+  private static final String LISTING = "/connectors?expand=info&expand=status";
   private static final String UNASSIGNED = "UNASSIGNED";
 
   private final RestClient rest;
@@ -69,6 +70,20 @@ final class ConnectorProbe {
             cause(status)));
   }
 
+  /** Whether a new listing lacks the connector. HTTP 404 alone can also mean a wrong URL. */
+  boolean isAbsent(String connector) {
+    Reading<Json> fresh = get(LISTING, TimeLeft.of(TIMEOUT));
+    if (fresh.value().isPresent()) {
+      listing = fresh;
+    }
+    return fresh.value().filter(all -> !all.fields().containsKey(connector)).isPresent();
+  }
+
+  /** The worker that answered last. */
+  String url() {
+    return rest.url();
+  }
+
   /** The settings from the last successful request. */
   ConnectorSettings settings(String connector) {
     return lastSettings.getOrDefault(connector, ConnectorSettings.UNKNOWN);
@@ -77,7 +92,7 @@ final class ConnectorProbe {
   /** Returns all connectors of the cluster. The response is large, so it is cached for a minute. */
   Reading<Json> listing(TimeLeft time) {
     if (untilNextListing.isOver()) {
-      Reading<Json> response = get("/connectors?expand=info&expand=status", time);
+      Reading<Json> response = get(LISTING, time);
       if (response.value().isPresent() || listing.value().isEmpty()) {
         listing = response;
       }

@@ -26,13 +26,17 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
  *
  * @param connectors those that certainly belong to a monitored database
  * @param problem why the list may be incomplete; null if it is complete
+ * @param foundNone whether the listing has no connector that could belong to one
  */
-record Discovery(List<Connector> connectors, Reading.@Nullable Unknown<ConnectSample> problem) {
+record Discovery(
+    List<Connector> connectors,
+    Reading.@Nullable Unknown<ConnectSample> problem,
+    boolean foundNone) {
 
   private static final Pattern LOOPBACK = Pattern.compile("(?i)localhost|127\\..*|\\[?::1]?");
 
   static Discovery failed(Reason reason, String detail) {
-    return new Discovery(List.of(), new Reading.Unknown<>(reason, detail));
+    return new Discovery(List.of(), new Reading.Unknown<>(reason, detail), false);
   }
 
   static Discovery of(Reading<Json> response, ConnectClusterConfig cluster) {
@@ -73,7 +77,10 @@ record Discovery(List<Connector> connectors, Reading.@Nullable Unknown<ConnectSa
       undecidable.addAll(otherAddress);
     }
     boolean complete = !found.isEmpty() && undecidable.isEmpty();
-    return new Discovery(List.copyOf(found.values()), complete ? null : askForName(undecidable));
+    return new Discovery(
+        List.copyOf(found.values()),
+        complete ? null : askForName(undecidable),
+        found.isEmpty() && undecidable.isEmpty());
   }
 
   private static boolean mayUse(ConnectorModel settings, DatabaseUrl.Address address) {

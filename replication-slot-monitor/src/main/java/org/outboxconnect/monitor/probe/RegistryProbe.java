@@ -30,11 +30,12 @@ final class RegistryProbe {
    */
   private static final String SCHEMAS =
       """
-      SELECT DISTINCT kind, nspname, pg_catalog.quote_ident(nspname) AS home
-      FROM (SELECT proname AS kind, pronamespace AS oid FROM pg_catalog.pg_proc
+      SELECT DISTINCT kind, nspname, pg_catalog.quote_ident(nspname) AS home,
+             coalesce(substring(pg_catalog.pg_get_userbyid(owner) FROM '^outbox_owner(_[a-z0-9_]+)$'), '') AS suffix
+      FROM (SELECT proname AS kind, pronamespace AS oid, proowner AS owner FROM pg_catalog.pg_proc
             WHERE proname = 'outbox_create' OR proname = 'outbox_read_status' AND prosecdef AND pronargs = 0
             UNION ALL
-            SELECT relname, relnamespace FROM pg_catalog.pg_class
+            SELECT relname, relnamespace, relowner FROM pg_catalog.pg_class
             WHERE relname = 'inbox_parked' AND relkind = 'r' AND NOT relrowsecurity AND relpersistence <> 't') AS found
       JOIN pg_catalog.pg_namespace USING (oid)
       ORDER BY nspname
@@ -76,7 +77,7 @@ final class RegistryProbe {
   /** An outbox as its registry describes it. */
   record Registered(OutboxWatch watch, RelayStatus status) {}
 
-  private record Schema(String kind, String name, String quoted) {}
+  private record Schema(String kind, String name, String quoted, String roleSuffix) {}
 
   /** The outboxes of the last successful read. */
   List<Registered> outboxes() {
@@ -89,7 +90,12 @@ final class RegistryProbe {
             session ->
                 session.list(
                     SCHEMAS,
-                    row -> new Schema(row.text("kind"), row.text("nspname"), row.text("home"))));
+                    row ->
+                        new Schema(
+                            row.text("kind"),
+                            row.text("nspname"),
+                            row.text("home"),
+                            row.text("suffix"))));
     if (reading instanceof Reading.Unknown<?> failure) {
       return new Discovery(
           false,
@@ -143,7 +149,12 @@ final class RegistryProbe {
               outboxes = List.copyOf(found);
               return found.size();
             });
-    return count.isHidden() ? Reading.unknown(Reason.MISSING_PRIVILEGE, "outbox_monitor") : count;
+    String roles =
+        homes.stream()
+            .map(home -> "outbox_monitor" + home.roleSuffix())
+            .distinct()
+            .collect(Collectors.joining(", "));
+    return count.isHidden() ? Reading.unknown(Reason.MISSING_PRIVILEGE, roles) : count;
   }
 
   private static Registered registered(Schema home, Row row) throws SQLException {
@@ -171,7 +182,8 @@ final class RegistryProbe {
             problem == null ? null : problem.text(),
             row.textOrNull("possible_gap"),
             problem == null ? null : problem.code(),
-            row.instances("instances"));
+            row.instances("instances"),
+            home.roleSuffix());
     // Where no relay has registered, rows wait in the table unless a slot was set up for them.
     boolean cdc =
         status.isCdc()

@@ -46,7 +46,8 @@ final class ServerProbes {
                      'wal_level', 'wal_sender_timeout', 'checkpoint_timeout', 'max_replication_slots',
                      'max_wal_senders', 'logical_decoding_work_mem', 'archive_mode',
                      'sync_replication_slots', 'synchronized_standby_slots', 'transaction_timeout',
-                     'idle_replication_slot_timeout', 'max_active_replication_origins')
+                     'idle_replication_slot_timeout', 'max_active_replication_origins',
+                     'synchronous_standby_names')
       """,
             row ->
                 Map.entry(

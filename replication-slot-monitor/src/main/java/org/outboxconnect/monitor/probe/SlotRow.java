@@ -82,6 +82,7 @@ record SlotRow(@Nullable SlotSample sample) {
             row.lsnOrNull("sent"),
             row.instantOrNull("reply_micros"),
             row.ageOrNull("reply_age"),
-            row.textOrNull("wait_event")));
+            row.textOrNull("wait_event"),
+            row.text("sync_state").matches("sync|quorum")));
   }
 }

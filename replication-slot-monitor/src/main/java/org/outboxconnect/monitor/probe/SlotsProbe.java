@@ -50,7 +50,7 @@ final class SlotsProbe implements Probe<PositionedSlots> {
              sl.wal_status, sl.safe_wal_size,
              age(sl.xmin)::int8 AS xmin_age, age(sl.catalog_xmin)::int8 AS catalog_xmin_age,
              sl.restart_lsn - '0/0'::pg_lsn AS restart, sl.confirmed_flush_lsn - '0/0'::pg_lsn AS confirmed,
-             snd.application_name, snd.state, snd.sent_lsn - '0/0'::pg_lsn AS sent,
+             snd.application_name, snd.state, snd.sync_state, snd.sent_lsn - '0/0'::pg_lsn AS sent,
              (extract(epoch FROM snd.reply_time) * 1000000)::int8 AS reply_micros,
              extract(epoch FROM clock_timestamp() - snd.reply_time) AS reply_age,
              act.wait_event, %s

@@ -59,6 +59,6 @@ final class WaitingRowsProbe implements Probe<WaitingRows> {
 
   @Override
   public String privilege() {
-    return "outbox_monitor, or SELECT on created_at, published_at and position";
+    return "outbox_role('monitor'), or SELECT on created_at, published_at and position";
   }
 }

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param possibleGap why events may have been lost; null if none were
  * @param problemCode the kind of problem; null if there is none, or if the kind is unknown
  * @param instances the polling relays that hold its buckets, each with their number
+ * @param roleSuffix what follows {@code outbox_monitor} and so on in the names of its roles
  */
 public record RelayStatus(
     String home,
@@ -41,7 +42,8 @@ public record RelayStatus(
     @Nullable String problem,
     @Nullable String possibleGap,
     @Nullable String problemCode,
-    List<String> instances) {
+    List<String> instances,
+    String roleSuffix) {
 
   /** Copies the lists. */
   public RelayStatus {
@@ -81,7 +83,8 @@ public record RelayStatus(
         problem,
         possibleGap,
         null,
-        List.of());
+        List.of(),
+        "");
   }
 
   /**

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param replyAge the same as an age by the server's clock; wrong by the difference of the clocks
  * @param waitEvent what the process waits for, in the spelling of the server's version; null if for
  *     nothing
+ * @param synchronous whether commits wait for the consumer, as for a synchronous standby
  */
 public record WalSender(
     String application,
@@ -22,4 +23,5 @@ public record WalSender(
     @Nullable Lsn sent,
     @Nullable Instant replyTime,
     @Nullable Duration replyAge,
-    @Nullable String waitEvent) {}
+    @Nullable String waitEvent,
+    boolean synchronous) {}

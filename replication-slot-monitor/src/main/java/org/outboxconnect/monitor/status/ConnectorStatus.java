@@ -13,6 +13,7 @@ import org.outboxconnect.monitor.sample.Reading;
  * @param slot its slot; null for a polling connector
  * @param sample what was found, or why nothing was
  * @param restarts restarts of its tasks that the monitor asked for
+ * @param absentAt the URL of a worker whose list of connectors lacks it; otherwise null
  */
 public record ConnectorStatus(
     String cluster,
@@ -20,4 +21,20 @@ public record ConnectorStatus(
     String server,
     @Nullable String slot,
     Reading<ConnectSample> sample,
-    long restarts) {}
+    long restarts,
+    @Nullable String absentAt) {
+
+  /** The name of the status that reports a discovery problem. */
+  public static final String UNIDENTIFIED = "(unidentified)";
+
+  /** For a connector that is not known to be absent. */
+  public ConnectorStatus(
+      String cluster,
+      String connector,
+      String server,
+      @Nullable String slot,
+      Reading<ConnectSample> sample,
+      long restarts) {
+    this(cluster, connector, server, slot, sample, restarts, null);
+  }
+}

@@ -28,7 +28,11 @@ final class Findings {
     Findings findings = new Findings(status);
     status.outboxes().forEach(findings::addOutbox);
     status.slots().forEach(findings::addSlot);
-    status.connectors().forEach(findings::addConnector);
+    MissingConnectors missing = new MissingConnectors(status);
+    findings.found.addAll(missing.findings());
+    status.connectors().stream()
+        .filter(each -> !missing.explains(each))
+        .forEach(findings::addConnector);
     status.servers().forEach(findings::addServer);
     findings.found.sort(Comparator.comparing(Finding::severity).reversed());
     return findings.found.stream()
@@ -93,6 +97,7 @@ final class Findings {
     boolean isCovered = !look.outboxes().isEmpty() || (standby && watchesPrimary());
     ServerRules.unknown(discovery, standby, isCovered, !status.outboxes().isEmpty())
         .ifPresent(diagnosis -> add(subject, diagnosis));
+    ServerRules.synchronousStandby(look.sample()).ifPresent(diagnosis -> add(subject, diagnosis));
     for (DeadLetters rows : discovery.deadLetters().value().orElse(List.of())) {
       add(
           new Subject(server.server(), Subject.Type.CONSUMER, rows.schema(), rows.consumer()),

@@ -61,6 +61,21 @@ public record Commands(String database, @Nullable ConnectSample connector) {
             + shellWord(outbox.home().replaceAll("(?s)^\"(.*)\"$", "$1").replace("\"\"", "\""));
   }
 
+  /** Creates a deleted connector. By default, install gives a connector and its slot one name. */
+  String install(RelayStatus outbox, @Nullable String name, String worker) {
+    String known = name != null ? name : outbox.isPolling() ? null : outbox.slots().get(0);
+    String unsharded =
+        known == null || outbox.slots().size() < 2 ? known : known.replaceFirst("_\\d+_\\d+$", "");
+    return of(null)
+        .outboxctl(
+            "install --outbox %s%s%s --connect %s"
+                .formatted(
+                    shellWord(outbox.table()),
+                    schema(outbox),
+                    unsharded == null ? "" : " --name " + shellWord(unsharded),
+                    shellWord(worker)));
+  }
+
   String recover(@Nullable RelayStatus outbox) {
     return outboxctl("recover" + schema(outbox)) + " (docs/operations/slot-recovery.md)";
   }

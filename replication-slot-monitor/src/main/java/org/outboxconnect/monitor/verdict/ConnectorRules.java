@@ -10,6 +10,7 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.monitor.sample.Capture;
 import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.Reading;
+import org.outboxconnect.monitor.sample.RelayStatus;
 
 /** Faults that show when a slot is compared with its connector in Kafka Connect. */
 public final class ConnectorRules {
@@ -42,6 +43,26 @@ public final class ConnectorRules {
         commands.request("Read the task's trace", "GET", "/status"),
         "Fix the cause; a guard violation names the event and the rule",
         commands.restart("Restart the connector and its tasks"));
+  }
+
+  /**
+   * Describes an outbox that nothing reads, and whose connector does not exist.
+   *
+   * @param name null if unknown
+   * @param worker the URL of Kafka Connect
+   */
+  public static Diagnosis missing(
+      @Nullable String name, String worker, RelayStatus outbox, Commands commands) {
+    return Diagnosis.of(
+        FindingKind.CONNECTOR_MISSING,
+        Severity.WARNING,
+        "Events are not being published: nothing reads the outbox, and Kafka Connect has no connector "
+            + (name == null ? "for this database" : "[" + name + "]"),
+        outbox.home().isEmpty()
+            ? "Create the connector again (docs/guides/connectors.md)"
+            : "Create the connector again; it continues with the waiting events. Add the options that it had, such as --topic-pattern, --preset and --set: "
+                + commands.install(outbox, name, worker),
+        "If Strimzi or a pipeline deploys the connector, deploy it there instead");
   }
 
   /** What Kafka Connect's answer alone shows. */

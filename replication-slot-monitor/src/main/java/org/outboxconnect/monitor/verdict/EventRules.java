@@ -38,7 +38,9 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
         status.home().isEmpty()
             ? "Fix the cause, then retry it: "
                 + commands.outboxctl("parked retry " + shellWord(parked.oldestId()), status)
-            : "Fix the cause, then retry it as a member of outbox_housekeeper: "
+            : "Fix the cause, then retry it as "
+                + housekeeper()
+                + ": "
                 + call("outbox_release", "'{%s}', ".formatted(parked.oldestId())),
         "Or discard it, so that it is never published: "
             + (status.home().isEmpty()
@@ -72,7 +74,9 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
             + commands.outboxctl("quarantine list", status),
         "Fix the writer or the guard's settings, then: "
             + commands.outboxctl("quarantine retry --all", status),
-        "If you republish them yourself, acknowledge them as a member of outbox_housekeeper: "
+        "If you republish them yourself, acknowledge them as "
+            + housekeeper()
+            + ": "
             + call("outbox_clear_quarantine", ""));
   }
 
@@ -83,8 +87,11 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
         Severity.CRITICAL,
         "Events may have been lost: " + status.possibleGap(),
         "Find out which events are missing, and write them again (docs/operations/slot-recovery.md#what-can-still-be-lost)",
-        "Then acknowledge the gap as a member of outbox_housekeeper: "
-            + call("outbox_clear_gap", ""));
+        "Then acknowledge the gap as " + housekeeper() + ": " + call("outbox_clear_gap", ""));
+  }
+
+  private String housekeeper() {
+    return "a member of outbox_housekeeper" + status.roleSuffix();
   }
 
   /** A call whose last argument is the outbox. */

@@ -17,6 +17,7 @@ public enum FindingKind {
   STATUS_UNKNOWN("OutboxStatusUnknown"),
   DEAD_LETTERS("OutboxDeadLetters"),
   CONNECTOR_STOPPED("OutboxConnectorStopped"),
+  CONNECTOR_MISSING("OutboxConnectorMissing"),
   CONNECT_UNREACHABLE("OutboxConnectUnreachable"),
   SERVER_UNREACHABLE("OutboxServerUnreachable"),
   TASK_FAILED("OutboxTaskFailed", Verdict.TASK_FAILED),
@@ -37,6 +38,7 @@ public enum FindingKind {
   SLOT_SHARED("OutboxSlotShared"),
   SLOT_ORPHANED("OutboxSlotOrphaned"),
   SLOT_UNEXPECTED("OutboxSlotUnexpected"),
+  SYNCHRONOUS_STANDBY("OutboxSynchronousStandby"),
   ARCHIVER_FAILING("OutboxArchiverFailing"),
   WAL_UNEXPLAINED("OutboxWalUnexplained");
 
@@ -48,6 +50,7 @@ public enum FindingKind {
           PUBLICATION_WRONG,
           NEEDS_REPAIR,
           OFFSET_BEYOND_WAL,
+          CONNECTOR_MISSING,
           TASK_FAILED,
           CONNECTOR_STOPPED,
           FROZEN_CONSUMER,

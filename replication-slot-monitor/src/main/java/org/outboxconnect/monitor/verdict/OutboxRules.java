@@ -221,7 +221,7 @@ public record OutboxRules(
               STATUS_UNKNOWN,
               Severity.WARNING,
               cannotTell + "the table is unreadable (%s)".formatted(outbox.waiting().explanation()),
-              "Check the table's name and locks, and grant outbox_monitor to the monitor's login role"));
+              "Check the table's name and locks, and grant the role that outbox_role('monitor') returns to the monitor's login role"));
     }
     return estimate != null && disconnected().isEmpty()
         ? Optional.empty()

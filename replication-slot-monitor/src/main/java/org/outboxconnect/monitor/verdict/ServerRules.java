@@ -6,11 +6,16 @@ import static org.outboxconnect.monitor.verdict.FindingKind.SERVER_UNREACHABLE;
 import static org.outboxconnect.monitor.verdict.FindingKind.STATUS_UNKNOWN;
 import static org.outboxconnect.monitor.verdict.OutboxRules.when;
 
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.internal.standby.SynchronousStandbys;
 import org.outboxconnect.monitor.sample.DeadLetters;
 import org.outboxconnect.monitor.sample.Discovery;
 import org.outboxconnect.monitor.sample.Reading;
+import org.outboxconnect.monitor.sample.ServerSample;
+import org.outboxconnect.monitor.sample.SlotSample;
+import org.outboxconnect.monitor.sample.WalSender;
 
 /** Diagnoses a server that the monitor cannot fully see, and the inboxes in its database. */
 public final class ServerRules {
@@ -46,14 +51,15 @@ public final class ServerRules {
   public static Optional<Diagnosis> unknown(
       Discovery discovery, boolean standby, boolean isCovered, boolean seesOutbox) {
     Reading<Integer> outboxes = discovery.outboxes();
-    if (outboxes.hasFailed()) {
+    if (outboxes.hasFailed() && outboxes instanceof Reading.Unknown<Integer> failure) {
       return when(
           true,
           STATUS_UNKNOWN,
           Severity.WARNING,
           CANNOT_TELL + "outbox_status is unreadable (%s)".formatted(outboxes.explanation()),
           outboxes.isHidden()
-              ? "Run schema/admin/1_roles.sql, then grant outbox_monitor to the monitor's login role. If the application owns the outbox, grant that role EXECUTE on outbox_read_status instead (docs/guides/embedded-relay.md#monitoring)"
+              ? "Run schema/admin/1_roles.sql, then grant %s to the monitor's login role. If the application owns the outbox, grant that role EXECUTE on outbox_read_status instead (docs/guides/embedded-relay.md#monitoring)"
+                  .formatted(failure.detail())
               : "Check for a lock on an outbox table: `SELECT relation::regclass, pid FROM pg_locks WHERE mode = 'AccessExclusiveLock'`");
     } else if (discovery.installed() && outboxes.value().isEmpty() && !isCovered) {
       return when(
@@ -81,6 +87,31 @@ public final class ServerRules {
         "Cannot tell whether consumers have dead letters: inbox_parked is unreadable (%s)"
             .formatted(discovery.deadLetters().explanation()),
         "As the inbox's owner, grant USAGE on its schema, and run `GRANT SELECT (consumer, reason, parked_at) ON inbox_parked TO pg_monitor`");
+  }
+
+  /** A primary that can choose, or has chosen, an outbox's connector as a synchronous standby. */
+  public static Optional<Diagnosis> synchronousStandby(ServerSample sample) {
+    SynchronousStandbys standbys =
+        new SynchronousStandbys(
+            sample.around().knownSettings().text("synchronous_standby_names").orElse(""));
+    List<SlotSample> slots =
+        sample.slots().stream().filter(slot -> sample.outboxOf(slot.name()).isPresent()).toList();
+    List<String> chosen =
+        slots.stream()
+            .filter(slot -> slot.sender().value().filter(WalSender::synchronous).isPresent())
+            .map(SlotSample::name)
+            .toList();
+    return when(
+        !sample.position().standby()
+            && !slots.isEmpty()
+            && (standbys.matchesConnector() || !chosen.isEmpty()),
+        FindingKind.SYNCHRONOUS_STANDBY,
+        chosen.isEmpty() ? Severity.WARNING : Severity.CRITICAL,
+        (chosen.isEmpty() ? "Commits may stall, and reach no replica" : SynchronousStandbys.IMPACT)
+            + ": "
+            + standbys.problem(chosen),
+        "Find the names of the standbys: `SELECT application_name FROM pg_stat_replication JOIN pg_stat_activity USING (pid, application_name) WHERE datname IS NULL`",
+        "Then " + SynchronousStandbys.FIX);
   }
 
   /** The dead letters of one consumer, with their number and age in words. */

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.outboxconnect.monitor.history.ServerHistory;
 import org.outboxconnect.monitor.sample.Checkpoint;
 import org.outboxconnect.monitor.sample.ConnectSample;
@@ -98,9 +99,25 @@ final class StallRules {
                         .orElse("")))
         .doing(
             now.commands()
-                .request("Check that the connector exists and is RUNNING", "GET", "/status"),
+                .request(
+                    "Check that the connector exists and is RUNNING" + howToCreate(now),
+                    "GET",
+                    "/status"),
             "Start it, or check the worker's log: the brokers or PostgreSQL may be unreachable. After a failover, point it at the new primary",
             SlotRules.DROP_WARNING);
+  }
+
+  /** A monitor that is not given Kafka Connect cannot tell that a connector was deleted. */
+  private static String howToCreate(Situation now) {
+    return now.outboxes().stream()
+        .flatMap(outbox -> Stream.ofNullable(outbox.status()))
+        .filter(outbox -> now.connector().isEmpty())
+        .findFirst()
+        .map(
+            outbox ->
+                ". If it was deleted, create it with the options that it had and the worker's URL: "
+                    + now.commands().install(outbox, null, "URL"))
+        .orElse("");
   }
 
   /** A failover slot is never a spare: its connector should have followed the promotion. */

@@ -3,10 +3,12 @@ package org.outboxconnect.monitor.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Properties;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
@@ -29,6 +31,9 @@ import org.outboxconnect.monitor.verdict.FindingKind;
 import org.outboxconnect.monitor.verdict.Thresholds;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.process.Wait;
+import org.postgresql.PGConnection;
+import org.postgresql.replication.LogSequenceNumber;
+import org.postgresql.replication.PGReplicationStream;
 
 /** A monitor that is given only a database. Heartbeats are written and confirmed in SQL. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -176,6 +181,85 @@ class DiscoveryIT {
 
     follow(poll().findings().get(0));
     assertThat(poll().findings()).isEmpty();
+  }
+
+  @Test
+  void should_name_the_roles_of_the_installation() throws Exception {
+    sql(
+        "SELECT pg_drop_replication_slot('outbox')",
+        "DROP PUBLICATION outbox",
+        "DROP SCHEMA public CASCADE",
+        "CREATE SCHEMA public");
+    try (Connection admin = DATABASE.server().connect()) {
+      Sql.run(admin, "SET outbox.role_suffix = 'billing'");
+      SchemaScripts.OUTBOX.apply(admin);
+      SchemaScripts.ADMIN.apply(admin);
+    }
+    assertThat(poll().findings().get(0).actions().get(0)).contains("outbox_monitor_billing");
+
+    sql(
+        "GRANT outbox_monitor_billing TO monitor",
+        "SELECT outbox_note_gap('outbox', 'the slot was recreated')");
+    assertThat(poll().findings().get(0).actions().get(1)).contains("outbox_housekeeper_billing");
+  }
+
+  @Test
+  void should_report_a_connector_that_can_be_or_is_a_synchronous_standby() throws Exception {
+    beat();
+    try {
+      setSynchronousStandbys("standby1");
+      assertThat(poll().findings()).isEmpty();
+
+      setSynchronousStandbys("FIRST 1 (standby1, *)");
+      assertThat(check(poll()).line()).startsWith("WARNING").contains("synchronous_standby_names");
+
+      Properties login = new Properties();
+      login.setProperty("user", DATABASE.server().user());
+      login.setProperty("password", DATABASE.server().password());
+      login.setProperty("replication", "database");
+      login.setProperty("preferQueryMode", "simple");
+      login.setProperty("assumeMinServerVersion", "9.4");
+      try (Connection reader = DriverManager.getConnection(DATABASE.server().jdbcUrl(), login);
+          Connection admin = DATABASE.server().connect()) {
+        PGReplicationStream stream =
+            reader
+                .unwrap(PGConnection.class)
+                .getReplicationAPI()
+                .replicationStream()
+                .logical()
+                .withSlotName("outbox")
+                .withSlotOption("proto_version", 1)
+                .withSlotOption("publication_names", "outbox")
+                .start();
+        stream.setFlushedLSN(
+            LogSequenceNumber.valueOf(Sql.ask(admin, "SELECT pg_current_wal_lsn()")));
+        stream.forceUpdateStatus();
+        Wait.require(
+            "a synchronous reader",
+            Duration.ofSeconds(30),
+            () -> "sync".equals(Sql.ask(admin, "SELECT max(sync_state) FROM pg_stat_replication")));
+
+        assertThat(check(poll()).line())
+            .startsWith("CRITICAL")
+            .contains("synchronous_standby_names", "[outbox]");
+      }
+    } finally {
+      setSynchronousStandbys("");
+      await("SELECT NOT bool_or(active) FROM pg_replication_slots");
+    }
+  }
+
+  private static void setSynchronousStandbys(String value) throws SQLException {
+    sql(
+        "ALTER SYSTEM SET synchronous_standby_names = '%s'".formatted(value),
+        "SELECT pg_reload_conf()");
+    await("SELECT current_setting('synchronous_standby_names') = '%s'".formatted(value));
+  }
+
+  private static void await(String query) throws SQLException {
+    try (Connection admin = DATABASE.server().connect()) {
+      Wait.require(query, Duration.ofSeconds(30), () -> "t".equals(Sql.ask(admin, query)));
+    }
   }
 
   @Test

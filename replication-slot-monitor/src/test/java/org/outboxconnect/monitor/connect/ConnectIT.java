@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -22,7 +23,10 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.monitor.Sql;
+import org.outboxconnect.monitor.config.Arguments;
 import org.outboxconnect.monitor.config.ConfigLoader;
 import org.outboxconnect.monitor.config.ConnectClusterConfig;
 import org.outboxconnect.monitor.config.MonitorConfig;
@@ -35,10 +39,15 @@ import org.outboxconnect.monitor.sample.ConnectSample.Task;
 import org.outboxconnect.monitor.sample.Lsn;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.status.ConnectorStatus;
+import org.outboxconnect.monitor.status.Finding;
+import org.outboxconnect.monitor.status.Incident;
+import org.outboxconnect.monitor.status.MonitorStatus;
 import org.outboxconnect.monitor.thread.SmallThreads;
+import org.outboxconnect.monitor.verdict.FindingKind;
 import org.outboxconnect.monitor.verdict.SlotAssessment;
 import org.outboxconnect.monitor.verdict.Verdict;
 import org.outboxconnect.monitor.watch.ServerAccess;
+import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.connect.ConnectCluster;
 import org.outboxconnect.stack.connect.ConnectWorker;
 import org.outboxconnect.stack.connect.ConnectorFile;
@@ -211,6 +220,54 @@ class ConnectIT {
             "twenty more polls", () -> monitor.board().get().servers().get(0).polls() > polls + 20);
         assertThat(connector(monitor).restarts()).isEqualTo(restarts);
         assertThat(task(monitor)).isEqualTo("FAILED");
+      }
+    }
+  }
+
+  @ParameterizedTest(name = "named: {0}")
+  @ValueSource(booleans = {true, false})
+  void should_show_one_card_that_advises_install_for_a_deleted_connector(boolean isNamed)
+      throws Exception {
+    try (WorkFolder work = WorkFolder.create();
+        PostgresServer server = PostgresServer.builder().start(work);
+        Connection admin = server.connect()) {
+      SchemaScripts.OUTBOX.apply(admin);
+      SchemaScripts.ADMIN.apply(admin);
+      Sql.run(
+          admin,
+          "SELECT outbox_set_relay('cdc'), outbox_beat('outbox')",
+          "UPDATE outbox_heartbeat SET beat_at = beat_at - interval '8 minutes'");
+      String url =
+          "postgres://%s@%s:%d/%s"
+              .formatted(server.user(), server.host(), server.port(), admin.getCatalog());
+      String worker = cluster.worker(0).restUrl();
+      cluster.rest().put(CONNECTOR.named("billing"));
+      cluster.rest().awaitRunning("billing");
+      cluster.rest().delete("billing");
+      MonitorConfig config =
+          ConfigLoader.load(
+              null,
+              Map.of("PGPASSWORD", server.password(), "OUTBOX_MONITOR_POLL_INTERVAL", "1s"),
+              new Arguments(url, List.of(worker), isNamed ? List.of("billing") : List.of()),
+              false);
+
+      try (Monitor monitor = Monitor.start(config, InstantSource.system())) {
+        Wait.require(
+            "one card",
+            Duration.ofSeconds(30),
+            () -> {
+              MonitorStatus status = monitor.board().get();
+              return status.findings().size() == 3 && Incident.of(status).size() == 1;
+            });
+
+        MonitorStatus status = monitor.board().get();
+        assertThat(status.findings())
+            .extracting(Finding::kind)
+            .doesNotContain(FindingKind.CONNECT_UNREACHABLE);
+        assertThat(Incident.of(status).get(0).cause().actions().get(0))
+            .contains(
+                "`outboxctl install --outbox public.outbox --name %s --connect %s --url postgres://"
+                    .formatted(isNamed ? "billing" : "outbox", worker));
       }
     }
   }

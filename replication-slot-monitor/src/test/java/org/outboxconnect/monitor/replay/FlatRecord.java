@@ -1,5 +1,6 @@
 package org.outboxconnect.monitor.replay;
 
+import java.lang.reflect.Array;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -142,13 +143,15 @@ final class FlatRecord {
     }
   }
 
-  /** A number that was left out is zero where it can't be absent. */
+  /** A value that was left out is zero or false where it can't be absent. */
   private static Object value(String text, Class<?> type) {
     if (type == Set.class) {
       return text == null || text.isEmpty() ? Set.of() : Set.of(text.split(",", -1));
     }
     if (text == null) {
-      return type == long.class ? Long.valueOf(0) : null;
+      return type == long.class || type == boolean.class
+          ? Array.get(Array.newInstance(type, 1), 0)
+          : null;
     }
     if (type == Lsn.class) {
       return new Lsn(Long.parseLong(text));

@@ -82,6 +82,23 @@ class FindingsTest {
   }
 
   @Test
+  void should_call_a_connector_missing_only_if_no_other_one_can_be_the_relay() {
+    MonitorStatus polled = Statuses.of(aServer("orders-db").parking("outbox"));
+    Reading<ConnectSample> failed = Reading.unknown(Reading.Reason.FAILED, "HTTP 404");
+    ConnectorStatus absent =
+        new ConnectorStatus("main", "poller", "orders-db", null, failed, 0, "http://worker:8083");
+    ConnectorStatus unreadable =
+        new ConnectorStatus("spare", "other", "orders-db", null, failed, 0);
+
+    assertThat(Statuses.with(polled, List.of(absent), List.of()).findings())
+        .extracting(Finding::kind)
+        .containsExactlyInAnyOrder(FindingKind.EVENTS_PARKED, FindingKind.CONNECTOR_MISSING);
+    assertThat(Statuses.with(polled, List.of(absent, unreadable), List.of()).findings())
+        .extracting(Finding::kind)
+        .containsOnly(FindingKind.EVENTS_PARKED, FindingKind.CONNECT_UNREACHABLE);
+  }
+
+  @Test
   void should_name_the_cause_of_a_failure_and_print_whole_commands() {
     Diagnosis failure =
         ConnectorRules.state(Reading.known(billing("FAILED", "wrong password"))).orElseThrow();

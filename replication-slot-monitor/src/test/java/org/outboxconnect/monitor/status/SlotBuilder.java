@@ -211,7 +211,8 @@ public final class SlotBuilder {
                 new Lsn(HEAD),
                 Instant.EPOCH,
                 silence,
-                "WalSenderWaitForWal"));
+                "WalSenderWaitForWal",
+                false));
   }
 
   SlotStatistics statistics() {
