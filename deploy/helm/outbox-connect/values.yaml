@@ -93,7 +93,7 @@ relay:
 # The CronJob that runs "outboxctl cleanup" for this outbox, and for the inbox if the database has one.
 cleanup:
   enabled: true
-  # Required if enabled. A Secret with the username and password of a member of outbox_housekeeper.
+  # Required if enabled. A Secret with the username and password of a member of the role that SELECT outbox_role('housekeeper') returns.
   # See docs/operations/housekeeping.md for the privileges that partitions and the inbox need.
   secret: ""
   schedule: "*/5 * * * *"

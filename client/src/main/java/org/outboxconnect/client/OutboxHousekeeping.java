@@ -16,8 +16,9 @@ import org.outboxconnect.sql.internal.Table;
 /**
  * Removes the published events of one outbox. It never removes an event that is not published.
  *
- * <p>The role needs {@code outbox_housekeeper}, and {@code outbox_owner} for a partitioned outbox.
- * Each batch commits separately. Immutable; several threads or processes may run it at once.
+ * <p>The role needs the outbox's housekeeper role, and its owner role for a partitioned outbox.
+ * {@code SELECT outbox_role('housekeeper')} returns the name. Each batch commits separately.
+ * Immutable; several threads or processes may run it at once.
  */
 public final class OutboxHousekeeping {
 

@@ -11,9 +11,9 @@ final class WriteStatements {
 
   private static final String MIGRATIONS = "schema/migrations/outbox";
   private static final String GRANT =
-      "GRANT outbox_writer to the role of this connection, and run"
-          + " schema/admin/1_roles.sql after creating an outbox; see"
-          + " docs/guides/security.md";
+      "run outboxctl install --writer with the role of this connection, or grant it the role"
+          + " that SELECT outbox_role('writer') returns in this database; after creating an"
+          + " outbox, run schema/admin/1_roles.sql; see docs/guides/security.md";
 
   /** In the order of the keys, so that two calls cannot deadlock each other. */
   private static final String LOCK =

@@ -132,7 +132,8 @@ final class HousekeepingScheduler implements SmartLifecycle {
       if (isRunning() && failing.add(task.name())) {
         LOG.warn(
             ("Housekeeping (%s) failed, so old rows will accumulate. [Hint: see the cause. The"
-                    + " application's role needs outbox_housekeeper, outbox_owner for a partitioned"
+                    + " application's role needs the role that SELECT outbox_role('housekeeper')"
+                    + " returns in this database, outbox_role('owner') for a partitioned"
                     + " outbox, and the privileges in docs/guides/consuming.md to prune the inbox;"
                     + " or set outbox.housekeeping.enabled=false and schedule it elsewhere]")
                 .formatted(task.name()),
