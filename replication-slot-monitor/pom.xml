@@ -78,6 +78,12 @@
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>
     </dependency>
+    <!-- Annotations of pgjdbc's classes, in the version that it asks for; javac warns without them. -->
+    <dependency>
+      <groupId>org.checkerframework</groupId>
+      <artifactId>checker-qual</artifactId>
+      <version>3.55.1</version>
+    </dependency>
     <!-- Only what sees the canary arrive needs it, and finds it in the folder lib beside the jar. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
