@@ -1,0 +1,162 @@
+package org.outboxconnect.compatibility;
+
+import com.google.cloud.firestore.Firestore;
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.MongoClient;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.outboxconnect.client.Inbox;
+import org.outboxconnect.client.InboxOutcome;
+import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.dynamodb.DynamoDbInbox;
+import org.outboxconnect.dynamodb.DynamoDbOutbox;
+import org.outboxconnect.firestore.FirestoreInbox;
+import org.outboxconnect.firestore.FirestoreOutbox;
+import org.outboxconnect.mongodb.MongoInbox;
+import org.outboxconnect.mongodb.MongoOutbox;
+import org.outboxconnect.relay.OutboxRelay;
+import org.outboxconnect.stack.sql.SqlDatabaseServer;
+import org.outboxconnect.storeadmin.Installable;
+import org.outboxconnect.storeadmin.StoreAdmin;
+import org.outboxconnect.storeadmin.StoreUrl;
+import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
+import software.amazon.awssdk.services.dynamodb.model.TransactWriteItemsRequest;
+
+/** Loaded once per version of the stores, so it may only use released API. */
+public final class StoreAdapter implements Store {
+
+  private static final String CONSUMER = "billing/eu";
+  private static final Duration RETENTION = Duration.ofDays(14);
+  private static final TransactWriteItemsRequest NOTHING =
+      TransactWriteItemsRequest.builder().build();
+
+  /** Runs a relay that parks oversized events. The arguments are the store's URL and Kafka. */
+  public static void main(String[] arguments) throws InterruptedException {
+    relay(arguments[0], arguments[1])
+        .instanceName("released")
+        .setting("payload.max.bytes", String.valueOf(Event.PAYLOAD_LIMIT))
+        .setting("session.timeout.ms", "3000")
+        .start();
+    Thread.currentThread().join(); // until it is killed
+  }
+
+  static OutboxRelay.Builder relay(String url, String bootstrapServers) {
+    StoreUrl store = withLogin(url);
+    return OutboxRelay.builder()
+        .url(url, store.user(), store.password())
+        .kafka(Map.of("bootstrap.servers", bootstrapServers));
+  }
+
+  static StoreAdmin admin(String url) {
+    return StoreAdmin.of(withLogin(url), Duration.ofMinutes(1));
+  }
+
+  private static StoreUrl withLogin(String url) {
+    return url.startsWith("jdbc:")
+        ? new StoreUrl(url, SqlDatabaseServer.USER, SqlDatabaseServer.PASSWORD)
+        : new StoreUrl(url, null, null);
+  }
+
+  @Override
+  public Class<?> productClass() {
+    return StoreAdmin.class;
+  }
+
+  @Override
+  public List<String> definitions(String url) {
+    try (StoreAdmin admin = admin(url)) {
+      return parts(admin)
+          .flatMap(part -> Stream.of(part.script().split(";", -1)))
+          .map(String::strip)
+          .filter(statement -> statement.startsWith("CREATE "))
+          .toList();
+    }
+  }
+
+  @Override
+  public void install(String url) {
+    try (StoreAdmin admin = admin(url)) {
+      parts(admin).forEach(part -> part.installation().ifPresent(change -> change.action().run()));
+    }
+  }
+
+  private static Stream<Installable> parts(StoreAdmin admin) {
+    return Stream.of(admin.outbox("outbox"), admin.inbox());
+  }
+
+  @Override
+  public void write(Object client, List<Event> events) throws Exception {
+    for (Event event : events) {
+      write(
+          client,
+          OutboxEvent.builder()
+              .id(event.id())
+              .aggregateType(event.aggregateType())
+              .aggregateId(event.aggregateId())
+              .eventType("Changed")
+              .header("tenant", "Müller & Co")
+              .payloadJson(event.payload())
+              .build());
+    }
+  }
+
+  private static void write(Object client, OutboxEvent event) throws Exception {
+    if (client instanceof MongoClient mongo) {
+      try (ClientSession session = mongo.startSession()) {
+        session.withTransaction(
+            () -> {
+              MongoOutbox.of(mongo, NAME).append(session, event);
+              return true;
+            });
+      }
+    } else if (client instanceof DynamoDbClient dynamo) {
+      DynamoDbOutbox.of(dynamo, NAME + ".outbox").write(NOTHING, List.of(event));
+    } else if (client instanceof Firestore firestore) {
+      firestore
+          .runTransaction(
+              transaction -> {
+                FirestoreOutbox.of(firestore).append(transaction, event);
+                return true;
+              })
+          .get();
+    } else {
+      try (Connection connection = ((DataSource) client).getConnection()) {
+        connection.setAutoCommit(false);
+        OutboxWriter.builder().build().append(connection, event);
+        connection.commit();
+      }
+    }
+  }
+
+  @Override
+  public String receive(Object client, UUID id) throws Exception {
+    return record(client, id).name();
+  }
+
+  private static InboxOutcome record(Object client, UUID id) throws Exception {
+    if (client instanceof MongoClient mongo) {
+      try (ClientSession session = mongo.startSession()) {
+        return session.withTransaction(
+            () -> MongoInbox.of(mongo, NAME, CONSUMER, RETENTION).record(session, id));
+      }
+    } else if (client instanceof DynamoDbClient dynamo) {
+      return DynamoDbInbox.of(NAME + ".inbox", CONSUMER, RETENTION)
+          .apply(id, NOTHING, dynamo::transactWriteItems);
+    } else if (client instanceof Firestore firestore) {
+      FirestoreInbox inbox = FirestoreInbox.of(firestore, CONSUMER, RETENTION);
+      return firestore.runTransaction(transaction -> inbox.apply(transaction, id, () -> {})).get();
+    }
+    try (Connection connection = ((DataSource) client).getConnection()) {
+      connection.setAutoCommit(false);
+      InboxOutcome outcome = Inbox.forConsumer(CONSUMER).record(connection, id);
+      connection.commit();
+      return outcome;
+    }
+  }
+}
