@@ -104,12 +104,10 @@ final class OutboxctlOutput {
     List<String> before = columns(whenReachable(released, command));
     List<String> after = columns(whenReachable(current, command));
 
-    var columns = softly.assertThat(after).as("columns of [%s] [Hint: add columns last]", command);
-    if (release == Release.SECOND && command.equals("status")) {
-      columns.containsSubsequence(before); // the third release has INSTANCES between them
-    } else {
-      columns.startsWith(before.toArray(String[]::new));
-    }
+    softly
+        .assertThat(after)
+        .as("columns of [%s] [Hint: add columns last]", command)
+        .startsWith(before.toArray(String[]::new));
   }
 
   /** Of the first table. */

@@ -148,7 +148,7 @@ class UpgradeIT {
   @Test
   @Order(1)
   void should_keep_the_output_of_outboxctl(@TempDir Path folder) throws Exception {
-    assumeTrue(release != Release.FIRST, "the first release has no outboxctl");
+    assumeTrue(release == Release.LATEST, "its output includes that of the earlier releases");
     topics.awaitDelivery(writers.committed());
     OutboxctlOutput output = new OutboxctlOutput(release, pipeline, folder);
     output.compareProducerCommands(parked.get(0), quarantined);
@@ -288,12 +288,8 @@ class UpgradeIT {
   @Test
   @Order(Order.DEFAULT + 1)
   void should_drop_probes_after_a_switch_to_debeziums_class() throws Exception {
-    assumeTrue(release == Release.LATEST, "the result does not depend on the release");
-    try {
-      new ProbeSwitch(pipeline).toDebezium();
-    } finally {
-      relays.switchToCurrentPresets();
-    }
+    assumeTrue(release == Release.FIRST, "once is enough, and the other releases roll back next");
+    new ProbeSwitch(pipeline).toDebezium();
   }
 
   @Test
