@@ -192,7 +192,7 @@ class ServerRefusalIT {
           .hasMessageContainingAll(
               "Cannot append 1 event",
               "permission denied for function outbox_write",
-              "[Hint: GRANT outbox_writer");
+              "outbox_role('writer')");
       assertThat(refusal.getSQLState()).isEqualTo("42501");
     }
   }
