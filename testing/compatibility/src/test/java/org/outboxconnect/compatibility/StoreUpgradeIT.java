@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -50,7 +51,7 @@ class StoreUpgradeIT {
   private static final Release RELEASE = Release.THIRD;
 
   @AutoClose private static WorkFolder folder;
-  @AutoClose private static KafkaBroker broker;
+  private static KafkaBroker broker;
   private static Store released;
 
   private final Store current = Store.current();
@@ -64,6 +65,14 @@ class StoreUpgradeIT {
     folder = WorkFolder.create();
     broker = KafkaBroker.builder().setting("group.initial.rebalance.delay.ms", "0").start(folder);
     broker.createTopic(Client.CONSUMER + ".dead-letters", 1);
+  }
+
+  /** Before its folder is deleted. */
+  @AfterAll
+  static void stop() {
+    if (broker != null) {
+      broker.close();
+    }
   }
 
   @Test
