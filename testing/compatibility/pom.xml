@@ -16,8 +16,8 @@
     <test.forks>1</test.forks>
     <japicmp.version>0.27.0</japicmp.version>
     <outbox.baseline>${project.build.directory}/baseline</outbox.baseline>
-    <!-- The public modules that every release has, by their paths in those releases. -->
-    <released.modules>schema,client,client-micrometer,smt-extensions,connect-plugin,operations,replication-slot-monitor,testing/embedded-stack</released.modules>
+    <!-- The public modules that every release has, by path, or by artifact ID if one has moved. -->
+    <released.modules>schema,client,:outbox-client-micrometer,smt-extensions,connect-plugin,operations,replication-slot-monitor,testing/embedded-stack</released.modules>
   </properties>
 
   <dependencyManagement>
