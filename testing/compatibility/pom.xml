@@ -345,7 +345,6 @@
                     <argument>${outbox.baseline}/7aafc2c4</argument>
                     <argument>7aafc2c42a4570d62391163f7509570f67fec376</argument>
                     <argument>${released.modules},integrations/s3-store,integrations/spring-boot-starter,integrations/test-kit,stores/contract,stores/mongodb,stores/dynamodb,stores/firestore</argument>
-                    <argument>-Dlicense.skipAddThirdParty</argument>
                     <argument>-Dmaven.repo.local=${settings.localRepository}</argument>
                   </arguments>
                   <environmentVariables>
