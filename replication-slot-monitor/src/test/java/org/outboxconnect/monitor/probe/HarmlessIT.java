@@ -37,7 +37,7 @@ class HarmlessIT {
 
   @RegisterExtension
   static final WatchedServer WATCHED =
-      WatchedServer.after(Sql.MONITOR, Sql.OUTBOX, "GRANT SELECT ON outbox TO monitor");
+      WatchedServer.after(Sql.MONITOR, Sql.OUTBOX, "GRANT SELECT ON outbox TO monitor", "ALTER ROLE monitor SET transaction_timeout = '1min'");
 
   @Test
   void should_set_all_that_keeps_a_session_harmless() throws SQLException {
@@ -45,6 +45,7 @@ class HarmlessIT {
       Connection connection = session.connection();
       assertThat(Sql.ask(connection, "SHOW statement_timeout")).isEqualTo("5s");
       assertThat(Sql.ask(connection, "SHOW lock_timeout")).isEqualTo("500ms");
+      assertThat(Sql.ask(connection, "SHOW transaction_timeout")).isEqualTo("0");
       assertThat(Sql.ask(connection, "SHOW idle_in_transaction_session_timeout")).isEqualTo("10s");
       assertThat(Sql.ask(connection, "SHOW application_name")).isEqualTo(Login.APPLICATION);
       assertThat(connection.getNetworkTimeout()).isEqualTo(10_000);

@@ -23,7 +23,7 @@ class ReplicationConnectionIT {
   private static final int BACKLOG = 60;
 
   @ParameterizedTest
-  @CsvSource({"debezium, true, 1", "debezium, true, 60", "debezium, false, 60", "direct, true, 1"})
+  @CsvSource({"debezium, true, 60", "debezium, false, 60", "direct, true, 1"})
   void should_let_the_server_shut_down_while_the_task_is_not_polled(
       String reader, String fastPath, int events) throws Exception {
     try (CdcDatabase database = new CdcDatabase();

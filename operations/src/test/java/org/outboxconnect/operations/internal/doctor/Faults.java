@@ -189,10 +189,10 @@ final class Faults {
         fault(
             "stalled relay",
             "relay-delayed",
-            "behind",
+            "in that time: none",
             sql(
                 "SELECT outbox_set_relay('cdc')",
-                "UPDATE outbox_registry SET relay_since = now() - interval '1 hour'")),
+                "UPDATE outbox_registry SET relay_since = now() - interval '1 hour', publish_error = 'older', publish_error_at = now() - interval '1 day'")),
         fault(
             "adoption_trigger_missing",
             "outbox-problem",

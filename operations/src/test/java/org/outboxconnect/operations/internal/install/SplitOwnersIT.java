@@ -54,7 +54,7 @@ class SplitOwnersIT {
               "postgres://%s:%s@%s:%d/postgres"
                   .formatted(server.user(), server.password(), server.host(), server.port()));
       sql.execute(
-          "CREATE ROLE outbox_owner; CREATE ROLE outbox_writer; CREATE SCHEMA other AUTHORIZATION outbox_owner");
+          "CREATE ROLE outbox_owner; CREATE ROLE outbox_writer; CREATE ROLE outbox_relay; CREATE SCHEMA other AUTHORIZATION outbox_owner");
       ctl.run("install", "--yes").exits(0);
       sql.execute("CREATE TABLE outbox_later (); SELECT outbox_secure_objects('{outbox_later}')");
       sql.execute(SPLIT);
