@@ -83,7 +83,7 @@ final class DatabaseSettings implements Endpoint {
             null,
             new ConfigDef.NonEmptyString(),
             Importance.HIGH,
-            "Login role of the relay. PostgreSQL requires one, a member of outbox_poller.",
+            "Login role of the relay. PostgreSQL requires one, a member of the outbox's poller role.",
             GROUP,
             4,
             Width.MEDIUM,

@@ -68,7 +68,7 @@ public final class CdcConfig {
         ConfigDef.Type.STRING,
         REQUIRED,
         text,
-        "Login role with REPLICATION, in role `outbox_relay`.");
+        "Login role with REPLICATION, a member of the outbox's relay role.");
     database.add(PASSWORD, ConfigDef.Type.PASSWORD, null, null, "Password of that role.");
     database.add(SLOT, ConfigDef.Type.STRING, "outbox", text, "Replication slot. It must exist.");
     database.add(

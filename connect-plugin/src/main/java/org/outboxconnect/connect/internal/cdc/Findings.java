@@ -87,7 +87,7 @@ final class Findings {
           new Problem(
               CdcConfig.USER,
               "the role finds no outbox registry in database [%s]".formatted(config.database()),
-              "check database.dbname; run all outbox migrations, then the files in schema/admin, and grant outbox_relay to the role"));
+              "check database.dbname; run all outbox migrations, then the files in schema/admin, and grant the login role the role that SELECT outbox_role('relay') returns"));
     } else if (outboxes.isEmpty() || heartbeatHomes.isEmpty()) {
       problems.add(
           new Problem(

@@ -33,7 +33,7 @@ record Problem(String key, String cause, String remedy) {
           new Problem(
               CdcConfig.USER,
               cause,
-              "give the role REPLICATION and outbox_relay, and run schema/admin/1_roles.sql for each outbox");
+              "give the login role REPLICATION and the role that SELECT outbox_role('relay') returns, and run schema/admin/1_roles.sql for each outbox");
       default -> ofConnection(cause, config);
     };
   }

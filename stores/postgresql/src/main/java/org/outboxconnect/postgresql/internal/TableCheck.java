@@ -21,7 +21,7 @@ final class TableCheck {
           "The table does not exist, or is not visible to the login role. [Hint: use schema.table; the outbox migrations create the table]");
 
   private static final String RUN_ROLES =
-      "[Hint: run schema/admin/1_roles.sql after all migrations, and grant outbox_poller to the login role]";
+      "[Hint: run schema/admin/1_roles.sql after all migrations, and grant the login role the role that SELECT outbox_role('poller') returns]";
 
   /** Conditions on the table, whose oid is the only parameter; each row that comes is a problem. */
   private static final String PROBLEMS =
@@ -135,7 +135,7 @@ final class TableCheck {
         ? List.of()
         : List.of(
             problem(
-                "Table %s is missing, or the login role cannot read and write it. [Hint: if it is missing, SELECT outbox_create_polling(%s); then run schema/admin/1_roles.sql, and grant outbox_poller to the login role]"
+                "Table %s is missing, or the login role cannot read and write it. [Hint: if it is missing, SELECT outbox_create_polling(%s); then run schema/admin/1_roles.sql, and grant the login role the role that SELECT outbox_role('poller') returns]"
                     .formatted(table.parked(), "'" + table.name() + "'")));
   }
 
