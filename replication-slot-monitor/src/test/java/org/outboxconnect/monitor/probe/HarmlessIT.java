@@ -37,7 +37,11 @@ class HarmlessIT {
 
   @RegisterExtension
   static final WatchedServer WATCHED =
-      WatchedServer.after(Sql.MONITOR, Sql.OUTBOX, "GRANT SELECT ON outbox TO monitor", "ALTER ROLE monitor SET transaction_timeout = '1min'");
+      WatchedServer.after(
+          Sql.MONITOR,
+          Sql.OUTBOX,
+          "GRANT SELECT ON outbox TO monitor",
+          "ALTER ROLE monitor SET transaction_timeout = '1min'");
 
   @Test
   void should_set_all_that_keeps_a_session_harmless() throws SQLException {

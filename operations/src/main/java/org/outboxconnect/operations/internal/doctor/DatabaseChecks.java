@@ -65,6 +65,7 @@ final class DatabaseChecks {
       withoutRegistry();
       return List.of();
     }
+    Registry.requireOneOwner(database);
     List<Outbox> outboxes = Registry.all(database);
     String home = Registry.home(database);
     for (String other : database.schemasWith("outbox_registry")) {

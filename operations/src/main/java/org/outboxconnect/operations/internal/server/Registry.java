@@ -80,6 +80,15 @@ public final class Registry {
     return database.holds(HAS_SPLIT_OWNERS);
   }
 
+  /** Refuses if {@link #hasSplitOwners}. */
+  public static void requireOneOwner(Database database) throws SQLException {
+    if (hasSplitOwners(database)) {
+      throw CommandException.refused(
+          "The outbox's functions and tables have different owners, so writes fail. The admin/1_roles.sql of an earlier release causes that",
+          "run `outboxctl install`, which repairs the owners");
+    }
+  }
+
   /** The registered outboxes. Only a role that can read the marks learns of every former slot. */
   public static List<Outbox> all(Database database) throws SQLException {
     boolean seesMarks = database.holds("SELECT has_table_privilege('outbox_marks', 'SELECT')");
@@ -115,11 +124,8 @@ public final class Registry {
       throw CommandException.refused(
           "Database [%s] has no outbox, or one of an older version".formatted(database.url()),
           "check --url and --schema, or run `outboxctl install`");
-    } else if (hasSplitOwners(database)) {
-      throw CommandException.refused(
-          "The outbox's functions and tables have different owners, so writes fail. The admin/1_roles.sql of an earlier release causes that",
-          "run `outboxctl install`, which repairs the owners");
     }
+    requireOneOwner(database);
     List<Outbox> all = all(database);
     if (all.isEmpty()) {
       throw CommandException.refused("No outbox is registered", EMPTY);

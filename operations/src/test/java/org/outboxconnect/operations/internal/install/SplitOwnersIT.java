@@ -7,6 +7,7 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.List;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
@@ -60,7 +61,10 @@ class SplitOwnersIT {
       sql.execute(SPLIT);
       sql.execute("CREATE TABLE outbox_entry ()"); // the user's, named like one of our functions
       assertThatThrownBy(() -> sql.execute(WRITE)).hasMessageContaining("permission denied");
-      assertThat(ctl.run("recover", "--yes").exits(1).err()).contains("outboxctl install");
+      for (String command : List.of("recover", "status", "doctor")) {
+        assertThat(ctl.run(command).exits(1).text())
+            .contains("different owners", "outboxctl install");
+      }
 
       ctl.run("install", "--yes").exits(0);
 
