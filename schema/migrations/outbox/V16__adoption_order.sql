@@ -25,11 +25,11 @@ CREATE FUNCTION outbox_template_backlog_order(adoption outbox_adoptions) RETURNS
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  -- xmin orders transactions, and cmin the statements of one. Rows with the same time to the microsecond are from one
+  -- xmin orders transactions, and cmin the statements of one. Rows with the same fraction of a second are from one
   -- transaction, whose savepoints have other values of xmin.
   SELECT concat_ws(', ', outbox_home.outbox_template_order(adoption),
     CASE WHEN adoption.columns ->> 'created_at' IS NULL THEN 'age(new.xmin) DESC'
-         ELSE format($sql$CASE WHEN new.%I::text !~ '[.][0-9]{4}' THEN age(new.xmin) END DESC$sql$, adoption.columns ->> 'created_at') END,
+         ELSE format($sql$CASE WHEN new.%I::text !~ '[.][0-9]' THEN age(new.xmin) END DESC$sql$, adoption.columns ->> 'created_at') END,
     'new.cmin::text::bigint, new.ctid')
 $function$;
 COMMENT ON FUNCTION outbox_template_backlog_order IS
@@ -67,17 +67,21 @@ DECLARE
   aggregates bigint;
 BEGIN
   -- A committed update changes xmin, so that alone proves nothing. One that was rolled back overwrites cmin, and sets xmax.
+  -- Only their addresses order the rows of one statement, but a small row can go to an earlier page, and CLUSTER moves all.
   EXECUTE format(
     $sql$SELECT count(DISTINCT aggregate) FROM (
       SELECT aggregate FROM (
         SELECT concat_ws(' ', %s, %s) AS aggregate, dense_rank() OVER (ORDER BY %s) AS tie, new.xmin::text AS inserter,
-               new.xmax::text <> '0' AS is_touched, new.cmin::text::bigint AS command, new.ctid AS address
+               new.xmax::text <> '0' AS is_touched, new.cmin::text::bigint AS command, new.ctid AS address,
+               concat_ws(' ', new.tableoid, CASE WHEN %L THEN new.ctid::text ELSE split_part(new.ctid::text, ',', 1) END) AS page
         FROM %s AS new WHERE %s) AS waiting
       GROUP BY aggregate, tie
-      HAVING min(inserter) <> max(inserter)
+      HAVING min(inserter) <> max(inserter) OR count(DISTINCT (command, page)) > count(DISTINCT command)
           OR bool_or(is_touched) AND array_agg(address ORDER BY command, address) <> array_agg(address ORDER BY address)) AS unordered$sql$,
     coalesce(quote_ident(adoption.columns ->> 'aggregate_type'), 'NULL'), coalesce(quote_ident(adoption.columns ->> 'aggregate_id'), 'NULL'),
-    coalesce(columns, 'new.xmin::text'), adoption.source_table, outbox_home.outbox_template_unsent(adoption))
+    coalesce(columns, 'new.xmin::text'),
+    EXISTS (SELECT FROM pg_index WHERE indrelid = ANY (outbox_home.outbox_adoption_tables(adoption.source_table)) AND indisclustered),
+    adoption.source_table, outbox_home.outbox_template_unsent(adoption))
   INTO aggregates;
   IF aggregates > 0 THEN
     RAISE WARNING 'The order of the waiting rows of % is unknown for % of its aggregates: rows have the same %, and the table does not prove which was inserted first.',

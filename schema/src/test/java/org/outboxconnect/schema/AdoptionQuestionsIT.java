@@ -230,7 +230,9 @@ class AdoptionQuestionsIT {
   @ValueSource(strings = {"text", "bigint"})
   void should_send_the_rows_of_one_transaction_as_inserted_whatever_their_ids(String idType)
       throws SQLException {
-    app.run(table("id %s PRIMARY KEY".formatted(idType), MARKER));
+    app.run(
+        table("id %s PRIMARY KEY".formatted(idType), MARKER),
+        "ALTER TABLE app.events ALTER created_at SET DEFAULT '2026-01-02 03:04:05.678'");
     app.run("BEGIN", insert(1, "id", "'98'"), insert(2, "id", "'97'"));
     // More commands than a rehearsal has, and a row whose savepoint has a later transaction ID.
     app.run(
@@ -254,6 +256,21 @@ class AdoptionQuestionsIT {
     app.run("UPDATE app.events SET event_type = 'Retried' WHERE id = 'cm98'");
 
     assertThat(app.messages(dryRun)).contains("is unknown for 1 of its aggregates");
+  }
+
+  /** The rows of one statement differ only in their addresses. */
+  @ParameterizedTest
+  @CsvSource({"1800, ANALYZE app.events", "1, CLUSTER app.events USING events_pkey"})
+  void should_say_so_if_the_storage_may_have_moved_the_rows_of_one_statement(
+      int width, String maintenance) throws SQLException {
+    app.run(
+        table("id text PRIMARY KEY", MARKER),
+        "INSERT INTO app.events (id, payload) SELECT 99 - n, to_jsonb(repeat('x', CASE WHEN n <= 8 THEN %d ELSE 1 END)) FROM generate_series(1, 16) AS n"
+            .formatted(width),
+        maintenance);
+
+    assertThat(app.messages(call("send_unpublished => true", "dry_run => true")))
+        .contains("is unknown");
   }
 
   @Test
