@@ -74,7 +74,7 @@ record AccessChecks(Database database, Report report, Roles roles) {
           "The replication logins %s may connect to this database"
               .formatted(String.join(", ", others)),
           "They can read every event through logical decoding",
-          "unless that is intended, run `GRANT CONNECT ON DATABASE %1$s TO %2$s; REVOKE CONNECT ON DATABASE %1$s FROM PUBLIC, %3$s`. New logins then need that grant too"
+          "unless that is intended, run `GRANT CONNECT ON DATABASE %1$s TO %2$s; REVOKE CONNECT ON DATABASE %1$s FROM PUBLIC, %3$s`. The GRANT keeps every other login that can connect today, so omit those of other services. New logins then need that grant too"
               .formatted(
                   Sql.identifier(name),
                   Objects.toString(kept, "CURRENT_USER"),
