@@ -65,7 +65,7 @@ class CdcValidationIT {
           database.dbname                        | missing        | does not exist
           database.password                      | wrong          | password
           database.user                          | no_replication | REPLICATION
-          database.user                          | no_relay       | outbox_relay
+          database.user                          | no_relay       | outbox_role('relay')
           driver.socketFactory                   | no.Sockets     | plugin's folder
           database.socketFactory                 | no.Sockets     | plugin's folder
           slot.name                              | missing        | does not exist

@@ -50,7 +50,7 @@ final class TableCheck {
       SELECT 'Row-level security applies to the login role, and could silently hide rows or block updates. [Hint: ALTER ROLE ' || quote_ident(current_user) || ' BYPASSRLS]'
       FROM outbox WHERE row_security_active(outbox.oid)
       """
-          .formatted(RUN_ROLES);
+          .formatted(RUN_ROLES.replace("'", "''"));
 
   private static final String SEQUENCE =
       """
