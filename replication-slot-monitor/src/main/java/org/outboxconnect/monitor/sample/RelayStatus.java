@@ -51,6 +51,44 @@ public record RelayStatus(
     instances = List.copyOf(instances);
   }
 
+  /** With the shared roles. */
+  public RelayStatus(
+      String home,
+      String table,
+      String relay,
+      List<String> slots,
+      boolean messages,
+      @Nullable Duration maxEventAge,
+      @Nullable Duration relayDelay,
+      @Nullable Duration heartbeatAge,
+      WaitingRows fallback,
+      Parked parked,
+      Errors errors,
+      long quarantined,
+      @Nullable String problem,
+      @Nullable String possibleGap,
+      @Nullable String problemCode,
+      List<String> instances) {
+    this(
+        home,
+        table,
+        relay,
+        slots,
+        messages,
+        maxEventAge,
+        relayDelay,
+        heartbeatAge,
+        fallback,
+        parked,
+        errors,
+        quarantined,
+        problem,
+        possibleGap,
+        problemCode,
+        instances,
+        "");
+  }
+
   /** Without a problem code and instances. */
   public RelayStatus(
       String home,

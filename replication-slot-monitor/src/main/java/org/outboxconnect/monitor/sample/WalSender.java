@@ -24,4 +24,16 @@ public record WalSender(
     @Nullable Instant replyTime,
     @Nullable Duration replyAge,
     @Nullable String waitEvent,
-    boolean synchronous) {}
+    boolean synchronous) {
+
+  /** One that commits do not wait for. */
+  public WalSender(
+      String application,
+      String state,
+      @Nullable Lsn sent,
+      @Nullable Instant replyTime,
+      @Nullable Duration replyAge,
+      @Nullable String waitEvent) {
+    this(application, state, sent, replyTime, replyAge, waitEvent, false);
+  }
+}
