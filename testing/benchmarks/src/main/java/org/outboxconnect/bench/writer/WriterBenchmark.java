@@ -5,9 +5,12 @@ import static org.outboxconnect.bench.pairing.Ratio.Better.LOWER;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.outboxconnect.bench.pairing.Benchmark;
 import org.outboxconnect.bench.pairing.Figure;
 import org.outboxconnect.bench.pairing.Line;
@@ -18,15 +21,15 @@ import org.outboxconnect.client.OutboxWriter;
 
 /**
  * What a transaction with one call of {@code OutboxWriter} costs, beside a transaction with one
- * plain insert of the same arrays into a table of the same kind. A run of one side does all its
- * series in slices, so that they share what the machine does meanwhile.
+ * plain insert of the same arrays into a table of the same kind. A round interleaves the series of
+ * both sides in short slices, so that changes in the machine's speed affect them equally.
  *
  * <p>The flush of a durable commit would hide most of the difference: the ratios with bars are
  * those of {@code synchronous_commit = off}.
  */
 public final class WriterBenchmark implements Benchmark {
 
-  private static final int SLICES = 10;
+  private static final int SLICES = 50;
 
   /** Flushes take long: a tenth of the transactions gives the median just as well. */
   private static final int DURABLE_SHARE = 10;
@@ -39,6 +42,9 @@ public final class WriterBenchmark implements Benchmark {
   private final List<Series> stock;
   private final Series single;
   private final Series unread;
+
+  /** The side of the last round whose values were not yet requested. */
+  private final Map<Side, Map<String, Double>> pending = new EnumMap<>(Side.class);
 
   /**
    * Starts the server and connects.
@@ -150,19 +156,30 @@ public final class WriterBenchmark implements Benchmark {
 
   @Override
   public Map<String, Double> run(Side side, int round) throws SQLException {
+    if (!pending.containsKey(side)) {
+      measureRound();
+    }
+    return Objects.requireNonNull(pending.remove(side));
+  }
+
+  private void measureRound() throws SQLException {
     database.reset();
-    measure(seriesOf(side));
+    measure(Stream.concat(ours.stream(), stock.stream()).toList());
+    pending.put(Side.STOCK, values(stock));
+    Map<String, Double> values = values(ours);
+    database.makeSlot();
+    measure(List.of(unread));
+    values.put(SLOT_CHECK, unread.medianMicros() - single.medianMicros());
+    pending.put(Side.OURS, values);
+  }
+
+  private static Map<String, Double> values(List<Series> all) {
     Map<String, Double> values = new LinkedHashMap<>();
-    for (Series one : seriesOf(side)) {
+    for (Series one : all) {
       values.put(one.name(), one.medianMicros());
       if (!one.isDurable()) {
         values.put(walOf(one), one.walBytesPerEvent());
       }
-    }
-    if (side == Side.OURS) {
-      database.makeSlot();
-      measure(List.of(unread));
-      values.put(SLOT_CHECK, unread.medianMicros() - single.medianMicros());
     }
     return values;
   }
