@@ -101,7 +101,10 @@ public interface SqlDialect {
     return SqlFailure.of(error);
   }
 
-  /** What endangers the guarantees for these tables. It must not change or commit anything. */
+  /**
+   * What endangers the guarantees for these tables. It runs in the application's transaction, so it
+   * must not change or commit anything, or start the snapshot.
+   */
   default List<Finding> check(Connection connection, List<String> tables) throws SQLException {
     return List.of();
   }

@@ -8,6 +8,9 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.sql.SqlDialect;
 import org.outboxconnect.sql.SqlFailure;
@@ -18,8 +21,8 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
 
   private static final String SETTINGS =
       "SELECT @@read_only + 0, @@innodb_flush_log_at_trx_commit, @@log_bin + 0, @@sync_binlog, @@character_set_results";
-  private static final String TABLE =
-      "SELECT engine, table_collation FROM information_schema.tables WHERE table_schema = COALESCE(?, DATABASE()) AND table_name = ?";
+  private static final Pattern OPTIONS =
+      Pattern.compile("(?m)^\\).*? ENGINE=(\\w+).*? CHARSET=(\\w+)(?: COLLATE=(\\w+))?");
 
   @Override
   public boolean supports(DatabaseMetaData database) throws SQLException {
@@ -124,13 +127,13 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
     List<Finding> findings =
         new ArrayList<>(sql.query(SETTINGS, MySqlDialect::checkSettings).get(0));
     for (String name : tables) {
-      Table table = Table.parse(name);
-      sql.query(
-              TABLE,
-              row -> checkTable(name, row.getString(1), row.getString(2)),
-              table.schema(),
-              table.name())
-          .forEach(findings::addAll);
+      try {
+        findings.addAll(checkTable(sql, Table.parse(name)));
+      } catch (SQLException e) {
+        if (SqlFailure.of(e) != SqlFailure.MISSING_TABLE && SqlFailure.of(e) != SqlFailure.DENIED) {
+          throw e; // the other two are reported by the statement that needs the table
+        }
+      }
     }
     return findings;
   }
@@ -181,6 +184,30 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
               "remove the character set from the JDBC URL and the pool's settings"));
     }
     return findings;
+  }
+
+  /** A query of information_schema would start the snapshot of the caller's transaction. */
+  private List<Finding> checkTable(Sql sql, Table table) throws SQLException {
+    Matcher options = OPTIONS.matcher(definition(sql, table));
+    if (!options.find()) { // modes such as ANSI omit the options
+      String mode = sql.query("SELECT @@SESSION.sql_mode", row -> row.getString(1)).get(0);
+      sql.update("SET SESSION sql_mode = ''");
+      try {
+        options.reset(definition(sql, table));
+      } finally {
+        sql.update("SET SESSION sql_mode = ?", mode);
+      }
+    }
+    return options.find(0)
+        ? checkTable(
+            table.toString(),
+            options.group(1),
+            Objects.toString(options.group(3), "of character set " + options.group(2)))
+        : checkTable(table.toString(), null, null);
+  }
+
+  private static String definition(Sql sql, Table table) throws SQLException {
+    return sql.query("SHOW CREATE TABLE " + table, row -> row.getString(2)).get(0);
   }
 
   private List<Finding> checkTable(
