@@ -2,7 +2,6 @@ package org.outboxconnect.client;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Savepoint;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.sql.SqlDialect.TransactionMark;
@@ -31,7 +30,7 @@ final class HandlerScope {
       throws SQLException, X {
     CallerTransaction.require(connection, what);
     HandlerScope scope = new HandlerScope(connection, what);
-    Savepoint savepoint = connection.setSavepoint();
+    ManagedSavepoint savepoint = ManagedSavepoint.set(connection);
     try {
       T result = body.run();
       scope.end(savepoint);
@@ -53,13 +52,10 @@ final class HandlerScope {
         other.isPresent() ? other.get().dialect().markTransaction(connection) : () -> true;
     handler.handle(HandlerConnection.of(connection, what));
     if (!mark.isIntact()) {
-      EndedTransactionException ended =
-          new EndedTransactionException(
-              "Cannot %s: the transaction ended inside the handler, after a deadlock, a failed append or a DDL statement. %s [Hint: do not catch SQL errors in a handler, and do not commit there]"
-                  .formatted(what, SqlRefusal.ROLLED_BACK),
-              null);
-      SqlRefusal.rollBack(connection, ended);
-      throw ended;
+      throw new EndedTransactionException(
+          "Cannot %s: the transaction ended inside the handler, after a deadlock, a failed append or a DDL statement. %s [Hint: do not catch SQL errors in a handler, and do not commit there]"
+              .formatted(what, SqlRefusal.rollBack(connection)),
+          null);
     }
   }
 
@@ -68,7 +64,7 @@ final class HandlerScope {
     void handle(Connection guarded) throws SQLException, X;
   }
 
-  private void end(Savepoint savepoint) throws SQLException {
+  private void end(ManagedSavepoint savepoint) throws SQLException {
     if (connection.isClosed()) {
       throw ended("closed the connection", null);
     }
@@ -82,9 +78,9 @@ final class HandlerScope {
   }
 
   /** The server knows more than the driver: of an aborted transaction, and of one that is gone. */
-  private void release(Savepoint savepoint) throws SQLException {
+  private void release(ManagedSavepoint savepoint) throws SQLException {
     try {
-      connection.releaseSavepoint(savepoint);
+      savepoint.release();
     } catch (SQLException e) {
       String state = e.getSQLState() == null ? "" : e.getSQLState();
       switch (state) {
@@ -96,10 +92,10 @@ final class HandlerScope {
     }
   }
 
-  private void undo(Savepoint savepoint, Throwable failure) {
+  private void undo(ManagedSavepoint savepoint, Throwable failure) {
     try {
-      connection.rollback(savepoint);
-      connection.releaseSavepoint(savepoint);
+      savepoint.rollBack();
+      savepoint.release();
     } catch (SQLException e) {
       failure.addSuppressed(e); // the connection broke, or the handler has ended the transaction
       rollBackUnlessPostgres(failure);
@@ -110,7 +106,7 @@ final class HandlerScope {
   private void rollBackUnlessPostgres(Throwable failure) {
     try {
       if (Sql.of(connection).isPresent()) {
-        SqlRefusal.rollBack(connection, failure);
+        SqlRefusal.rollBack(connection);
       }
     } catch (SQLException closed) {
       failure.addSuppressed(closed);

@@ -43,9 +43,7 @@ final class SqlChecks {
       if (finding.rule().equals(Sql.READ_ONLY_RULE)) { // an administrator's insert would succeed
         throw new SQLException(finding.problem(), SqlFailure.READ_ONLY.sqlState());
       } else if (finding.isError()) {
-        throw new OutboxException(
-            "Cannot %s, and the transaction is rolled back: %s".formatted(what, finding.message()),
-            null);
+        throw SqlRefusal.refuse(sql.connection(), what, finding.message());
       } else if (reported.add(finding)) {
         LOG.log(Level.WARNING, finding.message());
       }

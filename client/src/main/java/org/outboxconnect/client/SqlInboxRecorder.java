@@ -40,10 +40,9 @@ final class SqlInboxRecorder {
           .map(id -> fresh.remove(id) ? InboxOutcome.FIRST_TIME : InboxOutcome.DUPLICATE)
           .toList();
     } catch (SQLException e) {
-      SqlRefusal.rollBack(sql.connection(), e);
-      throw SqlRefusal.explain(e, what);
+      throw SqlRefusal.explain(sql.connection(), e, what);
     } catch (RuntimeException e) {
-      SqlRefusal.rollBack(sql.connection(), e);
+      SqlRefusal.rollBack(sql.connection());
       throw e;
     }
   }
@@ -72,10 +71,11 @@ final class SqlInboxRecorder {
     }
     isSound &= !insert(sql, inbox, "e", id);
     if (!isSound) {
-      throw new OutboxException(
-          "Cannot %s, and the transaction is rolled back: table %s does not detect exactly the duplicates. [Hint: give it the primary key (consumer, message_id), no other unique key, and a binary collation]"
-              .formatted(what, inbox),
-          null);
+      throw SqlRefusal.refuse(
+          sql.connection(),
+          what,
+          "table %s does not detect exactly the duplicates. [Hint: give it the primary key (consumer, message_id), no other unique key, and a binary collation]"
+              .formatted(inbox));
     }
     for (Map.Entry<String, UUID> key : keys) {
       sql.update(

@@ -13,32 +13,55 @@ import org.outboxconnect.sql.internal.Sql;
  */
 final class SqlRefusal {
 
-  static final String ROLLED_BACK = "The transaction is rolled back; do not continue it.";
-
   private SqlRefusal() {}
 
-  /** Rolls back, also on a handler's connection. If that fails, it aborts the connection. */
-  static void rollBack(Connection connection, Throwable failure) {
+  /**
+   * Rolls back, also on a handler's connection, and returns a sentence about what it has confirmed.
+   * A JTA transaction refuses the rollback. Its pool may also ignore {@code abort}, so the driver's
+   * own connection is aborted, and the commit then fails.
+   */
+  static String rollBack(Connection connection) {
     Connection unguarded = HandlerConnection.unguarded(connection);
     try {
       unguarded.rollback();
-    } catch (SQLException | RuntimeException e) {
-      failure.addSuppressed(e);
-      try {
-        unguarded.abort(Runnable::run);
-      } catch (SQLException | RuntimeException alreadyClosed) {
-        failure.addSuppressed(alreadyClosed);
-      }
+      return "The transaction is rolled back; do not continue it.";
+    } catch (SQLException | RuntimeException refused) {
+      return abort(unguarded)
+          ? "The connection is closed, so the transaction cannot commit."
+          : "The transaction could not be rolled back; roll it back, and do not commit it.";
     }
   }
 
+  private static boolean abort(Connection pooled) {
+    try {
+      if (pooled.isClosed()) {
+        return true;
+      }
+      Connection physical = pooled.unwrap(Connection.class);
+      physical.abort(Runnable::run);
+      if (!physical.isClosed()) { // H2 and SQLite ignore abort
+        physical.close();
+      }
+      return physical.isClosed();
+    } catch (SQLException | RuntimeException e) {
+      return false;
+    }
+  }
+
+  /** Rolls back, and returns the exception for a problem that ends with its hint. */
+  static OutboxException refuse(Connection connection, String what, String problem) {
+    String outcome = rollBack(connection);
+    return new OutboxException("%s Cannot %s: %s".formatted(outcome, what, problem), null);
+  }
+
   /**
-   * The exception to throw for one of {@link Sql}'s, with the same SQLSTATE.
+   * Rolls back, and returns the exception to throw for one of {@link Sql}'s, with the same
+   * SQLSTATE.
    *
    * @throws OutboxException if there is a more specific one
    */
-  static SQLException explain(SQLException e, String what) {
-    String problem = "Cannot %s: %s. %s".formatted(what, e.getMessage(), ROLLED_BACK);
+  static SQLException explain(Connection connection, SQLException e, String what) {
+    String problem = "Cannot %s: %s. %s".formatted(what, e.getMessage(), rollBack(connection));
     String hint =
         switch (SqlFailure.of(e)) {
           case MISSING_TABLE, MISSING_COLUMN ->

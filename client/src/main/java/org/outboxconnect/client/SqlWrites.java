@@ -37,18 +37,16 @@ final class SqlWrites {
     try {
       write(sql, columns, what);
     } catch (SQLException e) {
-      SqlRefusal.rollBack(sql.connection(), e);
-      throw SqlRefusal.explain(e, what);
+      throw SqlRefusal.explain(sql.connection(), e, what);
     } catch (RuntimeException e) {
-      SqlRefusal.rollBack(sql.connection(), e);
+      SqlRefusal.rollBack(sql.connection());
       throw e;
     }
   }
 
   private void write(Sql sql, EventColumns columns, String what) throws SQLException {
     if (unsupported != null) {
-      throw new OutboxException(
-          "Cannot %s, and the transaction is rolled back: %s".formatted(what, unsupported), null);
+      throw SqlRefusal.refuse(sql.connection(), what, unsupported);
     }
     Table table = parsed == null ? Table.outbox(name) : parsed;
     parsed = table;
@@ -93,7 +91,7 @@ final class SqlWrites {
     }
     return new DuplicateEventException(
         "Cannot %s: event [index %d, id %s] is already in the outbox. %s [Hint: if this is a retried request, do not append the event again; otherwise omit the id to have a new one generated]"
-            .formatted(what, index, ids.get(index), SqlRefusal.ROLLED_BACK),
+            .formatted(what, index, ids.get(index), SqlRefusal.rollBack(sql.connection())),
         new SQLException("The key already exists", SqlFailure.DUPLICATE_KEY.sqlState()),
         index,
         UUID.fromString(ids.get(index)));

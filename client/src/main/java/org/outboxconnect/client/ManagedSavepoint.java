@@ -1,0 +1,66 @@
+package org.outboxconnect.client;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.sql.Statement;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A savepoint that also works in a JTA or XA transaction. Drivers and pools refuse JDBC's savepoint
+ * methods there, but the servers accept the statements.
+ *
+ * @param savepoint null if it was set by a statement
+ */
+record ManagedSavepoint(Connection connection, String name, @Nullable Savepoint savepoint) {
+
+  /** On MySQL, a savepoint replaces an outer one of the same name. */
+  private static final AtomicLong NUMBER = new AtomicLong();
+
+  static ManagedSavepoint set(Connection connection) throws SQLException {
+    String name = "outbox_inbox_" + NUMBER.incrementAndGet();
+    try {
+      return new ManagedSavepoint(connection, name, connection.setSavepoint(name));
+    } catch (SQLException refused) {
+      executeInstead(connection, "SAVEPOINT " + name, refused);
+      return new ManagedSavepoint(connection, name, null);
+    }
+  }
+
+  void release() throws SQLException {
+    if (savepoint == null) {
+      execute(connection, "RELEASE SAVEPOINT " + name);
+    } else {
+      connection.releaseSavepoint(savepoint);
+    }
+  }
+
+  void rollBack() throws SQLException {
+    String sql = "ROLLBACK TO SAVEPOINT " + name;
+    if (savepoint == null) {
+      execute(connection, sql);
+      return;
+    }
+    try {
+      connection.rollback(savepoint);
+    } catch (SQLException refused) {
+      executeInstead(connection, sql, refused);
+    }
+  }
+
+  private static void executeInstead(Connection connection, String sql, SQLException refused)
+      throws SQLException {
+    try {
+      execute(connection, sql);
+    } catch (SQLException alsoRefused) {
+      throw refused;
+    }
+  }
+
+  private static void execute(Connection connection, String sql) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      statement.execute(sql);
+    }
+  }
+}
