@@ -2,7 +2,10 @@ package org.outboxconnect.client.consumer;
 
 /** What an {@link InboxConsumer} does after its handler has failed. */
 public enum FailureAction {
-  /** Counts an attempt and retries. After the last attempt, the record is dead-lettered. */
+  /**
+   * Counts an attempt, and pauses the partition until the retry. After the last attempt, the record
+   * is dead-lettered.
+   */
   RETRY,
   /**
    * A dependency is down. Pauses the record's partition and retries without counting an attempt.

@@ -19,10 +19,11 @@ public interface FailurePolicy {
 
   /**
    * The default: waits after a failure to connect, such as a refused connection, an unknown host or
-   * a connect timeout. Anything else is retried, including a read timeout.
+   * a connect timeout, and after HTTP status 429, 502, 503 or 504 from a common client. Anything
+   * else is retried, including a read timeout.
    */
   static FailurePolicy standard() {
     return (message, failure) ->
-        Failures.isConnectFailure(failure) ? FailureAction.WAIT : FailureAction.RETRY;
+        Failures.isUnavailable(failure) ? FailureAction.WAIT : FailureAction.RETRY;
   }
 }

@@ -232,7 +232,8 @@ public final class InboxConsumer implements AutoCloseable {
     /**
      * Sets how long a partition waits for a dependency before failures count as attempts; 10
      * minutes by default, and zero for not at all. The time starts again when the handler succeeds,
-     * and when the partition gets another owner.
+     * and when the partition gets another owner. Records that were in the topic when the time ran
+     * out do not wait again.
      */
     public Builder maxWait(Duration maxWait) {
       this.maxWait = maxWait.isZero() ? maxWait : positive(maxWait, "maxWait");

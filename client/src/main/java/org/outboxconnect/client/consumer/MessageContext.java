@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It may select another database or schema. The inbox row is then written there, together with
  * the effect. Progress, attempts and dead letters stay where the consumer connects without a
- * context, and are committed afterwards.
+ * context, and are committed afterwards. If the selected database does not exist or has no inbox,
+ * that counts as a failure of the handler.
  */
 @FunctionalInterface
 public interface MessageContext {

@@ -9,7 +9,8 @@ import java.sql.Connection;
  * <p>The consumer also runs its own bookkeeping through the runner. It retries after an outage or a
  * conflict, which it recognizes by an {@link java.sql.SQLException} among the causes of a failure.
  * Any other failure to commit a handler's transaction, such as a late JPA flush or a rollback-only
- * mark, counts as a failure of the handler.
+ * mark, counts as a failure of the handler, unless the inbox shows that the transaction has
+ * committed.
  */
 public interface TransactionRunner {
 

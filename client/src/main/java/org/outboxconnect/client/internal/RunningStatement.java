@@ -1,33 +1,92 @@
 package org.outboxconnect.client.internal;
 
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.lang.reflect.Field;
 import java.sql.Connection;
 import java.sql.SQLException;
-import org.postgresql.core.BaseConnection;
+import java.sql.Statement;
+import java.util.Map;
 
 /** The statement that another thread waits for. */
 public final class RunningStatement {
 
+  private static final Logger LOG = System.getLogger(RunningStatement.class.getName());
+  private static final long TIMEOUT_MILLIS = 10_000;
+
+  /** JDBC cannot cancel through a connection, so each driver is called by its class name. */
+  private static final Map<String, Canceller> DRIVERS =
+      Map.of(
+          "org.postgresql.PGConnection", own -> call(own, "cancelQuery"),
+          "com.mysql.cj.jdbc.JdbcConnection", RunningStatement::killQuery,
+          "org.mariadb.jdbc.Connection", own -> call(own, "cancelCurrentQuery"),
+          "org.h2.jdbc.JdbcConnection", RunningStatement::cancelOnH2,
+          "org.sqlite.SQLiteConnection", own -> call(call(own, "getDatabase"), "interrupt"));
+
   private RunningStatement() {}
 
   /**
-   * Asks the server to cancel the statement that runs on this connection, if the driver is
-   * PostgreSQL's own. Without that the server goes on, and keeps its locks, long after its client
-   * has gone.
+   * Asks the server to cancel the statement that runs on this connection. Otherwise the server
+   * keeps running it, and keeps its locks, after the client has disconnected.
    */
   public static void cancel(Connection connection) {
+    // A separate thread, because the drivers open a second connection, which may hang.
+    Thread thread = new Thread(() -> cancelNow(connection), "inbox-cancel");
+    thread.setDaemon(true);
+    thread.start();
     try {
-      Driver.cancel(connection);
-    } catch (SQLException | RuntimeException | LinkageError e) {
-      // Another driver, or a wrapper that doesn't let itself be looked into.
+      thread.join(TIMEOUT_MILLIS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
   }
 
-  /** Apart, so that only it needs the driver's classes. */
-  private static final class Driver {
-    static void cancel(Connection connection) throws SQLException {
-      if (connection.isWrapperFor(BaseConnection.class)) {
-        connection.unwrap(BaseConnection.class).cancelQuery();
-      }
+  private static void cancelNow(Connection connection) {
+    DRIVERS.forEach(
+        (name, canceller) -> {
+          try {
+            Class<?> type = Class.forName(name, false, RunningStatement.class.getClassLoader());
+            if (connection.isWrapperFor(type)) {
+              canceller.cancel(connection.unwrap(type));
+            }
+          } catch (ClassNotFoundException anotherDriver) {
+            // The application does not have this driver.
+          } catch (SQLException | ReflectiveOperationException | RuntimeException e) {
+            LOG.log(
+                Level.WARNING, "Cannot cancel the running statement: {0}", e.getClass().getName());
+          }
+        });
+  }
+
+  /** Connector/J can cancel only through the statement, which belongs to the application. */
+  private static void killQuery(Object connection)
+      throws ReflectiveOperationException, SQLException {
+    Object session = call(connection, "getSession");
+    Object host = call(session, "getHostInfo");
+    Class<?> connections =
+        Class.forName("com.mysql.cj.jdbc.ConnectionImpl", true, host.getClass().getClassLoader());
+    try (Connection second =
+            (Connection) connections.getMethod("getInstance", host.getClass()).invoke(null, host);
+        Statement statement = second.createStatement()) {
+      statement.execute("KILL QUERY " + call(session, "getThreadId"));
     }
+  }
+
+  /** H2 can cancel only through the statement too, and keeps that in a private field. */
+  private static void cancelOnH2(Object connection)
+      throws ReflectiveOperationException, SQLException {
+    Field running = connection.getClass().getDeclaredField("executingStatement");
+    running.setAccessible(true);
+    if (running.get(connection) instanceof Statement statement) {
+      statement.cancel();
+    }
+  }
+
+  private static Object call(Object target, String method) throws ReflectiveOperationException {
+    return target.getClass().getMethod(method).invoke(target);
+  }
+
+  private interface Canceller {
+    void cancel(Object driverConnection) throws ReflectiveOperationException, SQLException;
   }
 }

@@ -17,6 +17,8 @@ public final class SqlStates {
 
   private static final int MAX_CAUSES = 20; // also ends a chain that runs in a circle
 
+  private static final int MYSQL_UNKNOWN_DATABASE = 1049;
+
   private SqlStates() {}
 
   /** The SQLSTATE of the outermost SQL error that has one. */
@@ -46,6 +48,16 @@ public final class SqlStates {
   public static boolean isOutage(Throwable failure) {
     return sqlErrors(failure).anyMatch(SqlStates::isConnectionError)
         || hasState(failure, SqlStates::isOutageState);
+  }
+
+  /** The server answers, but has no database of this name. */
+  public static boolean isMissingDatabase(Throwable failure) {
+    return sqlErrors(failure)
+        .anyMatch(
+            error ->
+                "3D000".equals(error.getSQLState())
+                    || ("42000".equals(error.getSQLState())
+                        && error.getErrorCode() == MYSQL_UNKNOWN_DATABASE));
   }
 
   /** The session has ended: the connection broke, or the server terminated it. */

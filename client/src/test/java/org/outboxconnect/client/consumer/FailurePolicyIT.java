@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
+import java.net.UnknownHostException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -77,6 +78,58 @@ class FailurePolicyIT {
     assertThat(scene.parked()).isEmpty();
     assertThat(scene.attempts()).isEmpty();
     assertThat(consumer.state().waitingPartitions()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource(TransactionPer.class)
+  void should_pause_only_the_partition_that_waits_for_its_next_attempt(TransactionPer scope) {
+    send(0, "poison");
+    send(0, "behind");
+    send(1, "beside");
+    scene.start(
+        scene
+            .builder()
+            .transactionPer(scope)
+            .backoff(Duration.ofHours(1), Duration.ofHours(1))
+            .failurePolicy((message, failure) -> FailureAction.RETRY)
+            .handler(this::callDependency));
+    await(
+        "the first attempt",
+        () -> scene.attempts().equals(List.of("1 java.io.UncheckedIOException")));
+    send(1, "later");
+
+    scene.awaitEffects(2);
+    assertThat(scene.effects()).containsExactly("beside", "later");
+    assertThat(scene.attempts()).containsExactly("1 java.io.UncheckedIOException");
+  }
+
+  @Test
+  @Tag("ci")
+  void should_make_a_record_wait_for_the_maximum_only_once() {
+    List.of("down 1", "up 1", "down 2", "up 2", "down 3", "up 3").forEach(value -> send(0, value));
+    List<String> calls = new CopyOnWriteArrayList<>();
+    scene.start(
+        scene
+            .builder()
+            .attempts(1)
+            .transactionPer(TransactionPer.RECORD)
+            .maxWait(Duration.ofSeconds(1))
+            .handler(
+                (connection, message) -> {
+                  calls.add(message.value());
+                  if (message.value().startsWith("down")) {
+                    throw new UnknownHostException();
+                  }
+                }));
+    scene.awaitCommitted(6);
+    assertThat(calls)
+        .containsOnlyOnce("down 2", "down 3")
+        .filteredOn("down 1"::equals)
+        .hasSizeGreaterThan(1);
+
+    send(0, "down 4"); // it has not waited yet
+    scene.awaitCommitted(7);
+    assertThat(calls).filteredOn("down 4"::equals).hasSizeGreaterThan(1);
   }
 
   @Test

@@ -40,12 +40,13 @@ public final class Failures {
         .map(cause -> String.valueOf(cause.getMessage()).replace('\0', ' '));
   }
 
-  /** Whether a connection could not be opened, so that the other side has received nothing. */
-  public static boolean isConnectFailure(Throwable failure) {
+  /** Whether a connection could not be opened, or an HTTP server says that it is unavailable. */
+  public static boolean isUnavailable(Throwable failure) {
     return causes(failure)
         .anyMatch(
             cause ->
-                cause instanceof ConnectException
+                HttpStatuses.isUnavailable(cause)
+                    || cause instanceof ConnectException
                     || cause instanceof NoRouteToHostException
                     || cause instanceof UnknownHostException
                     || cause instanceof UnresolvedAddressException

@@ -16,7 +16,8 @@ import org.outboxconnect.client.consumer.InboxConsumer;
 record Subject(String wave, long seed, boolean hasInbox) {
 
   private static final String CONTROL = "control";
-  private static final Duration FIRST_PAUSE = Duration.ofMillis(2);
+  private static final Duration FIRST_PAUSE =
+      Duration.ofMillis(6); // the second retry pauses the partition
   private static final Duration MAX_WAIT = Duration.ofMillis(500);
   private static final Duration LONGEST_PAUSE = Duration.ofMillis(20);
 

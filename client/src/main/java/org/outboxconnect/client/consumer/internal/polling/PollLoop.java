@@ -65,8 +65,7 @@ final class PollLoop implements ConsumerRebalanceListener {
     while (!closing.isRequested()) {
       if (inFlight == null) {
         offsets.commit();
-        resume();
-        begin(poll(IDLE_POLL));
+        begin(poll(resume()));
       } else if (inFlight.awaitEnd(BUSY_WAIT)) {
         settle(inFlight);
         if (!closing.isRequested()) {
@@ -98,7 +97,13 @@ final class PollLoop implements ConsumerRebalanceListener {
     checkDueAt = System.nanoTime() + IDLE_CHECK.toNanos();
     ifAssigned(consumer.assignment(), each -> consumer.pause(List.of(each)));
     Map<TopicPartition, Long> ends = new HashMap<>();
-    ifAssigned(records.partitions(), each -> ends.put(each, consumer.position(each)));
+    ifAssigned(
+        records.partitions(),
+        each -> {
+          long position = consumer.position(each);
+          ends.put(each, position);
+          worker.noteLogEnd(each, () -> position + consumer.currentLag(each).orElse(0));
+        });
     start(new Batch(records, ends, offsets.checkpoints(), offsets.mirrored()));
   }
 
@@ -116,6 +121,7 @@ final class PollLoop implements ConsumerRebalanceListener {
     Set<TopicPartition> recreated = offsets.recreated();
     if (!recreated.isEmpty()) {
       seekBack(records);
+      worker.forget(recreated);
       ifAssigned(recreated, each -> consumer.seekToBeginning(List.of(each)));
     }
     return recreated.isEmpty();
@@ -181,11 +187,18 @@ final class PollLoop implements ConsumerRebalanceListener {
     resume();
   }
 
-  /** Resumes all partitions except those that wait for a dependency. */
-  private void resume() {
-    Set<TopicPartition> paused = new HashSet<>(consumer.paused());
-    paused.removeIf(worker::isWaiting);
-    ifAssigned(paused, each -> consumer.resume(List.of(each)));
+  /** Resumes the partitions that do not wait for a retry, and returns how long to poll. */
+  private Duration resume() {
+    Duration timeout = IDLE_POLL;
+    for (TopicPartition partition : new HashSet<>(consumer.paused())) {
+      Duration pause = worker.pauseOf(partition);
+      if (pause.isZero()) {
+        ifAssigned(Set.of(partition), each -> consumer.resume(List.of(each)));
+      } else if (pause.compareTo(timeout) < 0) {
+        timeout = pause.plusMillis(1); // Kafka rounds down
+      }
+    }
+    return timeout;
   }
 
   /** Returns to the position that the database has, or to the beginning if it has none. */
@@ -197,6 +210,7 @@ final class PollLoop implements ConsumerRebalanceListener {
         settings.name(),
         partition,
         finishedTo.isPresent() ? "offset " + finishedTo.getAsLong() : "the beginning");
+    worker.forget(Set.of(partition));
     offsets.rewind(partition, finishedTo.orElse(0));
     ifAssigned(
         Set.of(partition),

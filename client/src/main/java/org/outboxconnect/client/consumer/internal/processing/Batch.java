@@ -78,12 +78,6 @@ public final class Batch {
     return all;
   }
 
-  Map<TopicPartition, Long> ends() {
-    Map<TopicPartition, Long> ends = new HashMap<>();
-    ranges.forEach((partition, range) -> ends.put(partition, range.end()));
-    return ends;
-  }
-
   /** The least {@code finished_to} that the database has if it has lost nothing. */
   public long checkpoint(TopicPartition partition) {
     return finishedTo.getOrDefault(partition, checkpoints.getOrDefault(partition, 0L));

@@ -4,13 +4,18 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.InboxConsumerException;
 import org.outboxconnect.client.consumer.TransactionPer;
 import org.outboxconnect.client.consumer.internal.Received;
@@ -34,18 +39,25 @@ final class BatchProcessor {
   private final Database database;
   private final DeadLetterTopic topic;
   private final Stop stop;
+  private final Pauses pauses;
   private final ConsumerTables tables;
   private final RecordProcessor processor;
   private final RequestedRetries retries;
 
   BatchProcessor(
-      Settings settings, Database database, DeadLetterTopic topic, Outages outages, Stop stop) {
+      Settings settings,
+      Database database,
+      DeadLetterTopic topic,
+      Outages outages,
+      Pauses pauses,
+      Stop stop) {
+    this.pauses = pauses;
     this.settings = settings;
     this.database = database;
     this.topic = topic;
     this.stop = stop;
     this.tables = new ConsumerTables(settings.name(), settings.schema(), settings.keyPolicy());
-    this.processor = new RecordProcessor(settings, database, tables, topic, outages, stop);
+    this.processor = new RecordProcessor(settings, database, tables, topic, outages, pauses, stop);
     this.retries = new RequestedRetries(settings, database, tables, stop);
   }
 
@@ -76,34 +88,82 @@ final class BatchProcessor {
   }
 
   private void processRecords(Begun begun) {
+    List<Received> resumed =
+        byPartition(begun.records).stream()
+            .map(own -> own.get(0))
+            .filter(first -> pauses.resume(first) && !begun.parked.contains(first))
+            .toList();
+    List<Received> records = retry(begun, resumed);
+    if (records.isEmpty()) {
+      return;
+    }
     if (begun.hasDeadLetters()) {
       begun.batch.awaitRelease();
-      topic.send(begun.parked.redelivered()); // a row does not prove that the topic has the record
+      Set<TopicPartition> active = ends(records).keySet();
+      topic.send( // a row does not prove that the topic has the record
+          begun.parked.redelivered().stream()
+              .filter(letter -> active.contains(letter.record().partition()))
+              .toList());
     }
-    if (begun.previous.stream().anyMatch(Progress::interrupted)) {
-      processIndividually(begun, Counting.BEFORE_ATTEMPT);
+    Set<TopicPartition> retried = ends(resumed).keySet();
+    if (begun.previous.stream()
+        .anyMatch(row -> row.interrupted() && !retried.contains(row.partition()))) {
+      processIndividually(begun, records, Counting.BEFORE_ATTEMPT);
     } else if (settings.transactionPer() == TransactionPer.RECORD) {
-      processIndividually(begun, Counting.ON_FAILURE);
-    } else if (settings.payloads().fitTogether(begun.records)) {
-      processTogether(begun);
+      processIndividually(begun, records, Counting.ON_FAILURE);
+    } else if (settings.payloads().fitTogether(records)) {
+      processTogether(begun, records);
     } else {
-      processLarge(begun);
+      processLarge(begun, records);
     }
   }
 
+  /** Retries the records that were postponed, and returns those that can follow them. */
+  private List<Received> retry(Begun begun, List<Received> resumed) {
+    List<Received> rest = new ArrayList<>(begun.records);
+    for (Received record : resumed) {
+      if (processOne(begun, record, Counting.BEFORE_ATTEMPT)) {
+        rest.remove(record);
+        cancel(Set.of(record.partition()));
+      } else {
+        rest.removeIf(later -> later.partition().equals(record.partition()));
+      }
+    }
+    return rest;
+  }
+
+  private static Collection<List<Received>> byPartition(List<Received> records) {
+    return records.stream()
+        .collect(
+            Collectors.groupingBy(Received::partition, LinkedHashMap::new, Collectors.toList()))
+        .values();
+  }
+
+  private static Map<TopicPartition, Long> ends(List<Received> records) {
+    Map<TopicPartition, Long> ends = new HashMap<>();
+    records.forEach(record -> ends.put(record.partition(), record.raw().offset() + 1));
+    return ends;
+  }
+
   /** Keeps one stored payload in memory at a time. */
-  private void processLarge(Begun begun) {
+  private void processLarge(Begun begun, List<Received> records) {
     try {
-      processIndividually(begun, Counting.ON_FAILURE);
+      processIndividually(begun, records, Counting.ON_FAILURE);
     } catch (Stopped | InboxConsumerException notACrash) {
-      cancel(begun.batch);
+      cancel(begun.batch.ranges().keySet());
       throw notACrash;
     }
   }
 
-  private void cancel(Batch batch) {
-    database.execute(
-        connection -> tables.on(connection).progress().cancel(connection, batch.ranges().keySet()));
+  /**
+   * A partition between two attempts stays in flight, so that its next owner continues to count.
+   */
+  private void cancel(Set<TopicPartition> partitions) {
+    Set<TopicPartition> idle = new HashSet<>(partitions);
+    idle.removeIf(pauses::hasAttempts);
+    if (!idle.isEmpty()) {
+      database.execute(connection -> tables.on(connection).progress().cancel(connection, idle));
+    }
   }
 
   private Begun begin(Connection connection, Batch batch, List<Received> records)
@@ -164,31 +224,27 @@ final class BatchProcessor {
     }
   }
 
-  private void processTogether(Begun begun) {
-    Batch batch = begun.batch;
-    List<Received.WithMessage> records = processor.select(begun.records, begun.parked);
-    Database.Write finish = finish(batch, batch.ends());
+  /** After a failure, only the partition that caused it is processed record by record. */
+  private void processTogether(Begun begun, List<Received> records) {
+    List<Received.WithMessage> selected = processor.select(records, begun.parked);
+    Map<TopicPartition, Long> ends = ends(records);
     try {
-      applyWhenReleased(batch, records, finish);
+      applyWhenReleased(begun.batch, selected, finish(begun.batch, ends));
+      begun.batch.finished(ends);
     } catch (Stopped | InboxConsumerException notACrash) {
-      cancel(batch);
+      cancel(begun.batch.ranges().keySet());
       throw notACrash;
     } catch (HandlerFailure failure) {
-      if (records.size() != 1
-          || failure.unreadable().isPresent()
-          || processor.mustWait(records.get(0), failure)) {
-        processIndividually(begun, Counting.BEFORE_ATTEMPT);
-        return;
-      }
-      batch.awaitRelease();
-      try {
-        processor.process(records.get(0), failure, Counting.BEFORE_ATTEMPT, begun.parked, finish);
-      } catch (Outages.Postponed postponed) {
-        cancel(batch);
-        return;
+      if (selected.size() == 1
+          && failure.unreadable().isEmpty()
+          && !processor.mustWait(selected.get(0), failure)) {
+        settle(begun, selected.get(0), failure, Counting.BEFORE_ATTEMPT, ends);
+      } else if (ends.size() > 1 && selected.size() > 1) {
+        byPartition(records).forEach(own -> processTogether(begun, own));
+      } else {
+        processIndividually(begun, records, Counting.BEFORE_ATTEMPT);
       }
     }
-    batch.finished(batch.ends());
   }
 
   /**
@@ -214,37 +270,47 @@ final class BatchProcessor {
     }
   }
 
-  private void processIndividually(Begun begun, Counting counting) {
-    begun.batch.awaitRelease();
+  private void processIndividually(Begun begun, List<Received> records, Counting counting) {
     Set<TopicPartition> postponed = new HashSet<>();
-    for (Received record : begun.records) {
-      stop.check();
-      try {
-        if (!postponed.contains(record.partition())) {
-          processOne(begun, record, counting);
-        }
-      } catch (Outages.Postponed outage) {
+    for (Received record : records) {
+      if (!postponed.contains(record.partition()) && !processOne(begun, record, counting)) {
         postponed.add(record.partition());
-        database.execute(
-            connection ->
-                tables.on(connection).progress().cancel(connection, Set.of(record.partition())));
       }
     }
   }
 
-  private void processOne(Begun begun, Received record, Counting counting) {
+  /** Returns false if the record is postponed. */
+  private boolean processOne(Begun begun, Received record, Counting counting) {
+    begun.batch.awaitRelease();
+    stop.check();
     // With a transaction per record, being the last one of a batch says nothing about a crash.
     boolean crashedAlone =
         settings.transactionPer() == TransactionPer.BATCH
             && begun.previous.stream().anyMatch(row -> row.isOnly(record));
-    Map<TopicPartition, Long> end = Map.of(record.partition(), record.raw().offset() + 1);
-    processor.process(
+    return settle(
+        begun,
         record,
         null,
         crashedAlone ? Counting.INCLUDING_LAST_CRASH : counting,
-        begun.parked,
-        finish(begun.batch, end));
-    begun.batch.finished(end);
+        ends(List.of(record)));
+  }
+
+  /** Applies or dead-letters the record and advances to {@code ends}, unless it is postponed. */
+  private boolean settle(
+      Begun begun,
+      Received record,
+      @Nullable HandlerFailure earlier,
+      Counting counting,
+      Map<TopicPartition, Long> ends) {
+    begun.batch.awaitRelease();
+    try {
+      processor.process(record, earlier, counting, begun.parked, finish(begun.batch, ends));
+    } catch (Pauses.Postponed postponed) {
+      cancel(ends.keySet());
+      return false;
+    }
+    begun.batch.finished(ends);
+    return true;
   }
 
   private Database.Write finish(Batch batch, Map<TopicPartition, Long> ends) {

@@ -19,7 +19,7 @@ record ContextScope(@Nullable AutoCloseable context) implements AutoCloseable {
       return new ContextScope(
           hook == null || records.isEmpty() ? null : hook.open(records.get(0).message()));
     } catch (Exception | LinkageError | AssertionError e) {
-      throw new HandlerFailure(e);
+      throw new HandlerFailure(e, HandlerFailure.Phase.BEFORE_HANDLER);
     }
   }
 

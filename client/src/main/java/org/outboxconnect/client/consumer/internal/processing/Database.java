@@ -99,7 +99,8 @@ final class Database {
         counts = counts.plus(failure);
         if (failure instanceof StoredPayloads.Outage outage) {
           awaitStore(outage, counts.total());
-        } else if (RetryPolicy.isTransient(failure, counts)) {
+        } else if (RetryPolicy.isTransient(failure, counts)
+            && !(callsHandler && isRemovedTenant(failure))) {
           backOff(reason, counts.total());
         } else if (failure instanceof HandlerFailure handler) {
           throw handler;
@@ -108,6 +109,11 @@ final class Database {
         }
       }
     }
+  }
+
+  /** A pool reports a database that no longer exists like one that is down. */
+  private boolean isRemovedTenant(Exception failure) {
+    return settings.context() != null && SqlStates.isMissingDatabase(failure);
   }
 
   /** Throws what the work threw, even if the runner has wrapped, replaced or swallowed it. */
@@ -125,7 +131,7 @@ final class Database {
         throw workFailure;
       }
       if (callsHandler && committing) {
-        throw new HandlerFailure(e);
+        throw new HandlerFailure(e, HandlerFailure.Phase.COMMIT);
       }
       throw e;
     } finally {

@@ -3,6 +3,7 @@ package org.outboxconnect.client.consumer.internal.processing;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
+import org.outboxconnect.client.EndedTransactionException;
 import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.internal.SqlStates;
 
@@ -12,17 +13,31 @@ final class HandlerFailure extends Exception {
   private static final long serialVersionUID = 1L;
   private static final int VALIDATION_SECONDS = 5;
 
+  /** Where a transaction with the handler has failed. */
+  enum Phase {
+    /** In the filter or the context, or in the database that the context has selected. */
+    BEFORE_HANDLER,
+    HANDLER,
+    /** In the handler, after one of its statements has committed the transaction. */
+    PARTLY_COMMITTED,
+    /** In the commit, or in a callback of the framework before or after it. */
+    COMMIT
+  }
+
+  private final Phase phase;
   private final boolean connectionBroken;
 
   /** Tests whether the handler's connection still works. */
   HandlerFailure(Throwable cause, Connection connection) {
     super(cause);
+    this.phase = Phase.HANDLER;
     this.connectionBroken = !isValid(connection);
   }
 
-  /** For a failed commit, after which the connection is no longer available. */
-  HandlerFailure(Throwable cause) {
+  /** For the phases in which the connection is not available. */
+  HandlerFailure(Throwable cause, Phase phase) {
     super(cause);
+    this.phase = phase;
     this.connectionBroken = SqlStates.isConnectionLost(cause);
   }
 
@@ -48,5 +63,20 @@ final class HandlerFailure extends Exception {
   /** Whether the connection was lost, whatever the handler threw. */
   boolean isConnectionBroken() {
     return connectionBroken;
+  }
+
+  boolean isAtCommit() {
+    return phase == Phase.COMMIT;
+  }
+
+  /** A retry would skip the record as a duplicate, although the rest of its effect is missing. */
+  boolean isPartlyCommitted() {
+    return phase == Phase.PARTLY_COMMITTED;
+  }
+
+  /** A failure to roll back to the handler's savepoint is added as a suppressed exception. */
+  boolean hasEndedTransaction() {
+    return !connectionBroken
+        && (reason() instanceof EndedTransactionException || getSuppressed().length > 0);
   }
 }

@@ -11,18 +11,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.FailureAction;
 import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
-import org.outboxconnect.client.consumer.internal.Stopped;
 
 /**
  * The partitions whose handler waits for a dependency. An outage begins with the first failure that
  * means {@link FailureAction#WAIT}, and ends when the handler next succeeds in that partition.
- * Thread-safe.
+ * Records that were in the topic during an outage of the maximum length do not wait again, so no
+ * record is delayed by that maximum twice. Thread-safe.
  */
 final class Outages {
 
@@ -31,12 +32,9 @@ final class Outages {
   private final Settings settings;
   private final Map<TopicPartition, Outage> outages = new ConcurrentHashMap<>();
 
-  private record Outage(long since, int failures, long retryAt) {}
+  private final Map<TopicPartition, Long> waitedTo = new ConcurrentHashMap<>();
 
-  /** The record stays unfinished, and its partition is paused. */
-  static final class Postponed extends Stopped {
-    private static final long serialVersionUID = 1L;
-  }
+  private record Outage(long since, int failures, long logEnd) {}
 
   Outages(Settings settings) {
     this.settings = settings;
@@ -52,9 +50,10 @@ final class Outages {
       LOG.log(Level.WARNING, "The failure policy has failed: {0}", Failures.locate(e));
       return FailureAction.RETRY;
     }
-    return action == FailureAction.WAIT && !mayWait(outages.get(record.partition()))
-        ? FailureAction.RETRY
-        : action;
+    boolean hasWaited =
+        !mayWait(outages.get(record.partition()))
+            || record.raw().offset() < waitedTo.getOrDefault(record.partition(), 0L);
+    return action == FailureAction.WAIT && hasWaited ? FailureAction.RETRY : action;
   }
 
   private boolean mayWait(@Nullable Outage outage) {
@@ -62,14 +61,12 @@ final class Outages {
     return waited.compareTo(settings.failures().maxWait()) < 0;
   }
 
-  /** Records a failure that means WAIT, and returns the exception that postpones the record. */
-  Postponed postpone(Received record, HandlerFailure failure) {
+  /** Records a failure that means WAIT, and returns the time until the next try. */
+  Duration record(Received record, HandlerFailure failure) {
     long now = System.nanoTime();
-    Outage earlier = outages.getOrDefault(record.partition(), new Outage(now, 0, now));
+    Outage earlier = outages.getOrDefault(record.partition(), new Outage(now, 0, 0));
     int failures = earlier.failures + 1;
-    outages.put(
-        record.partition(),
-        new Outage(earlier.since, failures, now + settings.backoff().after(failures).toNanos()));
+    outages.put(record.partition(), new Outage(earlier.since, failures, earlier.logEnd));
     String line =
         "%s has waited for a dependency for %d of at most %d s, and its partition is paused: %s%s"
             .formatted(
@@ -83,18 +80,27 @@ final class Outages {
     } else {
       LOG.log(Level.WARNING, line);
     }
-    return new Postponed();
+    return settings.backoff().after(failures);
+  }
+
+  /** Asks for the end of the partition's log only during an outage. */
+  void noteLogEnd(TopicPartition partition, LongSupplier end) {
+    outages.computeIfPresent(
+        partition,
+        (same, known) ->
+            new Outage(known.since, known.failures, Math.max(known.logEnd, end.getAsLong())));
   }
 
   void succeeded(List<Received.WithMessage> records) {
-    if (!outages.isEmpty()) {
-      records.forEach(record -> outages.remove(record.partition()));
+    if (outages.isEmpty()) {
+      return;
     }
-  }
-
-  boolean isPaused(TopicPartition partition) {
-    Outage outage = outages.get(partition);
-    return outage != null && System.nanoTime() - outage.retryAt < 0;
+    for (Received record : records) {
+      Outage ended = outages.remove(record.partition());
+      if (ended != null && !mayWait(ended)) {
+        waitedTo.put(record.partition(), ended.logEnd);
+      }
+    }
   }
 
   Set<String> waiting() {
@@ -110,5 +116,6 @@ final class Outages {
 
   void forget(Collection<TopicPartition> partitions) {
     outages.keySet().removeAll(partitions);
+    waitedTo.keySet().removeAll(partitions);
   }
 }

@@ -31,13 +31,17 @@ final class RecordProcessor {
 
   private static final Logger LOG = System.getLogger(RecordProcessor.class.getName());
 
+  /** Pausing the partition and fetching its records again would cost the others more. */
+  private static final Duration MAX_SLEEP = Duration.ofMillis(10);
+
   private final Settings settings;
   private final Database database;
   private final ConsumerTables tables;
   private final DeadLetterTopic topic;
   private final Stop stop;
   private final RetryPolicy policy;
-  private final Effects effects;
+  private final HandlerTransactions transactions;
+  private final Pauses pauses;
   private final Outages outages;
   private final Unhandled unhandled;
 
@@ -47,7 +51,9 @@ final class RecordProcessor {
       ConsumerTables tables,
       DeadLetterTopic topic,
       Outages outages,
+      Pauses pauses,
       Stop stop) {
+    this.pauses = pauses;
     this.outages = outages;
     this.unhandled = new Unhandled(settings);
     this.settings = settings;
@@ -56,7 +62,7 @@ final class RecordProcessor {
     this.topic = topic;
     this.stop = stop;
     this.policy = new RetryPolicy(settings.attempts(), settings.backoff());
-    this.effects = new Effects(settings, this::handle);
+    this.transactions = new HandlerTransactions(settings, database, this::handle);
   }
 
   private void handle(Connection connection, List<Received.WithMessage> records) throws Exception {
@@ -83,7 +89,7 @@ final class RecordProcessor {
    * @param earlier how a first attempt has failed that is not counted yet
    * @param first how the first attempt is counted; retries are always counted before they run
    * @param finish runs in the transaction that settles the record
-   * @throws Outages.Postponed if it has to wait for a dependency
+   * @throws Pauses.Postponed if it has to wait for a dependency or for its next attempt
    */
   void process(
       Received record,
@@ -98,7 +104,9 @@ final class RecordProcessor {
     Counting counting = first;
     Throwable lastFailure = earlier == null ? null : earlier.reason();
     while (decision instanceof RetryPolicy.Apply apply) {
-      if (!apply.backoff().isZero()) {
+      if (apply.backoff().compareTo(MAX_SLEEP) > 0) {
+        throw pauses.postpone(record, apply.backoff(), true);
+      } else if (!apply.backoff().isZero()) {
         stop.pause(apply.backoff());
       }
       try {
@@ -125,14 +133,17 @@ final class RecordProcessor {
       return new RetryPolicy.Reject(DeadLetter.unreadable(record, unreadable.get()));
     }
     RetryState state = countFailure(record, failure);
-    return outages.action(record, failure) == FailureAction.DEAD_LETTER
+    return failure.isPartlyCommitted()
+            || outages.action(record, failure) == FailureAction.DEAD_LETTER
         ? new RetryPolicy.Reject(
             new DeadLetter(record, DeadLetterReason.FAILED, state.lastError(), state.attempts()))
         : policy.decide(record, parked, state);
   }
 
   boolean mustWait(Received.WithMessage record, HandlerFailure failure) {
-    return failure.unreadable().isEmpty() && outages.action(record, failure) == FailureAction.WAIT;
+    return failure.unreadable().isEmpty()
+        && !failure.isPartlyCommitted()
+        && outages.action(record, failure) == FailureAction.WAIT;
   }
 
   private void applyOrPostpone(Received.WithMessage record, Database.Write finish)
@@ -141,7 +152,7 @@ final class RecordProcessor {
       apply(List.of(record), () -> {}, finish);
     } catch (HandlerFailure failure) {
       if (mustWait(record, failure)) {
-        throw outages.postpone(record, failure);
+        throw pauses.postpone(record, outages.record(record, failure), false);
       }
       throw failure;
     }
@@ -231,22 +242,20 @@ final class RecordProcessor {
     long start = System.nanoTime();
     List<Received.WithMessage> rejected = new ArrayList<>();
     List<Received.WithMessage> accepted = unhandled.select(records, rejected);
-    Applied applied;
-    try (ContextScope scope = ContextScope.open(settings, accepted)) {
-      applied =
-          database.withHandler(
-              connection -> {
-                int count = effects.apply(connection, accepted, beforeHandler);
-                boolean finishes =
-                    !scope.isSet()
-                        || tables
-                            .on(connection)
-                            .progress()
-                            .isVisible(connection, accepted.get(0).partition());
-                (finishes ? finish : (Database.Write) Durability::require).on(connection);
-                return new Applied(count, finishes);
-              });
-    }
+    Applied applied =
+        transactions.run(
+            accepted,
+            (connection, hasContext) -> {
+              int count = transactions.apply(connection, accepted, beforeHandler);
+              boolean finishes =
+                  !hasContext
+                      || tables
+                          .on(connection)
+                          .progress()
+                          .isVisible(connection, accepted.get(0).partition());
+              (finishes ? finish : (Database.Write) Durability::require).on(connection);
+              return new Applied(count, finishes);
+            });
     if (!applied.isFinished) {
       database.execute(finish);
     }

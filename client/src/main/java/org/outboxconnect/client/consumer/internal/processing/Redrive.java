@@ -33,7 +33,7 @@ public final class Redrive {
 
   private final Settings settings;
   private final Database database;
-  private final Effects effects;
+  private final HandlerTransactions transactions;
   private final Unhandled unhandled;
   private final ConsumerTables tables;
   private final Set<Identity> failed = new HashSet<>();
@@ -49,7 +49,7 @@ public final class Redrive {
   Redrive(Settings settings, Database database) {
     this.settings = settings;
     this.database = database;
-    effects = new Effects(settings, database.clock()::handle);
+    transactions = new HandlerTransactions(settings, database, database.clock()::handle);
     unhandled = new Unhandled(settings);
     tables = new ConsumerTables(settings.name(), settings.schema(), settings.keyPolicy());
   }
@@ -122,44 +122,32 @@ public final class Redrive {
     }
     List<Received.WithMessage> rejected = new ArrayList<>();
     List<Received.WithMessage> accepted = unhandled.select(List.of(readable), rejected);
-    Outcome outcome =
-        settings.context() == null
-            ? database.withHandler(
-                connection -> {
-                  Optional<RecordPosition> row = lockIfNext(connection, record);
-                  if (row.isEmpty()) {
-                    return Outcome.SKIPPED;
-                  }
-                  Outcome result = effect(connection, accepted);
-                  parked(connection).delete(connection, row.get());
-                  return result;
-                })
-            : applyInContext(record, accepted);
-    if (outcome != Outcome.SKIPPED) {
-      rejected.forEach(unhandled::report);
-    }
-    return outcome;
-  }
-
-  /** The context may select another database, so the row is deleted after the effect's commit. */
-  @SuppressWarnings("try") // the scope is only closed
-  private Outcome applyInContext(Received record, List<Received.WithMessage> accepted)
-      throws HandlerFailure {
+    // In its own transaction, because a query would start the snapshot of the handler.
     if (database.query(connection -> lockIfNext(connection, record)).isEmpty()) {
       return Outcome.SKIPPED;
     }
-    Outcome outcome;
-    try (ContextScope unused = ContextScope.open(settings, accepted)) {
-      outcome = database.withHandler(connection -> effect(connection, accepted));
+    Outcome outcome =
+        transactions.run(
+            accepted,
+            (connection, hasContext) -> {
+              Outcome result = effect(connection, accepted);
+              if (settings.context() == null) {
+                deleteRow(connection, record);
+              }
+              return result;
+            });
+    if (settings.context() != null) { // it may have selected another database
+      database.execute(connection -> deleteRow(connection, record));
     }
-    database.execute(
-        connection -> {
-          Optional<RecordPosition> row = parked(connection).lock(connection, record);
-          if (row.isPresent()) {
-            parked(connection).delete(connection, row.get());
-          }
-        });
+    rejected.forEach(unhandled::report);
     return outcome;
+  }
+
+  private void deleteRow(Connection connection, Received record) throws SQLException {
+    Optional<RecordPosition> row = parked(connection).lock(connection, record);
+    if (row.isPresent()) {
+      parked(connection).delete(connection, row.get());
+    }
   }
 
   /** Empty if the record has no row, or has to wait for an earlier one of its key. */
@@ -177,7 +165,7 @@ public final class Redrive {
 
   private Outcome effect(Connection connection, List<Received.WithMessage> accepted)
       throws SQLException, HandlerFailure {
-    int count = effects.apply(connection, accepted, () -> {});
+    int count = transactions.apply(connection, accepted, () -> {});
     Durability.require(connection); // the handler may have turned it off
     return count > 0 ? Outcome.APPLIED : Outcome.DUPLICATE;
   }

@@ -32,7 +32,7 @@ final class Unhandled {
       records.forEach(
           record -> (settings.filter().test(record.message()) ? accepted : rejected).add(record));
     } catch (RuntimeException e) {
-      throw new HandlerFailure(e);
+      throw new HandlerFailure(e, HandlerFailure.Phase.BEFORE_HANDLER);
     }
     return accepted;
   }

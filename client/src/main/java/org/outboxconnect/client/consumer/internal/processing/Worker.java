@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.LongSupplier;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Settings;
@@ -22,6 +23,7 @@ public final class Worker implements AutoCloseable {
   private final DeadLetterTopic deadLetters;
   private final Database database;
   private final Outages outages;
+  private final Pauses pauses = new Pauses();
   private final BatchProcessor processor;
   private final ExecutorService executor;
   private volatile @Nullable Thread thread;
@@ -31,7 +33,7 @@ public final class Worker implements AutoCloseable {
     deadLetters = new DeadLetterTopic(settings, stop);
     database = new Database(settings, stop);
     outages = new Outages(settings);
-    processor = new BatchProcessor(settings, database, deadLetters, outages, stop);
+    processor = new BatchProcessor(settings, database, deadLetters, outages, pauses, stop);
     executor = Executors.newSingleThreadExecutor(task -> newThread(settings.name(), task));
   }
 
@@ -90,19 +92,25 @@ public final class Worker implements AutoCloseable {
     return database.clock().elapsed();
   }
 
-  /** Whether a partition has to stay paused, because a dependency of the handler is down. */
-  public boolean isWaiting(TopicPartition partition) {
-    return outages.isPaused(partition);
+  /** How long a partition has to stay paused before a retry; zero if it may be read. */
+  public Duration pauseOf(TopicPartition partition) {
+    return pauses.remaining(partition);
   }
 
-  /** The partitions with such an outage. Any thread may call this. */
+  /** Supplies the end of a partition's log, which shows the records that an outage has delayed. */
+  public void noteLogEnd(TopicPartition partition, LongSupplier end) {
+    outages.noteLogEnd(partition, end);
+  }
+
+  /** The partitions that wait for a dependency. Any thread may call this. */
   public Set<String> waitingPartitions() {
     return outages.waiting();
   }
 
-  /** Forgets the outages of partitions that are no longer assigned. */
+  /** Forgets the outages and pauses of partitions that are revoked or rewound. */
   public void forget(Collection<TopicPartition> partitions) {
     outages.forget(partitions);
+    pauses.forget(partitions);
   }
 
   /** Whether the caller is the handler's thread. */

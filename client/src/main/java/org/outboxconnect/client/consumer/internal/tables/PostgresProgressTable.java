@@ -69,8 +69,9 @@ final class PostgresProgressTable implements ProgressTable {
   private static final String REACHED =
       "SELECT 1 FROM inbox_progress WHERE consumer = ? AND topic <> ? AND partition = ? AND finished_to >= ?";
 
+  // At SERIALIZABLE, reading the table would make the transactions of all partitions conflict.
   private static final String OWN =
-      "SELECT 1 FROM inbox_progress WHERE consumer = ? AND topic = ? AND partition = ? AND run BETWEEN ?::uuid AND ?::uuid";
+      "SELECT 1 FROM inbox_progress WHERE consumer = ? AND topic = ? AND partition = ? AND run BETWEEN ?::uuid AND ?::uuid AND current_setting('transaction_isolation') <> 'serializable'";
 
   private final String consumer;
   private final PostgresSql sql;

@@ -72,7 +72,9 @@ public interface ProgressTable {
   boolean hasReachedUnderOtherName(Connection connection, TopicPartition partition, long checkpoint)
       throws SQLException;
 
-  /** Whether the connection sees this run's row, which a tenant's database or schema lacks. */
+  /**
+   * Whether this transaction can advance this run's row, which a tenant's database or schema lacks.
+   */
   boolean isVisible(Connection connection, TopicPartition partition) throws SQLException;
 
   /** Removes this run's in-flight marks, so that an orderly stop does not look like a crash. */

@@ -66,7 +66,8 @@ class RetryPolicyTest {
   void should_retry_a_transaction_while_its_failure_is_transient(
       String state, boolean inHandler, int expected) {
     Exception wrapped = new IllegalStateException(new SQLException("", state));
-    Exception failure = inHandler ? new HandlerFailure(wrapped) : wrapped;
+    Exception failure =
+        inHandler ? new HandlerFailure(wrapped, HandlerFailure.Phase.COMMIT) : wrapped;
     RetryPolicy.FailureCounts counts = RetryPolicy.FailureCounts.NONE.plus(failure);
 
     while (counts.total() < 100 && RetryPolicy.isTransient(failure, counts)) {

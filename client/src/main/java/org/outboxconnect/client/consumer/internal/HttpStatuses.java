@@ -1,0 +1,65 @@
+package org.outboxconnect.client.consumer.internal;
+
+import java.lang.reflect.Method;
+import java.util.Map;
+import java.util.Set;
+
+/** Reads the status from the exceptions of common HTTP clients, without depending on them. */
+final class HttpStatuses {
+
+  /** Too Many Requests, Bad Gateway, Service Unavailable and Gateway Timeout. */
+  private static final Set<Object> UNAVAILABLE = Set.of(429, 502, 503, 504);
+
+  /** For each base class of exceptions, the chain of methods that returns the status. */
+  private static final Map<String, String> GETTERS =
+      Map.ofEntries(
+          Map.entry(
+              "org.springframework.web.client.RestClientResponseException", "getStatusCode value"),
+          Map.entry(
+              "org.springframework.web.reactive.function.client.WebClientResponseException",
+              "getStatusCode value"),
+          Map.entry("feign.FeignException", "status"),
+          Map.entry("retrofit2.HttpException", "code"),
+          Map.entry("jakarta.ws.rs.WebApplicationException", "getResponse getStatus"),
+          Map.entry("javax.ws.rs.WebApplicationException", "getResponse getStatus"),
+          Map.entry("io.micronaut.http.client.exceptions.HttpClientResponseException", "code"),
+          Map.entry("org.apache.hc.client5.http.HttpResponseException", "getStatusCode"),
+          Map.entry("org.apache.http.client.HttpResponseException", "getStatusCode"),
+          Map.entry("com.google.api.client.http.HttpResponseException", "getStatusCode"),
+          Map.entry("software.amazon.awssdk.core.exception.SdkServiceException", "statusCode"),
+          Map.entry(
+              "io.confluent.kafka.schemaregistry.client.rest.exceptions.RestClientException",
+              "getStatus"));
+
+  private HttpStatuses() {}
+
+  /** Whether this exception says that the server, not the request, is the problem. */
+  static boolean isUnavailable(Throwable failure) {
+    for (Class<?> type = failure.getClass(); type != null; type = type.getSuperclass()) {
+      String getters = GETTERS.get(type.getName());
+      if (getters != null) {
+        return hasUnavailableStatus(failure, type, getters);
+      }
+    }
+    return false;
+  }
+
+  /** Looks each method up in the declared type, because the actual class may not be public. */
+  private static boolean hasUnavailableStatus(Object failure, Class<?> base, String getters) {
+    Object value = failure;
+    Class<?> type = base;
+    try {
+      for (String name : getters.split(" ", -1)) {
+        Method getter = type.getMethod(name);
+        value = getter.invoke(value);
+        type = getter.getReturnType();
+        if (value == null) {
+          return false;
+        }
+      }
+      return UNAVAILABLE.contains(value);
+    } catch (ReflectiveOperationException otherVersion) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,165 @@
+package org.outboxconnect.client.consumer.internal.processing;
+
+import static java.util.Objects.requireNonNull;
+
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
+import org.outboxconnect.client.InboxOutcome;
+import org.outboxconnect.client.consumer.InboxConsumerException;
+import org.outboxconnect.client.consumer.TransactionRunner;
+import org.outboxconnect.client.consumer.internal.Failures;
+import org.outboxconnect.client.consumer.internal.Received;
+import org.outboxconnect.client.consumer.internal.Settings;
+import org.outboxconnect.client.consumer.internal.Stopped;
+import org.outboxconnect.client.consumer.internal.processing.HandlerFailure.Phase;
+
+/**
+ * Runs the transactions that call the handler, and decides whose failure each one is. An exception
+ * does not show whether a transaction has committed, so the inbox is asked. Not thread-safe.
+ */
+final class HandlerTransactions {
+
+  private static final Logger LOG = System.getLogger(HandlerTransactions.class.getName());
+
+  private final Settings settings;
+  private final Database database;
+  private final Effects effects;
+
+  /** The records that the handler was given in the last transaction. */
+  private final List<Received.WithMessage> handled = new ArrayList<>();
+
+  /** The records of a partly committed batch, until each has failed individually. */
+  private final Map<UUID, HandlerFailure> partlyCommitted = new HashMap<>();
+
+  /** The statements of a transaction, which may run several times. */
+  @FunctionalInterface
+  interface Body<T> {
+    T on(Connection connection, boolean hasContext) throws SQLException, HandlerFailure;
+  }
+
+  HandlerTransactions(Settings settings, Database database, Settings.Handler handler) {
+    this.settings = settings;
+    this.database = database;
+    this.effects =
+        new Effects(
+            settings,
+            (connection, records) -> {
+              handled.addAll(records);
+              handler.handle(connection, records);
+            });
+  }
+
+  /** For a {@link Body}; see {@link Effects#apply}. */
+  int apply(Connection connection, List<Received.WithMessage> records, Runnable beforeHandler)
+      throws SQLException, HandlerFailure {
+    return effects.apply(connection, records, beforeHandler);
+  }
+
+  /**
+   * Commits the body in the context of the records.
+   *
+   * @throws HandlerFailure if the records are the cause, and are not applied
+   * @throws InboxConsumerException if no record could be applied
+   */
+  <T> T run(List<Received.WithMessage> records, Body<T> body) throws HandlerFailure {
+    requireNotPartlyCommitted(records);
+    Throwable unusable;
+    try (ContextScope scope = ContextScope.open(settings, records)) {
+      try {
+        return commit(records.size() > 1, connection -> body.on(connection, scope.isSet()));
+      } catch (InboxConsumerException e) {
+        if (!scope.isSet() || e.getCause() == null) {
+          throw e;
+        }
+        unusable = e.getCause();
+      }
+    }
+    isRecorded(List.of(UUID.randomUUID())); // throws if the consumer's own inbox is unusable too
+    LOG.log(
+        Level.WARNING,
+        "{0} cannot use the database that its context has selected: {1}. [Hint: check that the tenant exists, and that its database has an inbox with the privileges in docs/guides/consuming.md]",
+        records.get(0).position(),
+        Failures.locate(unusable));
+    throw new HandlerFailure(unusable, Phase.BEFORE_HANDLER);
+  }
+
+  private void requireNotPartlyCommitted(List<Received.WithMessage> records) throws HandlerFailure {
+    for (Received.WithMessage record : records) {
+      HandlerFailure failure = partlyCommitted.get(record.inboxId());
+      if (failure != null) {
+        if (records.size() == 1) {
+          partlyCommitted.remove(record.inboxId());
+        }
+        throw failure;
+      }
+    }
+  }
+
+  private <T> T commit(boolean isBatch, TransactionRunner.Work<T> work) throws HandlerFailure {
+    AtomicReference<T> result = new AtomicReference<>();
+    try {
+      return database.withHandler(
+          connection -> {
+            handled.clear();
+            result.set(work.on(connection));
+            return requireNonNull(result.get());
+          });
+    } catch (HandlerFailure failure) {
+      if (handled.isEmpty()
+          || !(failure.isAtCommit() || failure.hasEndedTransaction())
+          || !isRecorded(handled.stream().map(Received.WithMessage::inboxId).toList())) {
+        throw failure;
+      }
+      if (!failure.isAtCommit()) {
+        throw notePartialCommit(failure.reason(), isBatch);
+      }
+      LOG.log(
+          Level.WARNING,
+          "%s is applied and is not retried, but a callback after its commit has failed: %s"
+              .formatted(handled.get(0).position(), Failures.locate(failure.reason())),
+          settings.failures().loggable(failure.reason()));
+      return requireNonNull(result.get());
+    } finally {
+      handled.clear();
+    }
+  }
+
+  private HandlerFailure notePartialCommit(Throwable reason, boolean isBatch) {
+    HandlerFailure failure = new HandlerFailure(reason, Phase.PARTLY_COMMITTED);
+    LOG.log(
+        Level.ERROR,
+        "A statement of the handler has committed the transaction of {0}, and the writes after it are lost. A retry would skip it as a duplicate, so it is dead-lettered. [Hint: move DDL, TRUNCATE, LOCK TABLES and COMMIT out of the handler; then repair the data or replay the event for this consumer]",
+        handled.stream().map(Received::position).toList());
+    if (isBatch) {
+      handled.forEach(record -> partlyCommitted.put(record.inboxId(), failure));
+    }
+    return failure;
+  }
+
+  /** Inserts and rolls back, because a query would not wait for a commit that is still running. */
+  private boolean isRecorded(List<UUID> ids) {
+    try {
+      return database.query(
+          connection -> {
+            if (settings.inbox().recordAll(connection, ids).contains(InboxOutcome.FIRST_TIME)) {
+              throw new NotRecorded();
+            }
+            return true;
+          });
+    } catch (NotRecorded rolledBack) {
+      return false;
+    }
+  }
+
+  private static final class NotRecorded extends Stopped {
+    private static final long serialVersionUID = 1L;
+  }
+}

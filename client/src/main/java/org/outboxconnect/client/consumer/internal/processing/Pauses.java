@@ -1,0 +1,58 @@
+package org.outboxconnect.client.consumer.internal.processing;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.common.TopicPartition;
+import org.outboxconnect.client.consumer.internal.Received;
+import org.outboxconnect.client.consumer.internal.Stopped;
+
+/**
+ * The partitions that are paused until their first record is retried. The worker never sleeps
+ * through a backoff, because the other partitions would wait too. Thread-safe.
+ */
+final class Pauses {
+
+  private final Map<TopicPartition, Pause> pauses = new ConcurrentHashMap<>();
+
+  private record Pause(long offset, long endNanos, boolean hasAttempts) {}
+
+  /** The record stays unfinished, and is polled again after the pause. */
+  static final class Postponed extends Stopped {
+    private static final long serialVersionUID = 1L;
+  }
+
+  /**
+   * Pauses the record's partition, and returns the exception that ends its processing.
+   *
+   * @param hasAttempts whether the failure was counted as an attempt
+   */
+  Postponed postpone(Received record, Duration backoff, boolean hasAttempts) {
+    pauses.put(
+        record.partition(),
+        new Pause(record.raw().offset(), System.nanoTime() + backoff.toNanos(), hasAttempts));
+    return new Postponed();
+  }
+
+  /** Ends the pause of a partition whose first record this is. Returns whether it was postponed. */
+  boolean resume(Received first) {
+    Pause pause = pauses.remove(first.partition());
+    return pause != null && pause.offset == first.raw().offset();
+  }
+
+  boolean hasAttempts(TopicPartition partition) {
+    Pause pause = pauses.get(partition);
+    return pause != null && pause.hasAttempts;
+  }
+
+  /** How long the partition stays paused; zero if it may be read. */
+  Duration remaining(TopicPartition partition) {
+    Pause pause = pauses.get(partition);
+    return Duration.ofNanos(pause == null ? 0 : Math.max(0, pause.endNanos - System.nanoTime()));
+  }
+
+  void forget(Collection<TopicPartition> partitions) {
+    pauses.keySet().removeAll(partitions);
+  }
+}
