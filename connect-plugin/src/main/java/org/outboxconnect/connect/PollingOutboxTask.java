@@ -128,14 +128,18 @@ public final class PollingOutboxTask extends SourceTask {
 
   private Engine open(Delivery started) throws StoreException {
     StoreSession session = store.open();
+    String table =
+        session instanceof PostgresSession postgres ? postgres.tableName() : config.table();
+    Sender sender = new GateSender(started, table, config.carriesBytes());
+    Engine opened = new Engine(config, session, Buckets.ofTask(index, count), sender, counters);
+    engine = opened;
+    // Transient, because the tasks of a reconfigured connector restart one by one.
+    opened.destination().declare(null, StoreException.Kind.TRANSIENT);
     LOG.info("Relaying {} as task {} of {}", store, index, count);
     isDisconnected = false;
     hasRelayed = true;
     unusableSinceNanos = null;
-    String table =
-        session instanceof PostgresSession postgres ? postgres.tableName() : config.table();
-    Sender sender = new GateSender(started, table, config.carriesBytes());
-    return new Engine(config, session, Buckets.ofTask(index, count), sender, counters);
+    return opened;
   }
 
   private static ConnectException failure(StoreException cause) {
@@ -180,7 +184,7 @@ public final class PollingOutboxTask extends SourceTask {
 
   private void awaitDatabase(StoreException cause) throws InterruptedException {
     if (!isDisconnected) {
-      LOG.warn("Cannot reach {}, retrying every second: {}", store, cause.getMessage());
+      LOG.warn("Cannot relay {}, retrying every second: {}", store, cause.getMessage());
     }
     isDisconnected = true;
     TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);

@@ -3,7 +3,9 @@ package org.outboxconnect.connect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.sql.SQLException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayNameGeneration;
@@ -70,6 +72,22 @@ class SeveralTasksIT {
       }
 
       assertThat(DrivenTask.payloads(next.await(2))).containsExactly("2", "3");
+    }
+  }
+
+  @Test
+  void should_wait_until_the_task_with_another_topic_pattern_has_ended() throws Exception {
+    Map<String, String> changed = new HashMap<>(database.settings());
+    changed.put("topic.pattern", "new.${aggregate_type}");
+    try (DrivenTask next = new DrivenTask(changed, 1, 2)) {
+      try (DrivenTask old = new DrivenTask(database.settings(), 0, 2)) {
+        old.poll();
+        database.fill("outbox", 100);
+
+        assertThat(next.poll()).isEmpty();
+      }
+
+      assertThat(next.await(1)).allMatch(record -> record.topic().startsWith("new."));
     }
   }
 }

@@ -128,7 +128,8 @@ public final class OutboxRelay implements AutoCloseable {
      *
      * @throws IllegalArgumentException if a setting is missing or invalid
      * @throws IllegalStateException if the database refuses the login, the outbox is unusable or
-     *     belongs to CDC, or the connection goes through a transaction pooler
+     *     belongs to CDC, a live relay sends it to other topics or another Kafka cluster, or the
+     *     connection goes through a transaction pooler
      */
     public OutboxRelay start() {
       String name = instance == null ? defaultInstanceName() : instance;

@@ -22,6 +22,18 @@ public interface StoreSession extends AutoCloseable {
   /** Joins the relays that share the buckets, and returns this one's current place among them. */
   Share share() throws StoreException;
 
+  /**
+   * Shows the other relays, until the session ends, a digest of where this one sends events. A
+   * later call may replace it or add to it. A store that ignores it cannot detect two services that
+   * share an outbox by mistake.
+   */
+  default void declare(int destination) throws StoreException {}
+
+  /** What the other live sessions have declared, each with the name of one of their relays. */
+  default Map<Integer, String> destinations() throws StoreException {
+    return Map.of();
+  }
+
   /** Takes those of the buckets that have no owner, and returns them. */
   Set<Integer> acquire(Set<Integer> buckets) throws StoreException;
 

@@ -29,7 +29,9 @@ public final class RuleSettings {
           + " a typo in a service cannot create a topic. Their topics must differ in more than"
           + " . and _, which Kafka treats as equal.";
 
-  static final String PATTERN_CONFIG = "topic.pattern";
+  /** The key of the pattern for topic names. */
+  public static final String PATTERN_CONFIG = "topic.pattern";
+
   private static final String PATTERN_DOC =
       "The pattern for topic names. If the chain contains EventRouter, its"
           + " route.topic.replacement must match, with ${routedByValue} for the aggregate"

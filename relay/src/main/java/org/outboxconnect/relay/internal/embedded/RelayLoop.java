@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.RelayHealth;
 import org.outboxconnect.relay.RelayListener;
 import org.outboxconnect.relay.internal.engine.Buckets;
+import org.outboxconnect.relay.internal.engine.Destination;
 import org.outboxconnect.relay.internal.engine.Engine;
 import org.outboxconnect.relay.internal.guard.ExistingTopics;
 import org.outboxconnect.relay.internal.guard.RuleSettings;
@@ -76,6 +77,7 @@ public final class RelayLoop implements AutoCloseable {
     try {
       loop.open();
     } catch (StoreException | RuntimeException e) {
+      loop.closeEngine();
       if (!(e instanceof StoreException failure
           && failure.kind() == StoreException.Kind.TRANSIENT)) {
         loop.sender.close();
@@ -91,6 +93,18 @@ public final class RelayLoop implements AutoCloseable {
     return loop;
   }
 
+  /** Waits for Kafka only if there is another relay's cluster to compare. */
+  private void requireAgreement(Destination destination) throws StoreException {
+    try {
+      if (destination.hasPeerWithCluster()) {
+        sender.connect();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    destination.declare(sender.cluster(), StoreException.Kind.PERMANENT);
+  }
+
   private static Thread daemon(Runnable work, String name) {
     Thread daemon = new Thread(work, name);
     daemon.setDaemon(true);
@@ -101,6 +115,7 @@ public final class RelayLoop implements AutoCloseable {
     buckets = Buckets.balanced();
     Engine opened = new Engine(settings, store.open(), buckets, sender, listener);
     engine = opened;
+    requireAgreement(opened.destination());
     problem = null;
     LOG.info("Relaying {} as instance {}", store, instance);
     return opened;

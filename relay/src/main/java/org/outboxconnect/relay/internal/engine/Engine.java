@@ -43,6 +43,7 @@ public final class Engine implements AutoCloseable {
   private final Outages outages;
   private final Messages messages;
   private final Marker marker;
+  private final Destination destination;
 
   /** Takes over the session, and closes it in {@link #close}. */
   public Engine(
@@ -61,6 +62,7 @@ public final class Engine implements AutoCloseable {
     this.outages = new Outages(session, inFlight);
     this.marker = new Marker(settings, session, inFlight, held);
     this.messages = new Messages(settings, outcomes);
+    this.destination = new Destination(session, settings.topicPattern());
     session.onChange(this::wakeUp);
     listener.onSessionOpened();
   }
@@ -71,6 +73,7 @@ public final class Engine implements AutoCloseable {
    * @return whether the sender was ready
    */
   public boolean poll() throws StoreException, InterruptedException {
+    destination.declare(sender.cluster(), StoreException.Kind.TRANSIENT);
     // In this order: a refusal that makes the sender ready has to withdraw later events first.
     boolean isReady = sender.awaitReady(MAX_WAIT_MILLIS);
     settle(0);
@@ -86,6 +89,11 @@ public final class Engine implements AutoCloseable {
       marker.mark(false);
     }
     return isReady;
+  }
+
+  /** The host declares it before the first poll. */
+  public Destination destination() {
+    return destination;
   }
 
   /** Makes the engine read without waiting for its poll interval. Thread-safe. */

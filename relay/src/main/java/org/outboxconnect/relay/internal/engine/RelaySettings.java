@@ -200,6 +200,10 @@ public class RelaySettings extends AbstractConfig {
         maxBatchBytes);
   }
 
+  String topicPattern() {
+    return getString(RuleSettings.PATTERN_CONFIG);
+  }
+
   int batchSize() {
     return getInt(BATCH_CONFIG);
   }

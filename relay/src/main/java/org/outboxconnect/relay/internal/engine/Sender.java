@@ -2,6 +2,7 @@ package org.outboxconnect.relay.internal.engine;
 
 import java.util.List;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.store.Event;
 
 /** How a host passes messages to Kafka. Only the engine's thread calls it. */
@@ -29,6 +30,11 @@ public interface Sender {
   /** False skips the test event of outboxctl, which the sender then reports. */
   default boolean admitsTestEvent(Message message) throws InterruptedException {
     return true;
+  }
+
+  /** The ID of the Kafka cluster; null if it is not known. */
+  default @Nullable String cluster() {
+    return null;
   }
 
   /** Reports a publish error that did not come from Kafka. */

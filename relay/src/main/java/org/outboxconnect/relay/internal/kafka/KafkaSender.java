@@ -29,6 +29,7 @@ public final class KafkaSender implements Sender, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(KafkaSender.class);
   private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long CLUSTER_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** Clients up to 4.1 split and retry a batch without end if it exceeds the topic's limit. */
   private static final int MAX_SPLITS_PER_CHECK = 20;
@@ -42,6 +43,8 @@ public final class KafkaSender implements Sender, AutoCloseable {
   private final Map<String, String> outages = new ConcurrentHashMap<>();
   private TopicAdmin admin;
   private boolean hasConnected;
+  private volatile @Nullable String cluster;
+  private long nextClusterNanos = System.nanoTime() + CLUSTER_NANOS;
   private @Nullable OrderedProducer producer;
   private int batchBytes = 128 * 1024;
   private double splits;
@@ -78,7 +81,7 @@ public final class KafkaSender implements Sender, AutoCloseable {
   public boolean connect() throws InterruptedException {
     if (!hasConnected) {
       try {
-        admin.ping();
+        cluster = admin.cluster().get();
         hasConnected = true;
         clientProblem = null;
       } catch (ExecutionException | KafkaException e) {
@@ -88,6 +91,16 @@ public final class KafkaSender implements Sender, AutoCloseable {
       }
     }
     return hasConnected;
+  }
+
+  /** Refreshed in the background, because the brokers' address can move to another cluster. */
+  @Override
+  public @Nullable String cluster() {
+    if (hasConnected && System.nanoTime() - nextClusterNanos >= 0) {
+      nextClusterNanos = System.nanoTime() + CLUSTER_NANOS;
+      var unused = admin.cluster().thenApply(id -> cluster = id);
+    }
+    return cluster;
   }
 
   private void createProducer() {

@@ -17,6 +17,7 @@ import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -81,9 +82,11 @@ public final class TopicAdmin implements AutoCloseable {
     }
   }
 
-  /** Proves that the brokers answer and accept the login. */
-  void ping() throws ExecutionException, InterruptedException {
-    admin().describeCluster(new DescribeClusterOptions().timeoutMs(TIMEOUT_MILLIS)).nodes().get();
+  /** The cluster's ID, which also proves that the brokers answer and accept the login. */
+  KafkaFuture<String> cluster() {
+    return admin()
+        .describeCluster(new DescribeClusterOptions().timeoutMs(TIMEOUT_MILLIS))
+        .clusterId();
   }
 
   /** Asks first, because a login that may only write must not be refused a creation. */

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.sql.internal.Expiry;
+import org.outboxconnect.sql.internal.RelayName;
 import org.outboxconnect.sql.internal.Table;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ParkedEvents;
@@ -71,7 +72,7 @@ final class SqlOutboxAdmin extends SqlInstallable implements OutboxAdmin {
               sql.query(
                   "SELECT r.instance, count(*) FROM %s r JOIN %s b ON b.session_id = r.session_id WHERE r.expires_at > ? GROUP BY r.session_id, r.instance ORDER BY 1"
                       .formatted(table.with("relay"), table.with("bucket")),
-                  row -> new Instance(row.getString(1), row.getInt(2)),
+                  row -> new Instance(RelayName.parse(row.getString(1)).instance(), row.getInt(2)),
                   now));
         });
   }

@@ -114,6 +114,16 @@ final class DocumentSession implements StoreSession {
   }
 
   @Override
+  public void declare(int destination) throws StoreException {
+    call(() -> lease.update((state, own) -> own.destination = destination));
+  }
+
+  @Override
+  public Map<Integer, String> destinations() throws StoreException {
+    return call(lease::destinations);
+  }
+
+  @Override
   public Set<Integer> acquire(Set<Integer> buckets) throws StoreException {
     return call(() -> lease.acquire(buckets));
   }

@@ -141,6 +141,25 @@ final class Lease {
     return owned;
   }
 
+  /**
+   * This alone uses the members' clocks, because a refused relay does not stay long enough to
+   * observe their renewals. Ownership does not depend on it.
+   */
+  Map<Integer, String> destinations() {
+    Map<Integer, String> peers = new HashMap<>();
+    SharedState.read(outbox)
+        .members
+        .forEach(
+            (session, member) -> {
+              if (!session.equals(id)
+                  && member.destination != 0
+                  && member.renewedAt.plusMillis(member.timeoutMillis).isAfter(Instant.now())) {
+                peers.put(member.destination, member.instance);
+              }
+            });
+    return peers;
+  }
+
   void release(Set<Integer> buckets) {
     update((state, own) -> own.buckets.removeAll(buckets));
   }

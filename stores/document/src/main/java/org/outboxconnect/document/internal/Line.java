@@ -24,6 +24,10 @@ final class Line {
         .collect(Collectors.joining(" "));
   }
 
+  boolean hasMore() {
+    return values.hasNext();
+  }
+
   String text() {
     return URLDecoder.decode(values.next(), StandardCharsets.UTF_8);
   }

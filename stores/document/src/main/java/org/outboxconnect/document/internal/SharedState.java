@@ -43,6 +43,9 @@ final class SharedState {
     /** Empty unless its change feed has failed. */
     String feedProblem = "";
 
+    /** 0 if it is not declared, or a relay of an earlier release has rewritten the state. */
+    int destination;
+
     Member(String instance, long timeoutMillis) {
       this.instance = instance;
       this.timeoutMillis = timeoutMillis;
@@ -90,6 +93,7 @@ final class SharedState {
     member.renewals = line.number();
     member.renewedAt = line.time();
     member.feedProblem = line.text();
+    member.destination = line.hasMore() ? (int) line.number() : 0;
     members.put(session, member);
   }
 
@@ -109,7 +113,8 @@ final class SharedState {
                     member.isBalanced,
                     member.renewals,
                     member.renewedAt,
-                    shortened(member.feedProblem))));
+                    shortened(member.feedProblem),
+                    member.destination)));
     return lines.toString();
   }
 

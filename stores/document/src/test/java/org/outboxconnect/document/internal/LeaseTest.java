@@ -89,4 +89,17 @@ class LeaseTest {
     assertThat(other.acquire(Set.of(1))).isEmpty();
     assertThat(slow.acquire(Set.of(1))).containsExactly(1);
   }
+
+  @Test
+  void should_show_the_destinations_of_the_other_live_members() {
+    Lease first = join("first", 0);
+    Lease second = join("second", 0);
+    first.update((state, own) -> own.destination = -7);
+
+    assertThat(first.destinations()).isEmpty();
+    assertThat(second.destinations()).isEqualTo(Map.of(-7, "first"));
+
+    first.update((state, own) -> own.renewedAt = own.renewedAt.minus(TIMEOUT.multipliedBy(2)));
+    assertThat(second.destinations()).isEmpty();
+  }
 }

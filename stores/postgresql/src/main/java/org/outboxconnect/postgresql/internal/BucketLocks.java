@@ -2,11 +2,16 @@ package org.outboxconnect.postgresql.internal;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Set;
 import org.outboxconnect.relay.store.StoreSession;
 import org.outboxconnect.relay.store.StoreSession.Share;
 
-/** A session's advisory locks: one per bucket, and a shared one that lists the embedded relays. */
+/**
+ * A session's advisory locks: one per bucket, a shared one that lists the embedded relays, and a
+ * shared one for its destination.
+ */
 final class BucketLocks {
 
   /** Released connectors use the same keys. They have 64 bits, so nobody picks them by chance. */
@@ -21,6 +26,14 @@ final class BucketLocks {
       WHERE locktype = 'advisory' AND objsubid = 1 AND granted
         AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
         AND ((classid::bigint << 32) | objid::bigint) = hashtextextended(?, ?)
+      """;
+
+  private static final String DESTINATIONS =
+      """
+      SELECT objid::bigint::bit(32)::integer, regexp_replace(coalesce(application_name, ''), '^\\S+ ', '')
+      FROM pg_locks LEFT JOIN pg_stat_activity USING (pid)
+      WHERE locktype = 'advisory' AND objsubid = 2 AND classid = hashtext(?)::oid AND pid <> pg_backend_pid()
+        AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
       """;
 
   private final Connection connection;
@@ -52,6 +65,19 @@ final class BucketLocks {
           return new Share(row.getInt(1), row.getInt(2));
         };
     return Jdbc.query(connection, MEMBERS, share, key, MEMBERS_SEED).get(0);
+  }
+
+  boolean declare(int destination) throws SQLException {
+    Jdbc.run(
+        connection, "SELECT pg_advisory_lock_shared(hashtext(?), ?::integer)", key, destination);
+    return true;
+  }
+
+  Map<Integer, String> destinations() throws SQLException {
+    Map<Integer, String> peers = new HashMap<>();
+    Jdbc.query(connection, DESTINATIONS, row -> Map.entry(row.getInt(1), row.getString(2)), key)
+        .forEach(peer -> peers.put(peer.getKey(), peer.getValue()));
+    return peers;
   }
 
   Set<Integer> acquire(Set<Integer> buckets) throws SQLException {

@@ -5,6 +5,7 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.outboxconnect.relay.store.Event;
@@ -83,6 +84,16 @@ public final class PostgresSession implements StoreSession {
   @Override
   public Share share() throws StoreException {
     return call(locks::share);
+  }
+
+  @Override
+  public void declare(int destination) throws StoreException {
+    call(() -> locks.declare(destination));
+  }
+
+  @Override
+  public Map<Integer, String> destinations() throws StoreException {
+    return call(locks::destinations);
   }
 
   @Override

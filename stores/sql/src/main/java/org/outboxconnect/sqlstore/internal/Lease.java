@@ -2,7 +2,9 @@ package org.outboxconnect.sqlstore.internal;
 
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -11,6 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.outboxconnect.relay.store.StoreSession;
 import org.outboxconnect.relay.store.StoreSession.Share;
+import org.outboxconnect.sql.internal.RelayName;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
@@ -67,6 +70,25 @@ final class Lease {
                 .formatted(relays, sql.dialect().nowMicros(), durationMicros),
             id)
         > 0;
+  }
+
+  int declare(Sql sql, String instance, int destination) throws SQLException {
+    return sql.update(
+        "UPDATE %s SET instance = ? WHERE session_id = ?".formatted(relays),
+        new RelayName(instance, destination).column(),
+        id);
+  }
+
+  Map<Integer, String> destinations(Sql sql) throws SQLException {
+    Map<Integer, String> peers = new HashMap<>();
+    sql.query(
+            "SELECT instance FROM %s WHERE expires_at > %s AND session_id <> ?"
+                .formatted(relays, sql.dialect().nowMicros()),
+            row -> RelayName.parse(row.getString(1)),
+            id)
+        .forEach(peer -> peers.put(peer.destination(), peer.instance()));
+    peers.remove(0);
+    return peers;
   }
 
   /** An SQL condition that holds until the session expires. */

@@ -3,6 +3,7 @@ package org.outboxconnect.sqlstore.internal;
 import java.sql.SQLException;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
@@ -91,6 +92,16 @@ final class SqlSession implements StoreSession {
   @Override
   public Share share() throws StoreException {
     return call(lease::share).orElseThrow(SqlSession::expired);
+  }
+
+  @Override
+  public void declare(int destination) throws StoreException {
+    call(sql -> lease.declare(sql, store.instance, destination));
+  }
+
+  @Override
+  public Map<Integer, String> destinations() throws StoreException {
+    return call(lease::destinations);
   }
 
   @Override

@@ -185,7 +185,7 @@ public final class KafkaBroker implements AutoCloseable {
             List.of(
                 "format",
                 "--cluster-id",
-                "b3V0Ym94LXN0YWNrLWlk",
+                settings.all().getOrDefault("cluster.id", "b3V0Ym94LXN0YWNrLWlk"),
                 "--config",
                 settingsFile.toString()));
     arguments.addAll(settings.formatArguments());

@@ -19,6 +19,7 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -70,7 +71,7 @@ abstract class AnySqlDatabaseIT {
 
   final OutboxWriter writer = OutboxWriter.builder().build();
   final String type = "t" + UUID.randomUUID();
-  private final Set<String> poison = ConcurrentHashMap.newKeySet();
+  final Set<String> poison = ConcurrentHashMap.newKeySet();
 
   AnySqlDatabaseIT(SqlProduct product) {
     database = new TestDatabase(product).installed();
@@ -421,6 +422,49 @@ abstract class AnySqlDatabaseIT {
     assertThat(database.effects()).containsExactly("b1", "a1", "a2", "a3");
   }
 
+  @Test
+  void should_cancel_the_statement_of_a_handler_that_times_out() throws Exception {
+    createTopics();
+    database.run("CREATE TABLE digit (n INT)", "INSERT INTO digit VALUES (1)" + ", (2)".repeat(99));
+    send("a1");
+    InboxConsumer.Builder slow =
+        consumer()
+            .attempts(1)
+            .timeout(Duration.ofSeconds(1))
+            .handler(
+                (connection, message) ->
+                    TestDatabase.run(
+                        connection,
+                        "SELECT SUM(a.n + b.n + c.n + d.n + e.n + f.n) FROM digit a, digit b, digit c, digit d, digit e, digit f"));
+    try (AutoCloseable consumer = start(slow)) {
+      awaitSettled(0, 1);
+    }
+
+    // The redrive would wait for the inbox row of a statement that is still running.
+    assertThat(threads.submit(() -> DeadLetters.redrive(consumer())).get(30, TimeUnit.SECONDS))
+        .isEqualTo(new RedriveResult(1, 0, 0, 0));
+  }
+
+  @Test
+  void should_refuse_a_relay_with_other_topics_until_the_live_one_has_stopped() {
+    OutboxRelay.Builder other =
+        database.relay().setting("topic.pattern", "other.${aggregate_type}");
+    try (OutboxRelay first = database.relay().instanceName("first").start()) {
+      assertThatThrownBy(other::start).hasMessageContaining("Relay [first] already sends");
+      Wait.require(
+          "the first relay's plain name",
+          TestDatabase.PATIENCE,
+          () ->
+              database
+                  .admin
+                  .outbox("outbox")
+                  .status()
+                  .instances()
+                  .equals(List.of(new OutboxAdmin.Instance("first", 64))));
+    }
+    other.start().close();
+  }
+
   /** As when the server does not flush its commits, and loses those whose offsets Kafka has. */
   @Test
   void should_apply_again_what_the_database_has_lost() throws Exception {
@@ -445,7 +489,7 @@ abstract class AnySqlDatabaseIT {
     }
   }
 
-  private void createTopics() {
+  void createTopics() {
     TestDatabase.broker().createTopic(type + ".events", 1);
     TestDatabase.broker().createTopic(type + ".dead-letters", 1);
   }
@@ -462,7 +506,7 @@ abstract class AnySqlDatabaseIT {
         50);
   }
 
-  private InboxConsumer.Builder consumer() {
+  InboxConsumer.Builder consumer() {
     return InboxConsumer.builder()
         .kafka(kafka())
         .topics(type + ".events")
@@ -480,7 +524,11 @@ abstract class AnySqlDatabaseIT {
   }
 
   private AutoCloseable startConsumer() {
-    InboxConsumer consumer = consumer().build();
+    return start(consumer());
+  }
+
+  AutoCloseable start(InboxConsumer.Builder builder) {
+    InboxConsumer consumer = builder.build();
     Future<?> running = threads.submit(consumer::run);
     return () -> {
       consumer.close();
@@ -489,7 +537,7 @@ abstract class AnySqlDatabaseIT {
   }
 
   /** The first letter of each text is its key. */
-  private void send(String... texts) throws SQLException {
+  void send(String... texts) throws SQLException {
     database.write(
         Stream.of(texts)
             .map(text -> event(text.substring(0, 1), '"' + text + '"'))
@@ -502,7 +550,7 @@ abstract class AnySqlDatabaseIT {
     }
   }
 
-  private void awaitSettled(int effects, int deadLetters) {
+  void awaitSettled(int effects, int deadLetters) {
     Wait.require(
         "%d effects and %d dead letters".formatted(effects, deadLetters),
         TestDatabase.PATIENCE,

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -14,11 +16,16 @@ import java.util.UUID;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.client.DuplicateEventException;
 import org.outboxconnect.client.EndedTransactionException;
 import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.InboxOutcome;
+import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxException;
 import org.outboxconnect.client.UnusableConnectionException;
+import org.outboxconnect.client.consumer.DeadLetters;
 import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.sql.internal.Sql;
@@ -107,6 +114,101 @@ abstract class MySqlFamilyIT extends AnySqlDatabaseIT {
       connection.commit();
     }
     assertThat(database.texts("SELECT id FROM outbox")).isEmpty();
+  }
+
+  @Test
+  void should_not_start_the_snapshot_of_a_redrive_before_its_handler() throws Exception {
+    createTopics();
+    send("a1");
+    try (AutoCloseable consumer =
+        start(
+            consumer().handler((connection, message) -> TestDatabase.run(connection, "invalid")))) {
+      awaitSettled(0, 1);
+    }
+
+    DeadLetters.redrive(
+        consumer()
+            .handler(
+                (connection, message) -> {
+                  database.run("INSERT INTO effect VALUES (1, 'concurrent')");
+                  try (Statement statement = connection.createStatement();
+                      ResultSet rows = statement.executeQuery("SELECT what FROM effect")) {
+                    TestDatabase.effect(connection, "seen " + rows.next());
+                  }
+                }));
+
+    assertThat(database.effects()).contains("seen true");
+  }
+
+  @Test
+  void should_dead_letter_the_records_whose_transaction_a_ddl_statement_has_committed()
+      throws Exception {
+    createTopics();
+    send("a1", "b1");
+
+    try (AutoCloseable consumer =
+        start(
+            consumer()
+                .handler(
+                    (connection, message) -> {
+                      TestDatabase.run(connection, "CREATE TABLE IF NOT EXISTS scratch (n INT)");
+                      TestDatabase.effect(connection, message.key());
+                    }))) {
+      awaitSettled(1, 2);
+    }
+  }
+
+  @Test
+  void should_check_the_table_in_ansi_mode_and_keep_that_mode() throws Exception {
+    try (Connection connection = database.begin("");
+        Statement statement = connection.createStatement()) {
+      statement.execute("SET sql_mode = 'ANSI'");
+      writer.append(connection, event("a", "1"));
+      try (ResultSet mode = statement.executeQuery("SELECT @@sql_mode")) {
+        assertThat(mode.next() ? mode.getString(1) : "").contains("ANSI");
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void should_not_commit_a_jta_transaction_after_a_caught_failed_append(boolean isXa)
+      throws Exception {
+    OutboxEvent stored = event("a", "1");
+    database.write(stored);
+
+    try (JtaDatabase jta = new JtaDatabase(database.url(), isXa)) {
+      assertThatThrownBy(
+              () ->
+                  jta.run(
+                      connection -> {
+                        TestDatabase.effect(connection, "changed");
+                        assertThatThrownBy(() -> writer.append(connection, stored))
+                            .isInstanceOf(DuplicateEventException.class)
+                            .hasMessageContaining("the transaction cannot commit");
+                        return true;
+                      }))
+          .isInstanceOf(Exception.class);
+      jta.run(connection -> connection.isValid(5));
+    }
+
+    assertThat(database.effects()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void should_apply_and_dead_letter_in_jta_transactions(boolean isXa) throws Exception {
+    createTopics();
+    poison.add("a1");
+    send("a1", "b1");
+
+    try (JtaDatabase jta = new JtaDatabase(database.url(), isXa);
+        AutoCloseable consumer = start(consumer().transactions(jta))) {
+      awaitSettled(1, 1);
+    }
+
+    assertThat(database.texts("SELECT error FROM inbox_parked"))
+        .containsExactly(IllegalStateException.class.getName());
   }
 
   @Test

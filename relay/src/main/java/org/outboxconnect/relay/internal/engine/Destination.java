@@ -1,0 +1,80 @@
+package org.outboxconnect.relay.internal.engine;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.zip.CRC32;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.relay.store.StoreException;
+import org.outboxconnect.relay.store.StoreSession;
+
+/**
+ * Keeps the live relays of an outbox in agreement about its topics and Kafka cluster. They divide
+ * the events by aggregate, so otherwise each would send its share to a different place.
+ *
+ * <p>The digest has 16 bits for the pattern and 16 for the cluster, which are 0 while it is
+ * unknown. That fits the key of an advisory lock.
+ */
+public final class Destination {
+
+  private static final int CLUSTER = 0xFFFF;
+
+  private final StoreSession session;
+  private final String pattern;
+  private int declared;
+
+  Destination(StoreSession session, String pattern) {
+    this.session = session;
+    this.pattern = pattern;
+  }
+
+  /** Whether there is another relay's cluster to compare this one's with. */
+  public boolean hasPeerWithCluster() throws StoreException {
+    return session.destinations().keySet().stream().anyMatch(other -> (other & CLUSTER) != 0);
+  }
+
+  /**
+   * Declares the destination if it is new. A refused relay declares nothing, so that its retries
+   * cannot get another one refused.
+   *
+   * @param cluster the cluster's ID; null if the host does not know it
+   * @throws StoreException of this kind if a live relay has another destination
+   */
+  public void declare(@Nullable String cluster, StoreException.Kind kind) throws StoreException {
+    int own = digest(pattern) << 16 | (cluster == null ? 0 : digest(cluster));
+    if (own == declared) {
+      return;
+    } else if ((declared & CLUSTER) != 0) {
+      throw new StoreException(
+          StoreException.Kind.TRANSIENT, "The brokers now belong to another Kafka cluster.", null);
+    }
+    requireAgreement(own, kind);
+    session.declare(own);
+    declared = own;
+    requireAgreement(own, kind); // another relay may have started at the same time
+  }
+
+  private void requireAgreement(int own, StoreException.Kind kind) throws StoreException {
+    for (Map.Entry<Integer, String> peer : session.destinations().entrySet()) {
+      int other = peer.getKey();
+      boolean hasSameTopics = other >>> 16 == own >>> 16;
+      if (!hasSameTopics || (other != own && (other & CLUSTER) != 0 && (own & CLUSTER) != 0)) {
+        throw new StoreException(
+            kind,
+            "Relay [%s] already sends this outbox to %s, and the two would divide the events between them. [Hint: give each service its own outbox, in Spring Boot with outbox.table=SCHEMA.outbox; to change the destination, first stop all relays that use the old one]"
+                .formatted(
+                    peer.getValue(),
+                    hasSameTopics
+                        ? "another Kafka cluster"
+                        : "other topics than [%s]".formatted(pattern)),
+            null);
+      }
+    }
+  }
+
+  /** From 1 to 65,535. */
+  private static int digest(String text) {
+    CRC32 checksum = new CRC32();
+    checksum.update(text.getBytes(StandardCharsets.UTF_8));
+    return (int) (checksum.getValue() % CLUSTER) + 1;
+  }
+}

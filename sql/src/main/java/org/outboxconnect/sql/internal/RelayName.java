@@ -1,0 +1,28 @@
+package org.outboxconnect.sql.internal;
+
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The value of column {@code instance} in {@code <outbox>_relay}. The digest of the relay's
+ * destination follows its name, because version 1 of the table has no column for it.
+ *
+ * @param destination 0 if the relay has not declared one
+ */
+public record RelayName(String instance, int destination) {
+
+  private static final Pattern DECLARED = Pattern.compile("(?s)(.*) to:([0-9a-f]{8})");
+
+  /** Reads the column. */
+  public static RelayName parse(String column) {
+    Matcher parts = DECLARED.matcher(column);
+    return parts.matches()
+        ? new RelayName(parts.group(1), Integer.parseUnsignedInt(parts.group(2), 16))
+        : new RelayName(column, 0);
+  }
+
+  /** The column's value, within its 300 characters. */
+  public String column() {
+    return "%.280s to:%08x".formatted(instance, destination);
+  }
+}
