@@ -34,7 +34,7 @@ CREATE TABLE outbox_reads (
   slot_name text NOT NULL,
   outbox_table regclass NOT NULL,
   relay_lsn pg_lsn,
-  read_lsn pg_lsn NOT NULL,
+  read_lsn pg_lsn NOT NULL DEFAULT ('0/0'::pg_lsn + (nextval('outbox_separator'::regclass))::numeric),
   lost_lsn pg_lsn,
   CONSTRAINT outbox_reads_pkey PRIMARY KEY (slot_name, outbox_table)
 );

@@ -1,6 +1,7 @@
 -- Waiting rows of an adopted table that have the same time are sent as they were inserted, or with a warning.
+-- Liquibase can drop the schema's tables.
 --
--- It does not block writers. Run it in one transaction, in the schema of V1. Then run admin/1_roles.sql again.
+-- It locks outbox_reads for a moment, which writers may wait for. Run it in one transaction, in the schema of V1. Then run admin/1_roles.sql again.
 
 DO $block$
 BEGIN
@@ -205,3 +206,7 @@ END
 $block$;
 
 SELECT outbox_secure_objects(ARRAY['outbox_template_backlog_order', 'outbox_adoption_warn_order']::text[]);
+
+-- Liquibase's drop-first drops a table and then its sequence, which fails, unless the default of the owning column
+-- names the sequence. Every insert supplies this column, so the default is never evaluated.
+ALTER TABLE outbox_reads ALTER read_lsn SET DEFAULT '0/0'::pg_catalog.pg_lsn + pg_catalog.nextval('outbox_separator');

@@ -55,6 +55,7 @@ record MigrationTransaction(SchemaScripts part, int from, int to) {
   /** The SQL for one of its versions. */
   List<String> statements(int version, IntFunction<String> followUp) {
     return Stream.of(
+            version == 1 ? Leftovers.removal(part) : "",
             from == 0 ? "" : LIMIT_LOCK_WAITS.formatted(tables(version)),
             part.scripts().get(version - 1).text(),
             followUp.apply(version))

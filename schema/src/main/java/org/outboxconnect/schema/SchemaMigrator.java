@@ -60,7 +60,9 @@ public final class SchemaMigrator {
                UNION ALL SELECT connamespace FROM pg_catalog.pg_constraint WHERE conname = name) AS found (oid)
       JOIN pg_catalog.pg_namespace USING (oid)
       LEFT JOIN pg_catalog.unnest(pg_catalog.current_schemas(false)) WITH ORDINALITY AS path (nspname, position) USING (nspname)
-      WHERE ? OR position IS NOT NULL GROUP BY nspname, position ORDER BY position, nspname
+      WHERE ? OR position IS NOT NULL GROUP BY found.oid, nspname, position
+      HAVING max(version) < ? OR EXISTS (SELECT FROM pg_catalog.pg_class WHERE relnamespace = found.oid AND relname = ANY (?::name[]))
+      ORDER BY position, nspname
       """;
 
   private SchemaMigrator() {}
@@ -178,6 +180,8 @@ public final class SchemaMigrator {
     try (PreparedStatement query = connection.prepareStatement(INSTALLED)) {
       query.setString(1, "{" + String.join(",", markers) + "}");
       query.setBoolean(2, offPathToo);
+      query.setInt(3, Leftovers.FIRST_VERSION);
+      query.setString(4, Leftovers.tables(scripts));
       Map<String, Integer> versions = new LinkedHashMap<>();
       try (ResultSet rows = query.executeQuery()) {
         while (rows.next()) {
