@@ -11,6 +11,7 @@ import org.outboxconnect.bench.pairing.Line;
 import org.outboxconnect.bench.pairing.Ratio;
 import org.outboxconnect.bench.pairing.Ratio.Better;
 import org.outboxconnect.bench.pairing.Side;
+import org.outboxconnect.bench.pairing.VoidRunException;
 
 /**
  * What remembering messages costs: {@code InboxConsumer} drains a backlog in batches, and so does a
@@ -33,6 +34,16 @@ public final class InboxBenchmark implements Benchmark {
   private static final Figure NONE_RECORD =
       new Figure("none_record_handler_events_per_s", Side.STOCK, RECORD_HANDLER, RATE);
 
+  private static final String FIVE_PARTITIONS = "five_partitions";
+  private static final Figure WITH_POISON =
+      new Figure("healthy_with_poison_events_per_s", Side.OURS, FIVE_PARTITIONS, RATE);
+  private static final Figure WITHOUT_POISON =
+      new Figure("healthy_without_poison_events_per_s", Side.STOCK, FIVE_PARTITIONS, RATE);
+
+  /** With fewer, the healthy partitions can be finished before the sixth is read. */
+  private static final int SMOKE_TEST_EVENTS = 20_000;
+
+  private static final double HIGHEST_COST_OF_POISON = 1.2;
   private static final double HIGHEST_COST = 1.6;
   private static final double LOWEST_RATE = 5_000;
 
@@ -59,7 +70,11 @@ public final class InboxBenchmark implements Benchmark {
         NONE,
         cost("inbox_vs_none_record_handler", INBOX_RECORD, NONE_RECORD),
         INBOX_RECORD,
-        NONE_RECORD);
+        NONE_RECORD,
+        cost("healthy_with_poison_vs_without", WITH_POISON, WITHOUT_POISON)
+            .withBar(HIGHEST_COST_OF_POISON),
+        WITH_POISON,
+        WITHOUT_POISON);
   }
 
   /** Time with, divided by time without: the rates the other way round. */
@@ -72,7 +87,19 @@ public final class InboxBenchmark implements Benchmark {
     Map<String, Double> values = new LinkedHashMap<>();
     values.put(BATCH_HANDLER, drain(side, Shipments::insertTogether));
     values.put(RECORD_HANDLER, drain(side, Shipments::insertOneByOne));
+    values.put(FIVE_PARTITIONS, drainFivePartitions(side == Side.OURS));
     return values;
+  }
+
+  private double drainFivePartitions(boolean hasPoison) throws Exception {
+    servers.reset();
+    Drain drain = new Drain(events);
+    int failures = new WithInbox(servers).runFivePartitions("drain-" + ++runs, drain, hasPoison);
+    if (servers.effects() != events || (hasPoison && failures == 0 && events > SMOKE_TEST_EVENTS)) {
+      throw new VoidRunException(
+          "%d of %d effects, and %d failures".formatted(servers.effects(), events, failures));
+    }
+    return drain.eventsPerSecond();
   }
 
   private double drain(Side side, Shipments.Handler handler) throws Exception {

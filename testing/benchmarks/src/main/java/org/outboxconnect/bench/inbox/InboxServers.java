@@ -10,10 +10,12 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.bench.event.BenchEvent;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.schema.SchemaScripts;
@@ -28,6 +30,14 @@ final class InboxServers implements AutoCloseable {
 
   static final String TOPIC = "order.events";
   static final String DEAD_LETTERS = "dead-letters";
+
+  /** Five partitions have the backlog, and the sixth has a fifth as many records again. */
+  static final String MIXED = "mixed.events";
+
+  /** The same with an empty sixth partition. */
+  static final String HEALTHY = "healthy.events";
+
+  static final int SIXTH = 5;
 
   private static final int PARTITIONS = 3;
   private static final int SLICE = 1_000;
@@ -53,7 +63,11 @@ final class InboxServers implements AutoCloseable {
     pool = newPool();
     broker.createTopic(TOPIC, PARTITIONS);
     broker.createTopic(DEAD_LETTERS, 1);
-    produce(events);
+    broker.createTopic(MIXED, SIXTH + 1);
+    broker.createTopic(HEALTHY, SIXTH + 1);
+    produce(events, HEALTHY, number -> number % SIXTH);
+    produce(events, TOPIC, number -> null);
+    produce(events + events / SIXTH, MIXED, number -> number % (SIXTH + 1));
     progress.printf("a backlog of %d events%n", events);
   }
 
@@ -80,22 +94,24 @@ final class InboxServers implements AutoCloseable {
     return new HikariDataSource(config);
   }
 
-  private void produce(int events) {
+  private void produce(int events, String topic, Function<Integer, @Nullable Integer> partitions) {
+    int number = 0;
     Map<String, Object> settings = Map.of("bootstrap.servers", broker.bootstrapServers());
     try (KafkaProducer<String, String> producer =
         new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
       for (int from = 0; from < events; from += SLICE) {
         for (BenchEvent event : BenchEvent.range("order", from, Math.min(SLICE, events - from))) {
-          var unused = producer.send(record(event));
+          var unused = producer.send(record(topic, partitions.apply(number++), event));
         }
         producer.flush();
       }
     }
   }
 
-  private static ProducerRecord<String, String> record(BenchEvent event) {
+  private static ProducerRecord<String, String> record(
+      String topic, @Nullable Integer partition, BenchEvent event) {
     ProducerRecord<String, String> record =
-        new ProducerRecord<>(TOPIC, event.aggregateId(), event.payload());
+        new ProducerRecord<>(topic, partition, event.aggregateId(), event.payload());
     String id =
         OutboxEvent.of(
                 event.aggregateType(), event.aggregateId(), BenchEvent.EVENT_TYPE, event.payload())
