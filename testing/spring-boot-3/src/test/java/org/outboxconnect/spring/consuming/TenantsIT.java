@@ -3,8 +3,10 @@ package org.outboxconnect.spring.consuming;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.zaxxer.hikari.HikariDataSource;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -49,6 +51,7 @@ class TenantsIT {
 
   private static DataSource first;
   private static DataSource second;
+  private static Map<Object, Object> tenants;
 
   @Import(Faults.class)
   static class Routing {
@@ -61,8 +64,11 @@ class TenantsIT {
               return TENANT.get();
             }
           };
-      routing.setTargetDataSources(Map.of("a", first, "b", second));
-      routing.setDefaultTargetDataSource(first);
+      // sample: routing
+      routing.setTargetDataSources(tenants);
+      routing.setDefaultTargetDataSource(first); // only for work without a tenant
+      routing.setLenientFallback(false); // an unknown tenant fails
+      // sample: end
       return routing;
     }
 
@@ -131,6 +137,7 @@ class TenantsIT {
   void createDatabases() {
     first = Servers.newDatabase().dataSource();
     second = Servers.newDatabase().dataSource();
+    tenants = new HashMap<>(Map.of("a", first, "b", second));
     Stream.of(first, second)
         .forEach(each -> new JdbcTemplate(each).execute("CREATE TABLE effect (key text)"));
   }
@@ -175,6 +182,65 @@ class TenantsIT {
       assertThat(query(first, "SELECT headers ->> 'tenant' FROM outbox")).containsExactly("a");
     } finally {
       TENANT.remove();
+    }
+  }
+
+  @Test
+  void should_dead_letter_the_events_of_a_tenant_that_is_removed_or_has_no_inbox()
+      throws Exception {
+    try (HikariDataSource dropped = new HikariDataSource();
+        Topics topics = new Topics("removed.events")) {
+      dropped.setDataSource(Servers.postgres().dataSource("dropped"));
+      dropped.setInitializationFailTimeout(-1);
+      dropped.setConnectionTimeout(1_000);
+      tenants.put("dropped", dropped);
+      Map<String, Object> properties = properties("removed");
+      properties.put("outbox.listener.attempts", 1);
+      try (ConfigurableApplicationContext app = Servers.start(WithContext.class, properties)) {
+        for (String tenant : List.of("unknown", "dropped", "b", "a")) {
+          topics.send(
+              "removed.events", UUID.randomUUID(), "Any", tenant, "{}", Map.of("tenant", tenant));
+        }
+
+        WAIT.until(() -> topics.committed("removed", "removed.events") == 4);
+        assertThat(query(first, EFFECTS)).containsExactly("a");
+        assertThat(query(first, "SELECT message_key FROM inbox_parked ORDER BY record_offset"))
+            .containsExactly("unknown", "dropped", "b");
+        assertThat(Servers.health(app)).startsWith("UP");
+      }
+    }
+  }
+
+  @Test
+  void should_relay_the_outbox_of_each_tenant_or_say_why_not() throws Exception {
+    SchemaMigrator.migrate(second, SchemaScripts.OUTBOX, null);
+    tenants.put("uninstalled", Servers.newDatabase().dataSource());
+    Servers.Database replica = Servers.newDatabase();
+    new JdbcTemplate(first)
+        .execute(
+            "ALTER DATABASE %s SET default_transaction_read_only = on".formatted(replica.name()));
+    tenants.put("replica", replica.dataSource());
+    Map<String, Object> properties = properties("relayed");
+    properties.put("outbox.listener.auto-startup", false);
+    properties.put("outbox.relay.enabled", true);
+    try (Topics topics = new Topics("tenant.events");
+        ConfigurableApplicationContext app = Servers.start(WithContext.class, properties)) {
+      for (String tenant : List.of("a", "b")) {
+        TENANT.set(tenant);
+        app.getBean(TransactionTemplate.class)
+            .executeWithoutResult(
+                status ->
+                    app.getBean(Outbox.class)
+                        .publish(OutboxEvent.of("tenant", tenant, "Any", "{}")));
+        TENANT.remove();
+      }
+
+      WAIT.until(() -> topics.keys("tenant.events").containsAll(List.of("a", "b")));
+      WAIT.untilAsserted(
+          () ->
+              assertThat(Servers.health(app))
+                  .contains("relayTenantProblems={uninstalled=Cannot relay")
+                  .doesNotContain("replica=", " b=", "does not relay them"));
     }
   }
 

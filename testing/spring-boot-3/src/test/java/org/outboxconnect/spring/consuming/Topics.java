@@ -8,7 +8,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Function;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -64,17 +66,34 @@ final class Topics implements AutoCloseable {
   }
 
   List<String> keys(String topic) {
+    return read(topic, ConsumerRecord::key);
+  }
+
+  List<String> values(String topic) {
+    return read(topic, ConsumerRecord::value);
+  }
+
+  /** The members of a group that have partitions. */
+  long owners(String group) throws Exception {
+    try (Admin admin = Admin.create(kafka)) {
+      return admin.describeConsumerGroups(List.of(group)).all().get().get(group).members().stream()
+          .filter(member -> !member.assignment().topicPartitions().isEmpty())
+          .count();
+    }
+  }
+
+  private List<String> read(String topic, Function<ConsumerRecord<String, String>, String> part) {
     try (KafkaConsumer<String, String> reader =
         new KafkaConsumer<>(kafka, new StringDeserializer(), new StringDeserializer())) {
       TopicPartition partition = new TopicPartition(topic, 0);
       reader.assign(List.of(partition));
       reader.seekToBeginning(List.of(partition));
       long end = reader.endOffsets(List.of(partition)).get(partition);
-      List<String> keys = new ArrayList<>();
+      List<String> parts = new ArrayList<>();
       while (reader.position(partition) < end) {
-        reader.poll(Duration.ofMillis(100)).forEach(record -> keys.add(record.key()));
+        reader.poll(Duration.ofMillis(100)).forEach(record -> parts.add(part.apply(record)));
       }
-      return keys;
+      return parts;
     }
   }
 

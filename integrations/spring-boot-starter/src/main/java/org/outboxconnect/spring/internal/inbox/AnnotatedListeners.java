@@ -114,7 +114,7 @@ final class AnnotatedListeners implements SmartInitializingSingleton, SmartLifec
     Set<String> topics = new TreeSet<>();
     methods.forEach(method -> topics.addAll(method.topics()));
     ListenerMethods handler = new ListenerMethods(methods);
-    handler.requireConsistency(registry::isSameManager);
+    handler.requireConsistency(registry::isSameTransaction);
     Subscription subscription =
         new Subscription(consumer, topics, KafkaClientSettings.of(context), handler);
     consumers.add(registry.register(subscription, properties.concurrency()));

@@ -32,14 +32,14 @@ record ByTopic(List<Subscription> subscriptions) implements Dispatch {
   }
 
   @Override
-  public Set<String> transactionManagers() {
+  public Set<ListenerTransaction> transactions() {
     return subscriptions.stream()
-        .flatMap(each -> each.dispatch().transactionManagers().stream())
+        .flatMap(each -> each.dispatch().transactions().stream())
         .collect(Collectors.toSet());
   }
 
   @Override
-  public String transactionManager(InboxMessage message) {
-    return of(message).transactionManager(message);
+  public ListenerTransaction transaction(InboxMessage message) {
+    return of(message).transaction(message);
   }
 }

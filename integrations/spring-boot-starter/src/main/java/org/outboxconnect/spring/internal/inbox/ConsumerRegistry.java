@@ -17,9 +17,11 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.ConsumerState;
 import org.outboxconnect.client.consumer.DeadLetterNotice;
 import org.outboxconnect.client.consumer.DeadLetters;
+import org.outboxconnect.client.consumer.FailureAction;
 import org.outboxconnect.client.consumer.FailurePolicy;
 import org.outboxconnect.client.consumer.InboxConsumer;
 import org.outboxconnect.client.consumer.InboxListener;
+import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.InboxTracing;
 import org.outboxconnect.client.consumer.MessageContext;
 import org.outboxconnect.client.consumer.MessageHandler;
@@ -93,10 +95,7 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
         application.getBeanProvider(FailurePolicy.class).getIfAvailable(FailurePolicy::standard);
     MessageHandler flushing =
         CurrentMessages.adding(
-            (connection, message) -> {
-              dispatch.handle(connection, message);
-              springTransactions.flush();
-            });
+            (connection, message) -> springTransactions.dispatch(dispatch, connection, message));
     Optional<MessageHandler> traced =
         tracing.stream().findFirst().flatMap(spans -> spans.around(subscription.name(), flushing));
     InboxConsumer.Builder builder =
@@ -110,11 +109,7 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
             .attempts(properties.attempts())
             .backoff(properties.firstBackoff(), properties.maxBackoff())
             .keyPolicy(properties.keyPolicy())
-            .failurePolicy(
-                (message, failure) ->
-                    dispatch
-                        .action(message, failure)
-                        .orElseGet(() -> policy.decide(message, failure)))
+            .failurePolicy((message, failure) -> action(dispatch, policy, message, failure))
             .maxWait(properties.maxWait())
             .slowAfter(properties.slowAfter())
             .logExceptionMessages(properties.logExceptionMessages())
@@ -136,6 +131,26 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
     return builder;
   }
 
+  /**
+   * The listener's attributes come before the policy. A deserializer's own exception comes before
+   * its wrapper, so that a rule for invalid payloads does not cover an outage of a schema registry.
+   */
+  static FailureAction action(
+      Dispatch dispatch, FailurePolicy policy, InboxMessage message, Throwable failure) {
+    if (failure instanceof DeserializationFailure && failure.getCause() != null) {
+      FailureAction standard = policy.decide(message, failure);
+      return dispatch
+          .action(message, failure.getCause())
+          .or(
+              () ->
+                  standard == FailureAction.WAIT
+                      ? Optional.empty()
+                      : dispatch.action(message, failure))
+          .orElse(standard);
+    }
+    return dispatch.action(message, failure).orElseGet(() -> policy.decide(message, failure));
+  }
+
   private void publish(DeadLetterNotice notice) {
     try {
       application.publishEvent(notice);
@@ -149,8 +164,8 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
     }
   }
 
-  boolean isSameManager(String first, String second) {
-    return springTransactions.isSameManager(first, second);
+  boolean isSameTransaction(ListenerTransaction first, ListenerTransaction second) {
+    return springTransactions.isSame(first, second);
   }
 
   /** For the test kit: the context of a consumer, or null. */

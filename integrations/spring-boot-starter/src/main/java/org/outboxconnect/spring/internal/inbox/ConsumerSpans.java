@@ -59,7 +59,7 @@ final class ConsumerSpans implements ConsumerRegistry.Tracing {
       try (scope) {
         handler.handle(connection, message);
       } catch (Throwable failure) {
-        span.error(failure);
+        span.error(DeserializationFailure.redact(failure));
         throw failure;
       } finally {
         span.end();

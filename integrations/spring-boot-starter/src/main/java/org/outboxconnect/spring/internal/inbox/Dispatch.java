@@ -14,15 +14,11 @@ interface Dispatch extends MessageHandler {
     return true;
   }
 
-  /** The names of the transaction managers that the listeners select. */
-  default Set<String> transactionManagers() {
-    return Set.of();
-  }
+  /** The transactions that the listeners ask for. */
+  Set<ListenerTransaction> transactions();
 
-  /** The name of the transaction manager for a message; empty for the primary one. */
-  default String transactionManager(InboxMessage message) {
-    return "";
-  }
+  /** The transaction for a message. */
+  ListenerTransaction transaction(InboxMessage message);
 
   /** What the listeners declare about a failure. */
   default Optional<FailureAction> action(InboxMessage message, Throwable failure) {

@@ -1,11 +1,12 @@
 package org.outboxconnect.spring.internal.inbox;
 
 import java.lang.reflect.Method;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.Consumer;
@@ -14,6 +15,7 @@ import org.outboxconnect.client.consumer.InboxConsumer;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.env.Environment;
 import org.springframework.kafka.annotation.KafkaHandler;
 import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
 import org.springframework.kafka.config.KafkaListenerContainerFactory;
@@ -27,6 +29,7 @@ import org.springframework.kafka.listener.DelegatingMessageListener;
 import org.springframework.kafka.listener.MessageListener;
 import org.springframework.kafka.listener.MessageListenerContainer;
 import org.springframework.kafka.listener.adapter.AsyncRepliesAware;
+import org.springframework.kafka.listener.adapter.MessagingMessageListenerAdapter;
 import org.springframework.kafka.support.TopicPartitionOffset;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
@@ -69,7 +72,7 @@ final class InboxContainerFactory
           "is a batch listener. [Hint: take one record, and set outbox.listener.transaction-per=batch]");
     }
     if (endpoint instanceof MethodKafkaListenerEndpoint<?, ?> method) {
-      check(method, listener);
+      prepare(method, listener);
     }
 
     ConsumerFactory<?, ?> consumers = factory.getConsumerFactory();
@@ -85,7 +88,8 @@ final class InboxContainerFactory
       throw invalid(endpoint, "has no group, which is its name in the inbox. [Hint: set groupId]");
     }
     Dispatch handler =
-        new KafkaListenerHandler(group.toString(), listener, consumers, kafka, manager(endpoint));
+        new KafkaListenerHandler(
+            group.toString(), listener, consumers, kafka, transaction(endpoint));
     Subscription subscription =
         new Subscription(group.toString(), new TreeSet<>(List.of(topics)), kafka, handler);
     return new InboxContainer(
@@ -96,9 +100,9 @@ final class InboxContainerFactory
   }
 
   /** The methods of a class with {@code @KafkaHandler} must agree, since any may get a record. */
-  private static String manager(KafkaListenerEndpoint endpoint) {
+  private ListenerTransaction transaction(KafkaListenerEndpoint endpoint) {
     if (!(endpoint instanceof MethodKafkaListenerEndpoint<?, ?> annotated)) {
-      return "";
+      return ListenerTransaction.UNDECLARED;
     }
     Class<?> type = AopUtils.getTargetClass(annotated.getBean());
     Method method = annotated.getMethod();
@@ -107,18 +111,30 @@ final class InboxContainerFactory
             ? Stream.of(method)
             : Stream.of(ReflectionUtils.getUniqueDeclaredMethods(type))
                 .filter(each -> AnnotatedElementUtils.hasAnnotation(each, KafkaHandler.class));
-    List<String> names =
-        methods.map(each -> TransactionRules.manager(each, type)).distinct().toList();
-    if (names.size() > 1) {
+    UnaryOperator<String> placeholders =
+        beans.getBean(Environment.class)::resolveRequiredPlaceholders;
+    List<ListenerTransaction> all =
+        methods
+            .map(
+                each ->
+                    ListenerTransaction.of(
+                        each, type, placeholders, problem -> invalid(endpoint, problem)))
+            .sorted(Comparator.comparing(ListenerTransaction::isDeclared))
+            .toList();
+    ListenerTransaction first = all.isEmpty() ? ListenerTransaction.UNDECLARED : all.get(0);
+    if (!all.stream()
+        .allMatch(
+            each ->
+                registry.isSameTransaction(first, each)
+                    && first.commitRules().equals(each.commitRules()))) {
       throw invalid(
           endpoint,
-          "selects several transaction managers: %s. [Hint: give its methods the same @Transactional]"
-              .formatted(names));
+          "has methods with different transaction attributes. [Hint: give its methods the same @Transactional]");
     }
-    return names.isEmpty() ? "" : names.get(0);
+    return first;
   }
 
-  private static void check(
+  private static void prepare(
       MethodKafkaListenerEndpoint<?, ?> endpoint, MessageListener<?, ?> listener) {
     Object bean = endpoint.getBean();
     if (bean instanceof ConsumerSeekAware) {
@@ -135,6 +151,9 @@ final class InboxContainerFactory
           endpoint,
           "is asynchronous, but must finish its work before it returns. [Hint: return void]");
     }
+    if (adapter instanceof MessagingMessageListenerAdapter<?, ?> replying) {
+      DeferredReplies.install(replying);
+    }
     Method method = endpoint.getMethod();
     if (method == null) { // a class with @KafkaHandler methods
       return;
@@ -143,10 +162,6 @@ final class InboxContainerFactory
       throw invalid(
           endpoint,
           "takes the Kafka consumer, which another thread owns. [Hint: remove the parameter]");
-    }
-    Optional<String> violation = TransactionRules.violation(method, AopUtils.getTargetClass(bean));
-    if (violation.isPresent()) {
-      throw invalid(endpoint, violation.get());
     }
   }
 

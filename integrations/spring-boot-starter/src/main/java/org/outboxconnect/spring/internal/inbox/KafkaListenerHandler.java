@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.sql.Connection;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -15,11 +16,15 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.springframework.beans.BeanUtils;
+import org.springframework.core.log.LogAccessor;
 import org.springframework.kafka.core.ConsumerFactory;
+import org.springframework.kafka.listener.ListenerExecutionFailedException;
 import org.springframework.kafka.listener.MessageListener;
 import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.kafka.support.KafkaUtils;
+import org.springframework.kafka.support.converter.ConversionException;
 import org.springframework.kafka.support.serializer.SerializationUtils;
+import org.springframework.messaging.MessagingException;
 import org.springframework.util.ClassUtils;
 
 /** Turns an inbox message back into the record that a {@code @KafkaListener} method expects. */
@@ -29,7 +34,7 @@ final class KafkaListenerHandler implements Dispatch {
   private static final Acknowledgment IGNORED = () -> {};
 
   private final String group;
-  private final String transactionManager;
+  private final ListenerTransaction transaction;
   private final MessageListener<Object, Object> listener;
   private final Deserializer<?> keys;
   private final Deserializer<?> values;
@@ -40,8 +45,8 @@ final class KafkaListenerHandler implements Dispatch {
       MessageListener<?, ?> listener,
       ConsumerFactory<?, ?> consumers,
       Map<String, Object> kafka,
-      String transactionManager) {
-    this.transactionManager = transactionManager;
+      ListenerTransaction transaction) {
+    this.transaction = transaction;
     this.group = group;
     this.listener = (MessageListener<Object, Object>) listener;
     keys = deserializer(consumers.getKeyDeserializer(), kafka, true);
@@ -66,13 +71,13 @@ final class KafkaListenerHandler implements Dispatch {
   }
 
   @Override
-  public Set<String> transactionManagers() {
-    return transactionManager.isEmpty() ? Set.of() : Set.of(transactionManager);
+  public Set<ListenerTransaction> transactions() {
+    return Set.of(transaction);
   }
 
   @Override
-  public String transactionManager(InboxMessage message) {
-    return transactionManager;
+  public ListenerTransaction transaction(InboxMessage message) {
+    return transaction;
   }
 
   @Override
@@ -83,11 +88,6 @@ final class KafkaListenerHandler implements Dispatch {
     String keyText = message.key();
     Object key = read(keys, message, headers, keyText == null ? null : keyText.getBytes(UTF_8));
     Object value = read(values, message, headers, message.bytes());
-    // An ErrorHandlingDeserializer returns null and reports its failure in a header.
-    if (headers.lastHeader(SerializationUtils.KEY_DESERIALIZER_EXCEPTION_HEADER) != null
-        || headers.lastHeader(SerializationUtils.VALUE_DESERIALIZER_EXCEPTION_HEADER) != null) {
-      throw new IllegalArgumentException("Cannot deserialize event [%s]".formatted(message.id()));
-    }
     Optional<Instant> created = EventTime.of(message);
     ConsumerRecord<Object, Object> record =
         new ConsumerRecord<>(
@@ -102,11 +102,36 @@ final class KafkaListenerHandler implements Dispatch {
             value,
             headers,
             Optional.empty());
+    requireDeserialized(record, message);
     KafkaUtils.setConsumerGroupId(group);
     try {
       listener.onMessage(record, IGNORED, null);
+    } catch (ListenerExecutionFailedException e) {
+      Throwable thrown = e.getCause();
+      // These two come from converting the arguments, before the method is called.
+      if (thrown == null
+          || thrown instanceof MessagingException
+          || thrown instanceof ConversionException
+          || !transaction.commitsAfter(thrown, message.id())) {
+        throw e;
+      }
     } finally {
       KafkaUtils.clearConsumerGroupId();
+    }
+  }
+
+  /** An ErrorHandlingDeserializer returns null and reports its failure in a header. */
+  private static void requireDeserialized(ConsumerRecord<?, ?> record, InboxMessage message) {
+    for (String header :
+        List.of(
+            SerializationUtils.KEY_DESERIALIZER_EXCEPTION_HEADER,
+            SerializationUtils.VALUE_DESERIALIZER_EXCEPTION_HEADER)) {
+      if (record.headers().lastHeader(header) != null) {
+        throw new DeserializationFailure(
+            "Cannot deserialize event [%s]".formatted(message.id()),
+            SerializationUtils.getExceptionFromHeader(
+                record, header, new LogAccessor(KafkaListenerHandler.class)));
+      }
     }
   }
 

@@ -9,13 +9,13 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.MessageContext;
+import org.outboxconnect.spring.internal.DataSources;
 import org.outboxconnect.spring.internal.operations.Migrations;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.jdbc.datasource.DelegatingDataSource;
-import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 
 /**
- * What is set before a listener's transaction begins: the application's contexts and its manager.
+ * What is set before a listener's transaction begins: the application's contexts, and the
+ * listener's own transaction attributes.
  */
 final class ListenerContexts {
 
@@ -33,10 +33,11 @@ final class ListenerContexts {
   /** Checks the transaction managers of a consumer, and gives each further database an inbox. */
   synchronized void prepare(Dispatch dispatch) {
     if (prepared.add(transactions.dataSource(""))) {
+      transactions.observeTransactionalBeans();
       warnIfRouting(transactions.dataSource(""));
     }
-    for (String manager : dispatch.transactionManagers()) {
-      DataSource database = transactions.dataSource(manager);
+    for (ListenerTransaction transaction : dispatch.transactions()) {
+      DataSource database = transactions.dataSource(transaction.manager());
       if (prepared.add(database)) {
         warnIfRouting(database);
         beans
@@ -47,14 +48,10 @@ final class ListenerContexts {
   }
 
   private void warnIfRouting(DataSource database) {
-    DataSource target = database;
-    while (target instanceof DelegatingDataSource proxy) {
-      target = proxy.getTargetDataSource();
-    }
-    if (target instanceof AbstractRoutingDataSource
+    if (DataSources.router(database).isPresent()
         && beans.getBeanProvider(MessageContext.class).stream().findAny().isEmpty()) {
       LOG.warn(
-          "Inbox listeners use a routing DataSource. Their transaction begins before they are called, so a tenant that a listener selects has no effect. [Hint: select it in a MessageContext bean; see docs/guides/tenants.md]");
+          "Inbox listeners use a routing DataSource. Their transaction begins before they are called, so a listener that selects a tenant fails. [Hint: select it in a MessageContext bean; see docs/guides/tenants.md]");
     }
   }
 
@@ -62,9 +59,9 @@ final class ListenerContexts {
   @Nullable MessageContext of(Dispatch dispatch) {
     List<MessageContext> contexts =
         new ArrayList<>(beans.getBeanProvider(MessageContext.class).orderedStream().toList());
-    if (!dispatch.transactionManagers().stream()
-        .allMatch(name -> transactions.isSameManager(name, ""))) {
-      contexts.add(message -> transactions.select(dispatch.transactionManager(message)));
+    if (!dispatch.transactions().stream()
+        .allMatch(each -> transactions.isSame(each, ListenerTransaction.UNDECLARED))) {
+      contexts.add(message -> transactions.select(dispatch.transaction(message)));
     }
     return contexts.stream().reduce(ListenerContexts::nested).orElse(null);
   }

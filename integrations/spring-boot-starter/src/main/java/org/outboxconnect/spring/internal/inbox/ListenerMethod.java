@@ -9,7 +9,6 @@ import java.lang.reflect.Parameter;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
@@ -35,7 +34,7 @@ final class ListenerMethod {
   private final EventRoutes routes;
   private final Set<String> topics;
   private final FailureRules failureRules;
-  private final String transactionManager;
+  private final ListenerTransaction transaction;
   private final boolean takesTombstones;
 
   /** Turns the payload of a message that is not a tombstone into an event. */
@@ -59,6 +58,8 @@ final class ListenerMethod {
     this.bean = bean;
     this.declared = method;
     checkMethod();
+    transaction =
+        ListenerTransaction.of(method, AopUtils.getTargetClass(bean), placeholders, this::invalid);
     invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
     ReflectionUtils.makeAccessible(invocable);
     Class<?> event = readParameters(readers);
@@ -73,7 +74,6 @@ final class ListenerMethod {
             this::invalid);
     topics = routes.topics();
     failureRules = FailureRules.of(annotation, this::invalid);
-    transactionManager = TransactionRules.manager(method, AopUtils.getTargetClass(bean));
   }
 
   private void checkMethod() {
@@ -87,11 +87,6 @@ final class ListenerMethod {
     if (declared.getReturnType() != void.class) {
       throw invalid(
           "returns a value, but must finish its work before it returns. [Hint: return void]");
-    }
-    Optional<String> violation =
-        TransactionRules.violation(declared, AopUtils.getTargetClass(bean));
-    if (violation.isPresent()) {
-      throw invalid(violation.get());
     }
   }
 
@@ -146,13 +141,13 @@ final class ListenerMethod {
     } catch (UnreadablePayloadException notText) {
       throw notText;
     } catch (RuntimeException e) {
-      // No cause: its message may quote the payload, and the span would export it.
-      throw new IllegalArgumentException(
+      throw new DeserializationFailure(
           "The payload of event [%s] is not a valid %s (%s)"
               .formatted(
                   message.id(),
                   event.getName(),
-                  NestedExceptionUtils.getMostSpecificCause(e).getClass().getName()));
+                  NestedExceptionUtils.getMostSpecificCause(e).getClass().getName()),
+          e);
     }
     if (value == null) {
       throw new IllegalArgumentException("Event [%s] has no payload".formatted(message.id()));
@@ -168,9 +163,8 @@ final class ListenerMethod {
     return failureRules;
   }
 
-  /** The qualifier of its {@code @Transactional}; empty if it has none. */
-  String transactionManager() {
-    return transactionManager;
+  ListenerTransaction transaction() {
+    return transaction;
   }
 
   /** Fails if both methods would get an event that is meant for one of them. */
@@ -208,7 +202,9 @@ final class ListenerMethod {
     try {
       invocable.invoke(bean, arguments.stream().map(each -> each.apply(message)).toArray());
     } catch (InvocationTargetException e) {
-      ReflectionUtils.rethrowException(e.getTargetException());
+      if (!transaction.commitsAfter(e.getTargetException(), message.id())) {
+        ReflectionUtils.rethrowException(e.getTargetException());
+      }
     }
   }
 }

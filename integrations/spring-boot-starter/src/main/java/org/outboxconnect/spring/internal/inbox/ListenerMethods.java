@@ -1,6 +1,7 @@
 package org.outboxconnect.spring.internal.inbox;
 
 import java.sql.Connection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -13,15 +14,14 @@ import org.outboxconnect.client.consumer.InboxMessage;
 /** The {@code InboxEventListener} methods of one consumer. */
 record ListenerMethods(List<ListenerMethod> methods) implements Dispatch {
 
-  /** The methods for one message must agree on what it is, and on its transaction manager. */
-  void requireConsistency(BiPredicate<String, String> isSameManager) {
+  /** The methods for one message must agree on what it is, and on its transaction. */
+  void requireConsistency(BiPredicate<ListenerTransaction, ListenerTransaction> isSame) {
     for (ListenerMethod first : methods) {
       for (ListenerMethod second : methods) {
         first.requireDistinctTypes(second);
-        if (!isSameManager.test(first.transactionManager(), second.transactionManager())
-            && first.overlaps(second)) {
+        if (!isSame.test(first.transaction(), second.transaction()) && first.overlaps(second)) {
           throw first.invalid(
-              "takes the same events as [%s] of its consumer, but in another transaction manager. [Hint: give one of them its own consumer]"
+              "takes the same events as [%s] of its consumer, but with another transaction manager, isolation, timeout or label. [Hint: give both the same @Transactional, or one of them its own consumer]"
                   .formatted(second));
         }
       }
@@ -45,16 +45,16 @@ record ListenerMethods(List<ListenerMethod> methods) implements Dispatch {
   }
 
   @Override
-  public Set<String> transactionManagers() {
-    return methods.stream()
-        .map(ListenerMethod::transactionManager)
-        .filter(name -> !name.isEmpty())
-        .collect(Collectors.toSet());
+  public Set<ListenerTransaction> transactions() {
+    return methods.stream().map(ListenerMethod::transaction).collect(Collectors.toSet());
   }
 
   @Override
-  public String transactionManager(InboxMessage message) {
-    return taking(message).findFirst().map(ListenerMethod::transactionManager).orElse("");
+  public ListenerTransaction transaction(InboxMessage message) {
+    return taking(message)
+        .map(ListenerMethod::transaction)
+        .min(Comparator.comparing(ListenerTransaction::isDeclared))
+        .orElse(ListenerTransaction.UNDECLARED);
   }
 
   @Override

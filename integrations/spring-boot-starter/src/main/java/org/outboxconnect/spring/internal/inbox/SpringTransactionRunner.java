@@ -6,22 +6,23 @@ import java.sql.Connection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.TransactionRunner;
 import org.outboxconnect.spring.internal.CurrentMessages;
-import org.springframework.beans.BeanWrapper;
-import org.springframework.beans.PropertyAccessorFactory;
+import org.outboxconnect.spring.internal.DataSources;
+import org.outboxconnect.spring.internal.StatementHook;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.jdbc.datasource.DataSourceUtils;
-import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
@@ -32,19 +33,26 @@ import org.springframework.util.function.SingletonSupplier;
 /** Runs a consumer's transactions through the application's transaction manager. */
 final class SpringTransactionRunner implements TransactionRunner {
 
-  private static final TransactionDefinition NEW =
-      new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
   private static final TransactionDefinition CURRENT =
       new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_SUPPORTS);
 
   private final BeanFactory beans;
   private final Supplier<Target> primary;
   private final Map<String, Target> named = new ConcurrentHashMap<>();
+  private final ListenerGuard guard = new ListenerGuard();
 
   @SuppressWarnings("ThreadLocalUsage") // one for each application context, and removed after use
   private final ThreadLocal<@Nullable Target> selected = new ThreadLocal<>();
 
-  private record Target(PlatformTransactionManager manager, DataSource dataSource) {}
+  private record Target(
+      PlatformTransactionManager manager, DataSource dataSource, TransactionDefinition definition) {
+    Target(PlatformTransactionManager manager, DataSource dataSource) {
+      this(
+          manager,
+          DataSources.resourceKey(dataSource),
+          ListenerTransaction.UNDECLARED.definition());
+    }
+  }
 
   /** Looks the beans up on first use, because an application that only publishes may have none. */
   SpringTransactionRunner(BeanFactory beans) {
@@ -56,7 +64,7 @@ final class SpringTransactionRunner implements TransactionRunner {
                     unique(
                         beans.getBeanProvider(PlatformTransactionManager.class),
                         "PlatformTransactionManager"),
-                    target(unique(beans.getBeanProvider(DataSource.class), "DataSource"))));
+                    unique(beans.getBeanProvider(DataSource.class), "DataSource")));
   }
 
   private Target current() {
@@ -80,11 +88,9 @@ final class SpringTransactionRunner implements TransactionRunner {
     if (manager.equals(primary.get().manager)) {
       return primary.get();
     }
-    // The JDBC, JPA and Hibernate managers have this property, but no common interface.
-    BeanWrapper properties = PropertyAccessorFactory.forBeanPropertyAccess(manager);
-    if (properties.isReadableProperty("dataSource")
-        && properties.getPropertyValue("dataSource") instanceof DataSource source) {
-      return new Target(manager, target(source));
+    Optional<DataSource> source = DataSources.of(manager);
+    if (source.isPresent()) {
+      return new Target(manager, source.get());
     }
     LogFactory.getLog(getClass())
         .warn(
@@ -93,19 +99,26 @@ final class SpringTransactionRunner implements TransactionRunner {
     return primary.get();
   }
 
-  boolean isSameManager(String first, String second) {
-    return resolve(first).equals(resolve(second));
+  /** Whether two listeners can share a transaction. */
+  boolean isSame(ListenerTransaction first, ListenerTransaction second) {
+    return resolve(first.manager()).equals(resolve(second.manager())) && first.beginsLike(second);
   }
 
-  /**
-   * Makes this thread use another manager until the result is closed. Null if it is the primary.
-   */
-  @Nullable AutoCloseable select(String name) {
-    if (isSameManager(name, "")) {
+  /** Makes this thread begin such transactions until the result is closed. Null for the default. */
+  @Nullable AutoCloseable select(ListenerTransaction wanted) {
+    if (isSame(wanted, ListenerTransaction.UNDECLARED)) {
       return null;
     }
-    selected.set(resolve(name));
+    Target target = resolve(wanted.manager());
+    selected.set(new Target(target.manager, target.dataSource, wanted.definition()));
     return selected::remove;
+  }
+
+  /** Call it once, when the first listener is registered. */
+  void observeTransactionalBeans() {
+    if (beans instanceof ConfigurableBeanFactory factory) {
+      JoinObserver.install(factory, guard, primary.get().dataSource);
+    }
   }
 
   private static <T> T unique(ObjectProvider<T> beans, String type) {
@@ -116,13 +129,6 @@ final class SpringTransactionRunner implements TransactionRunner {
               .formatted(type));
     }
     return bean;
-  }
-
-  /** Transaction managers bind their connection to the target of this proxy. */
-  private static DataSource target(DataSource source) {
-    return source instanceof TransactionAwareDataSourceProxy proxy
-        ? requireNonNull(proxy.getTargetDataSource())
-        : source;
   }
 
   /** Fails if a required bean is missing or ambiguous. */
@@ -143,7 +149,7 @@ final class SpringTransactionRunner implements TransactionRunner {
   }
 
   private <T> T inTransaction(Work<T> work) throws Exception {
-    TransactionStatus transaction = current().manager.getTransaction(NEW);
+    TransactionStatus transaction = current().manager.getTransaction(current().definition);
     T result;
     try {
       result = onConnection(work);
@@ -166,6 +172,9 @@ final class SpringTransactionRunner implements TransactionRunner {
           "Transaction manager [%s] does not manage the DataSource, so the inbox and the listener would commit separately. [Hint: mark the JDBC or JPA transaction manager of the inbox's database @Primary]"
               .formatted(current().manager.getClass().getName()));
     }
+    if (DataSources.router(source).isPresent()) {
+      StatementHook.install(current().manager, source, unused -> guard.beforeStatement());
+    }
     Connection connection = DataSourceUtils.getConnection(source);
     try {
       return work.on(connection);
@@ -174,8 +183,21 @@ final class SpringTransactionRunner implements TransactionRunner {
     }
   }
 
+  /** Calls the listeners of a message in the open transaction. */
+  void dispatch(Dispatch dispatch, Connection connection, InboxMessage message) throws Exception {
+    guard.run(
+        current().dataSource,
+        connection,
+        dispatch.transaction(message),
+        () -> {
+          dispatch.handle(connection, message);
+          flush();
+          return true;
+        });
+  }
+
   /** Writes pending JPA changes, so that their failure belongs to the event that caused it. */
-  void flush() {
+  private void flush() {
     TransactionStatus participant = current().manager.getTransaction(CURRENT);
     try {
       participant.flush();

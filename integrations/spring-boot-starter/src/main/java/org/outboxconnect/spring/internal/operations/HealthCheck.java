@@ -85,6 +85,10 @@ final class HealthCheck {
             .flatMap(ManagedRelay::health)
             .map(health -> describeRelay(health, details))
             .orElse(true);
+    Optional.ofNullable(relay.get())
+        .map(ManagedRelay::tenantProblems)
+        .filter(problems -> !problems.isEmpty())
+        .ifPresent(problems -> details.put("relayTenantProblems", problems));
     return new Result(usable && isRelayAlive && !running.containsValue(false), details);
   }
 

@@ -1,7 +1,5 @@
 package org.outboxconnect.spring.internal.publish;
 
-import static java.util.Objects.requireNonNull;
-
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collection;
@@ -10,15 +8,17 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.InvalidEventException;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.client.PayloadStoreException;
 import org.outboxconnect.spring.Outbox;
+import org.outboxconnect.spring.internal.DataSources;
+import org.outboxconnect.spring.internal.relay.ManagedRelay;
 import org.outboxconnect.sql.SqlMigrator;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.datasource.DataSourceUtils;
-import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -32,18 +32,17 @@ final class JdbcOutbox implements Outbox {
   private final OutboxWriter writer;
   private final boolean flushes;
   private final Consumer<OutboxEvent> committed;
+  private final @Nullable ManagedRelay relay;
 
   JdbcOutbox(
       DataSource dataSource,
       TransactionTracker tracker,
       Events converter,
       boolean flushes,
-      Consumer<OutboxEvent> committed) {
-    // A transaction manager binds its connection to the proxy's target.
-    this.dataSource =
-        dataSource instanceof TransactionAwareDataSourceProxy proxy
-            ? requireNonNull(proxy.getTargetDataSource())
-            : dataSource;
+      Consumer<OutboxEvent> committed,
+      @Nullable ManagedRelay relay) {
+    this.dataSource = DataSources.resourceKey(dataSource);
+    this.relay = relay;
     this.tracker = tracker;
     this.converter = converter;
     this.writer = converter.writer();
@@ -64,7 +63,7 @@ final class JdbcOutbox implements Outbox {
           // LazyConnectionDataSourceProxy does not mark the connections of its read-only
           // DataSource as read-only, so after the first statement the writer cannot tell.
           if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()
-              && !connection.isReadOnly()) {
+              && (SqlMigrator.supports(connection) || !connection.isReadOnly())) {
             throw new IllegalTransactionStateException(
                 "Cannot publish: the transaction is read-only, so its other changes may not be saved. [Hint: publish in a read-write transaction]");
           }
@@ -74,6 +73,9 @@ final class JdbcOutbox implements Outbox {
             writer.appendAll(connection, batch);
             // After a swallowed SQL error, the driver's commit rolls back without an exception.
             transaction.checkAtCommit(() -> onConnection(OutboxWriter::requireCommittable));
+          }
+          if (relay != null) {
+            transaction.onCommit(relay.afterCommitOn(connection));
           }
         });
     transaction.onCommit(() -> batch.forEach(committed));
@@ -89,7 +91,7 @@ final class JdbcOutbox implements Outbox {
       Connection connection, List<OutboxEvent> batch, TransactionTracker.Tracked transaction)
       throws SQLException {
     guardTransactions(); // in case the database was down at the start
-    TransactionGuard guard = transaction.guard(dataSource);
+    TransactionGuard guard = transaction.guard();
     transaction.checkAtCommit(() -> onConnection(same -> guard.requireIntact()));
     try {
       writer.appendAll(connection, batch);

@@ -95,7 +95,8 @@ public final class PublishAutoConfiguration {
             tracker,
             events(writer, beans),
             properties.isFlushBeforePublish(),
-            onCommit(beans));
+            onCommit(beans),
+            beans.getBeanProvider(ManagedRelay.class).getIfAvailable());
     if (beans.getBeanProvider(Migrations.class).stream().anyMatch(Migrations::isOtherDatabase)) {
       outbox.guardTransactions();
     }

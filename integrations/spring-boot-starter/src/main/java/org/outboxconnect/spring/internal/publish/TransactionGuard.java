@@ -3,41 +3,32 @@ package org.outboxconnect.spring.internal.publish;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
-import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.sql.SqlDialect.TransactionMark;
 import org.outboxconnect.sql.internal.Sql;
-import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.UnexpectedRollbackException;
 
 /**
  * Keeps a transaction from committing after the database or the writer has rolled it back. Outside
  * PostgreSQL, the statements that follow a caught deadlock begin a new transaction, in which the
- * event would commit without the earlier changes. Only a mark from the beginning can show that.
+ * event would commit without the earlier changes. Only a mark from before the first statement can
+ * show that.
  */
 final class TransactionGuard {
 
-  private final DataSource dataSource;
-  private TransactionMark mark = () -> true;
+  private @Nullable TransactionMark mark;
   private boolean hasFailed;
 
-  TransactionGuard(DataSource dataSource) {
-    this.dataSource = dataSource;
-  }
-
-  /** Never throws, because Spring would leave the transaction open. */
-  void markBeginning() {
+  /** Sets the mark unless it is set. Throws only if the connection cannot be opened. */
+  void mark(Connection connection) throws SQLException {
+    if (mark != null) {
+      return;
+    }
+    Optional<Sql> sql = Sql.of(connection);
     try {
-      Connection connection = DataSourceUtils.getConnection(dataSource);
-      try {
-        Optional<Sql> sql = Sql.of(connection);
-        if (sql.isPresent()) {
-          mark = sql.get().dialect().markTransaction(connection);
-        }
-      } finally {
-        DataSourceUtils.releaseConnection(connection, dataSource);
-      }
+      mark = sql.isPresent() ? sql.get().dialect().markTransaction(connection) : () -> true;
     } catch (SQLException | RuntimeException e) {
-      mark = () -> false;
+      mark = () -> false; // this matters only if the transaction publishes
     }
   }
 
@@ -47,9 +38,9 @@ final class TransactionGuard {
 
   /** Call it once, immediately before the commit. */
   void requireIntact() throws SQLException {
-    if (hasFailed || !mark.isIntact()) {
+    if (hasFailed || (mark != null && !mark.isIntact())) {
       throw new UnexpectedRollbackException(
-          "The transaction was rolled back, because %s. [Hint: let SQL errors end the transaction, and retry it as a whole]"
+          "The transaction cannot commit, because %s. [Hint: let SQL errors end the transaction, and retry it as a whole; run DDL outside it]"
               .formatted(
                   hasFailed
                       ? "one of its events could not be written"

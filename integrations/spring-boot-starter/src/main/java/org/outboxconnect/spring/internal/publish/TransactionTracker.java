@@ -1,19 +1,25 @@
 package org.outboxconnect.spring.internal.publish;
 
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.spring.internal.StatementHook;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.core.Ordered;
+import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -31,9 +37,19 @@ final class TransactionTracker implements BeanPostProcessor {
 
   private final class Listener implements TransactionExecutionListener {
     private final PlatformTransactionManager manager;
+    private final Map<TransactionExecution, UnexpectedRollbackException> refused =
+        new ConcurrentHashMap<>();
 
     Listener(PlatformTransactionManager manager) {
       this.manager = manager;
+    }
+
+    /** A rollback to an earlier savepoint would remove the guard's. */
+    @Override
+    public void beforeBegin(TransactionExecution transaction) {
+      if (transaction.isNested()) {
+        tracked().forEach(Tracked::markNow);
+      }
     }
 
     @Override
@@ -47,7 +63,8 @@ final class TransactionTracker implements BeanPostProcessor {
         if (dataSource != null
             && !transaction.isReadOnly()
             && TransactionSynchronizationManager.hasResource(dataSource)) {
-          tracked.guard(dataSource).markBeginning();
+          tracked.guarded = dataSource;
+          StatementHook.install(manager, dataSource, tracked.guard::mark);
         }
       }
     }
@@ -60,8 +77,23 @@ final class TransactionTracker implements BeanPostProcessor {
           .forEach(
               each -> {
                 each.flushing = true;
-                each.lastCheck.run();
+                try {
+                  each.lastCheck.run();
+                } catch (UnexpectedRollbackException e) {
+                  // Spring would assume that it is rolled back, and its cleanup would commit it.
+                  refused.put(transaction, e);
+                  throw new IllegalStateException(e.getMessage());
+                }
               });
+    }
+
+    /** Reports a refused commit as a rollback, now that it is one. */
+    @Override
+    public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
+      UnexpectedRollbackException reason = refused.remove(transaction);
+      if (reason != null && failure == null) {
+        throw reason;
+      }
     }
   }
 
@@ -103,7 +135,8 @@ final class TransactionTracker implements BeanPostProcessor {
   static final class Tracked implements TransactionSynchronization {
     private final TransactionExecution transaction;
     private final PlatformTransactionManager manager;
-    private @Nullable TransactionGuard guard;
+    private final TransactionGuard guard = new TransactionGuard();
+    private @Nullable DataSource guarded;
 
     /** A connection that is bound later is not part of the transaction. */
     private final List<Object> resources =
@@ -120,9 +153,21 @@ final class TransactionTracker implements BeanPostProcessor {
       this.manager = manager;
     }
 
-    TransactionGuard guard(DataSource dataSource) {
-      guard = guard == null ? new TransactionGuard(dataSource) : guard;
+    TransactionGuard guard() {
       return guard;
+    }
+
+    private void markNow() {
+      if (guarded != null
+          && TransactionSynchronizationManager.getResource(guarded)
+              instanceof ConnectionHolder holder
+          && resources.contains(holder)) {
+        try {
+          holder.getConnection().createStatement().close(); // runs the hook
+        } catch (SQLException unavailable) {
+          // Spring's savepoint fails in the same way.
+        }
+      }
     }
 
     /**

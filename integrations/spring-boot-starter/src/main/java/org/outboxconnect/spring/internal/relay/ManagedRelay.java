@@ -1,5 +1,8 @@
 package org.outboxconnect.spring.internal.relay;
 
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -11,19 +14,26 @@ import org.springframework.context.SmartLifecycle;
 public final class ManagedRelay implements SmartLifecycle {
 
   private final Supplier<OutboxRelay> starter;
+  private final Supplier<Optional<TenantRelays>> tenantFinder;
   private volatile @Nullable OutboxRelay relay;
+  private volatile Optional<TenantRelays> tenants = Optional.empty();
 
-  ManagedRelay(Supplier<OutboxRelay> starter) {
+  ManagedRelay(Supplier<OutboxRelay> starter, Supplier<Optional<TenantRelays>> tenantFinder) {
     this.starter = starter;
+    this.tenantFinder = tenantFinder;
   }
 
   @Override
   public void start() {
     relay = starter.get();
+    tenants = tenantFinder.get();
+    tenants.ifPresent(TenantRelays::start);
   }
 
   @Override
   public void stop() {
+    tenants.ifPresent(TenantRelays::close);
+    tenants = Optional.empty();
     OutboxRelay running = relay;
     relay = null;
     if (running != null) {
@@ -52,5 +62,16 @@ public final class ManagedRelay implements SmartLifecycle {
   /** Empty while the application has not started it. */
   public Optional<RelayHealth> health() {
     return Optional.ofNullable(relay).map(OutboxRelay::health);
+  }
+
+  /** What to run when the transaction that has published on this connection has committed. */
+  public Runnable afterCommitOn(Connection connection) throws SQLException {
+    String database = TenantRelays.databaseOf(connection);
+    return () -> tenants.ifPresent(relays -> relays.committedIn(database));
+  }
+
+  /** Why the events of other databases than the default one wait, by tenant. */
+  public Map<String, String> tenantProblems() {
+    return tenants.map(TenantRelays::problems).orElse(Map.of());
   }
 }

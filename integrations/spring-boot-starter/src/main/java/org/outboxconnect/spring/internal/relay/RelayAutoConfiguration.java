@@ -2,6 +2,7 @@ package org.outboxconnect.spring.internal.relay;
 
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.spring.internal.OutboxProperties;
@@ -29,10 +30,19 @@ public final class RelayAutoConfiguration {
   @ConditionalOnProperty(name = "outbox.relay.enabled", havingValue = "true")
   ManagedRelay outboxRelay(
       OutboxProperties outbox, RelayProperties properties, ApplicationContext context) {
-    return new ManagedRelay(() -> start(outbox, properties, context));
+    Supplier<OutboxRelay.Builder> builders = () -> builder(outbox, properties, context);
+    return new ManagedRelay(
+        () -> connect(builders.get(), properties, context).start(),
+        () ->
+            Optional.ofNullable(context.getBeanProvider(DataSource.class).getIfUnique())
+                .filter(primary -> properties.isTenants())
+                .map(
+                    primary ->
+                        new TenantRelays(
+                            primary, tenant -> builders.get().dataSource(tenant).start())));
   }
 
-  private static OutboxRelay start(
+  private static OutboxRelay.Builder builder(
       OutboxProperties outbox, RelayProperties properties, ApplicationContext context) {
     context
         .getBeanProvider(Migrations.class)
@@ -53,16 +63,16 @@ public final class RelayAutoConfiguration {
               }
               builder.setting(key, value);
             });
-    connect(builder, properties, context);
+
     Optional.ofNullable(properties.getInstanceName()).ifPresent(builder::instanceName);
     if (ClassUtils.isPresent(
         "io.micrometer.core.instrument.MeterRegistry", context.getClassLoader())) {
       RelayMetrics.addTo(builder, context);
     }
-    return builder.start();
+    return builder;
   }
 
-  private static void connect(
+  private static OutboxRelay.Builder connect(
       OutboxRelay.Builder builder, RelayProperties properties, ApplicationContext context) {
     String url = properties.getUrl();
     DataSource dataSource = context.getBeanProvider(DataSource.class).getIfUnique();
@@ -81,5 +91,6 @@ public final class RelayAutoConfiguration {
       throw new IllegalStateException(
           "outbox.relay.enabled is true, but the application has no primary DataSource. [Hint: set outbox.relay.url, username and password]");
     }
+    return builder;
   }
 }

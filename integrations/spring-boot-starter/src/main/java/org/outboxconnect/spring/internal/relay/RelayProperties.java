@@ -26,6 +26,9 @@ public class RelayProperties {
   /** The name that outboxctl status shows. The default is the host name and process ID. */
   private @Nullable String instanceName;
 
+  /** Whether to relay the other targets of a routing DataSource too, and report those that wait. */
+  private boolean tenants = true;
+
   /** Keys of the polling connector, such as park.policy. */
   private Map<String, String> properties = new HashMap<>();
 
@@ -67,6 +70,14 @@ public class RelayProperties {
 
   public void setInstanceName(@Nullable String instanceName) {
     this.instanceName = instanceName;
+  }
+
+  public boolean isTenants() {
+    return tenants;
+  }
+
+  public void setTenants(boolean tenants) {
+    this.tenants = tenants;
   }
 
   public Map<String, String> getProperties() {

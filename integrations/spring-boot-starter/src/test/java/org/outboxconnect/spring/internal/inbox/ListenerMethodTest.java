@@ -163,7 +163,7 @@ class ListenerMethodTest {
     ListenerMethods both =
         new ListenerMethods(List.of(listener("base", List.of()), listener("reused", List.of())));
 
-    assertThatThrownBy(() -> both.requireConsistency(String::equals))
+    assertThatThrownBy(() -> both.requireConsistency(ListenerTransaction::equals))
         .hasMessageContaining("former type [Shut]");
   }
 

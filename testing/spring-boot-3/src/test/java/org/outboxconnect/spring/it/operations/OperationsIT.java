@@ -90,6 +90,33 @@ class OperationsIT {
   }
 
   @Test
+  void should_install_again_after_liquibase_has_dropped_the_tables(@TempDir Path folder)
+      throws Exception {
+    Path script = Files.writeString(folder.resolve("orders.sql"), "CREATE TABLE orders (id text);");
+    properties.put("spring.liquibase.enabled", true);
+    properties.put("spring.liquibase.drop-first", true);
+    properties.put("spring.liquibase.change-log", script.toUri().toString());
+    jdbc.execute("CREATE FUNCTION outbox_mine() RETURNS int RETURN 1");
+    String functions =
+        "SELECT pg_get_functiondef(oid) FROM pg_proc WHERE pronamespace = 'public'::regnamespace ORDER BY 1";
+    Servers.start(App.class, properties).close();
+    List<String> installed = jdbc.queryForList(functions, String.class);
+    jdbc.execute("SELECT outbox_append('order', '1', 'Dropped', '{}')");
+
+    try (ConfigurableApplicationContext app = Servers.start(App.class, properties)) {
+      app.getBean(TransactionTemplate.class)
+          .executeWithoutResult(
+              status ->
+                  app.getBean(Outbox.class).publish(OutboxEvent.of("order", "1", "Placed", "{}")));
+    }
+
+    assertThat(jdbc.queryForList("SELECT event_type FROM outbox", String.class))
+        .containsExactly("Placed");
+    assertThat(jdbc.queryForList("SELECT FROM inbox, inbox_parked")).isEmpty();
+    assertThat(jdbc.queryForList(functions, String.class)).hasSameSizeAs(installed);
+  }
+
+  @Test
   void should_find_an_installation_outside_the_search_path() throws Exception {
     SchemaMigrator.migrate(database.dataSource(), SchemaScripts.OUTBOX, "outbox_connect");
     SchemaMigrator.migrate(database.dataSource(), SchemaScripts.INBOX, "outbox_connect");

@@ -1,6 +1,7 @@
 package org.outboxconnect.spring.it.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.MeterRegistry;
@@ -69,6 +70,11 @@ class RelayIT {
           .startsWith("UP")
           .contains("relay=polling", "relayInstance=shop-1")
           .doesNotContainIgnoringCase("problem");
+
+      properties.put("outbox.topic-pattern", "other.${aggregate_type}");
+      properties.put("logging.level.org.springframework.boot.SpringApplication", "off");
+      assertThatThrownBy(() -> Servers.start(App.class, properties))
+          .hasStackTraceContaining("Relay [shop-1] already sends this outbox to other topics");
     }
     assertThat(admin.queryForList("SELECT FROM outbox WHERE published_at IS NOT NULL")).hasSize(1);
   }

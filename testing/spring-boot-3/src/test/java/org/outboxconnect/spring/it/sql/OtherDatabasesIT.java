@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import com.zaxxer.hikari.HikariDataSource;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import java.sql.Connection;
@@ -32,9 +33,12 @@ import org.outboxconnect.stack.sql.SqlDatabaseServer;
 import org.outboxconnect.stack.sql.SqlProduct;
 import org.outboxconnect.test.OutboxRecorder;
 import org.outboxconnect.testing.RequiredTool;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -55,7 +59,19 @@ class OtherDatabasesIT {
   private Outbox outbox;
 
   @Configuration(proxyBeanMethods = false)
-  static class App {}
+  static class App {
+    @Bean
+    static BeanPostProcessor lazyConnections() {
+      return new BeanPostProcessor() {
+        @Override
+        public Object postProcessAfterInitialization(Object bean, String name) {
+          return bean instanceof HikariDataSource pool && pool.getJdbcUrl().startsWith("jdbc:mysql")
+              ? new LazyConnectionDataSourceProxy(pool)
+              : bean;
+        }
+      };
+    }
+  }
 
   @AfterEach
   void stopApplication() {
@@ -108,7 +124,7 @@ class OtherDatabasesIT {
   @Test
   @Tag("ci")
   @RequiredTool("mysqld")
-  void should_not_commit_after_a_caught_failure_on_mysql() throws Exception {
+  void should_not_commit_after_a_caught_failure_on_mysql_behind_a_lazy_proxy() throws Exception {
     requireRollbacks(SqlProduct.MYSQL);
   }
 
@@ -137,7 +153,10 @@ class OtherDatabasesIT {
               () ->
                   transactions.executeWithoutResult(
                       status -> {
-                        jdbc.update("UPDATE account SET balance = 1 WHERE id = 1");
+                        // JPA's statement comes first, so that it has to set the mark.
+                        entities
+                            .createNativeQuery("UPDATE account SET balance = 1 WHERE id = 1")
+                            .executeUpdate();
                         CompletableFuture<Throwable> blocked =
                             CompletableFuture.supplyAsync(
                                 () ->

@@ -1,0 +1,69 @@
+package org.outboxconnect.spring.internal;
+
+import static java.util.Objects.requireNonNull;
+
+import java.lang.reflect.Method;
+import java.sql.SQLException;
+import java.util.Optional;
+import javax.sql.DataSource;
+import org.springframework.beans.BeanWrapper;
+import org.springframework.beans.PropertyAccessorFactory;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.transaction.TransactionManager;
+import org.springframework.util.ReflectionUtils;
+
+/** Inspects Spring's proxies and routers around a data source, without taking a connection. */
+public final class DataSources {
+
+  private static final Method DETERMINE_TARGET =
+      requireNonNull(
+          ReflectionUtils.findMethod(AbstractRoutingDataSource.class, "determineTargetDataSource"));
+
+  static {
+    ReflectionUtils.makeAccessible(DETERMINE_TARGET); // protected, with no public equivalent
+  }
+
+  private DataSources() {}
+
+  /** The key under which a transaction manager binds its connection. */
+  public static DataSource resourceKey(DataSource source) {
+    return source instanceof TransactionAwareDataSourceProxy proxy
+        ? requireNonNull(proxy.getTargetDataSource())
+        : source;
+  }
+
+  /** The JDBC, JPA and Hibernate managers have this property, but no common interface. */
+  public static Optional<DataSource> of(TransactionManager manager) {
+    BeanWrapper properties = PropertyAccessorFactory.forBeanPropertyAccess(manager);
+    return properties.isReadableProperty("dataSource")
+            && properties.getPropertyValue("dataSource") instanceof DataSource source
+        ? Optional.of(resourceKey(source))
+        : Optional.empty();
+  }
+
+  /** The outermost routing data source behind any proxies. */
+  public static Optional<AbstractRoutingDataSource> router(DataSource source) {
+    DataSource target = source;
+    while (target instanceof DelegatingDataSource proxy) {
+      target = proxy.getTargetDataSource();
+    }
+    try {
+      return target != null && target.isWrapperFor(AbstractRoutingDataSource.class)
+          ? Optional.of(target.unwrap(AbstractRoutingDataSource.class))
+          : Optional.empty();
+    } catch (SQLException | UnsupportedOperationException opaque) {
+      return Optional.empty();
+    }
+  }
+
+  /** What the router selects on this thread now; empty if it refuses the current key. */
+  public static Optional<Object> currentTarget(AbstractRoutingDataSource router) {
+    try {
+      return Optional.ofNullable(ReflectionUtils.invokeMethod(DETERMINE_TARGET, router));
+    } catch (RuntimeException refused) {
+      return Optional.empty();
+    }
+  }
+}

@@ -1,0 +1,169 @@
+package org.outboxconnect.spring.internal;
+
+import static java.util.Objects.requireNonNull;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Set;
+import javax.sql.DataSource;
+import org.hibernate.Session;
+import org.hibernate.SessionEventListener;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.UncategorizedSQLException;
+import org.springframework.jdbc.datasource.ConnectionHandle;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.ConnectionProxy;
+import org.springframework.jdbc.datasource.SimpleConnectionHandle;
+import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.ResourceTransactionManager;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Runs an action before each statement of one transaction, whether it comes through Spring's
+ * connection or from Hibernate. It never takes the connection itself: a lazy data source must not
+ * choose its database before the application's first statement.
+ */
+public final class StatementHook implements InvocationHandler, TransactionSynchronization {
+
+  private static final Set<String> STATEMENTS =
+      Set.of("createStatement", "prepareStatement", "prepareCall", "setSavepoint");
+  private static final boolean HAS_HIBERNATE =
+      ClassUtils.isPresent("org.hibernate.Session", StatementHook.class.getClassLoader())
+          && ClassUtils.isPresent(
+              "org.springframework.orm.jpa.EntityManagerHolder",
+              StatementHook.class.getClassLoader());
+
+  /** Protected. A replacement holder would not share the rollback-only flag with this one. */
+  private static final Method SET_CONNECTION =
+      requireNonNull(
+          ReflectionUtils.findMethod(ConnectionHolder.class, "setConnection", Connection.class));
+
+  static {
+    ReflectionUtils.makeAccessible(SET_CONNECTION);
+  }
+
+  private final ConnectionHolder holder;
+  private final ConnectionHandle original;
+  private final Action action;
+  private final int order =
+      LOWEST_PRECEDENCE - TransactionSynchronizationManager.getSynchronizations().size();
+  private boolean hasEnded;
+
+  /** What runs before a statement. */
+  @FunctionalInterface
+  public interface Action {
+    /** The connection's own statements do not call the action again. */
+    void before(Connection connection) throws SQLException;
+  }
+
+  private StatementHook(ConnectionHolder holder, ConnectionHandle original, Action action) {
+    this.holder = holder;
+    this.original = original;
+    this.action = action;
+  }
+
+  /** Does nothing unless the manager's current transaction has a connection of this data source. */
+  public static void install(PlatformTransactionManager manager, DataSource source, Action action) {
+    if (!(TransactionSynchronizationManager.getResource(source) instanceof ConnectionHolder holder)
+        || holder.getConnectionHandle() == null
+        || !TransactionSynchronizationManager.isSynchronizationActive()) {
+      return;
+    }
+    StatementHook hook = new StatementHook(holder, holder.getConnectionHandle(), action);
+    ReflectionUtils.invokeMethod(
+        SET_CONNECTION,
+        holder,
+        Proxy.newProxyInstance(
+            StatementHook.class.getClassLoader(), new Class<?>[] {ConnectionProxy.class}, hook));
+    TransactionSynchronizationManager.registerSynchronization(hook);
+    if (HAS_HIBERNATE && manager instanceof ResourceTransactionManager resources) {
+      HibernateStatements.listen(resources, source, hook);
+    }
+  }
+
+  private void fire() throws SQLException {
+    if (!hasEnded) {
+      action.before(original.getConnection());
+    }
+  }
+
+  @Override
+  public @Nullable Object invoke(
+      Object proxy, Method method, @Nullable Object @Nullable [] arguments) throws Throwable {
+    String name = method.getName();
+    if (name.equals("hashCode")) {
+      return System.identityHashCode(proxy);
+    } else if (name.equals("equals")) { // Spring closes a connection that differs from its own
+      return arguments != null
+          && (proxy == arguments[0] || original.getConnection().equals(arguments[0]));
+    } else if (name.equals("getTargetConnection")) {
+      return original.getConnection();
+    } else if (name.equals("close") && hasEnded) {
+      return null; // a callback releases it, and the manager closes the original
+    } else if (STATEMENTS.contains(name)) {
+      fire();
+    }
+    try {
+      return method.invoke(original.getConnection(), arguments);
+    } catch (InvocationTargetException e) {
+      throw e.getTargetException();
+    }
+  }
+
+  /** The manager returns the connection to its data source, which may compare it by identity. */
+  @Override
+  public void afterCompletion(int status) {
+    hasEnded = true;
+    if (original instanceof SimpleConnectionHandle) {
+      ReflectionUtils.invokeMethod(SET_CONNECTION, holder, original.getConnection());
+    }
+  }
+
+  /** Reverses the order of installation, so that the first hook restores last. */
+  @Override
+  public int getOrder() {
+    return order;
+  }
+
+  /** Hibernate does not use Spring's holder. Only this class needs it on the class path. */
+  private static final class HibernateStatements implements SessionEventListener {
+    private static final long serialVersionUID = 1L;
+
+    private final transient StatementHook hook;
+
+    private HibernateStatements(StatementHook hook) {
+      this.hook = hook;
+    }
+
+    static void listen(ResourceTransactionManager manager, DataSource source, StatementHook hook) {
+      if (TransactionSynchronizationManager.getResource(manager.getResourceFactory())
+              instanceof EntityManagerHolder entities
+          && entities.getEntityManager() instanceof Session session
+          && DataSources.of(manager).filter(source::equals).isPresent()) {
+        session.addEventListeners(new HibernateStatements(hook));
+      }
+    }
+
+    @Override
+    public void jdbcExecuteStatementStart() {
+      try {
+        hook.fire();
+      } catch (SQLException e) {
+        throw new UncategorizedSQLException("Outbox", null, e);
+      }
+    }
+
+    @Override
+    public void jdbcExecuteBatchStart() {
+      jdbcExecuteStatementStart();
+    }
+  }
+}

@@ -1,0 +1,159 @@
+package org.outboxconnect.spring.internal.inbox;
+
+import static java.util.Objects.requireNonNullElse;
+
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.Optional;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.spring.internal.DataSources;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionManager;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.interceptor.TransactionAttribute;
+import org.springframework.transaction.interceptor.TransactionAttributeSource;
+import org.springframework.transaction.interceptor.TransactionInterceptor;
+import org.springframework.transaction.support.TransactionOperations;
+import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Tells the {@link ListenerGuard} what transactional methods and templates ask for. Spring has no
+ * callback for joining a transaction, and its {@code validateExistingTransaction} would change the
+ * application's other transactions too.
+ */
+final class JoinObserver implements BeanPostProcessor {
+
+  private final ConfigurableBeanFactory beans;
+  private final ListenerGuard guard;
+  private final DataSource primary;
+
+  private JoinObserver(ConfigurableBeanFactory beans, ListenerGuard guard, DataSource primary) {
+    this.beans = beans;
+    this.guard = guard;
+    this.primary = primary;
+  }
+
+  /**
+   * Observes the existing beans and all later ones. Only an application with listeners calls it.
+   */
+  static void install(ConfigurableBeanFactory beans, ListenerGuard guard, DataSource primary) {
+    JoinObserver observer = new JoinObserver(beans, guard, primary);
+    beans.addBeanPostProcessor(observer);
+    for (String name : beans.getSingletonNames()) {
+      Optional.ofNullable(beans.getSingleton(name)).ifPresent(observer::inspect);
+    }
+  }
+
+  @Override
+  public Object postProcessAfterInitialization(Object bean, String name) {
+    inspect(bean);
+    return bean;
+  }
+
+  /** A service usually creates its template in its constructor, so fields are searched too. */
+  private void inspect(Object bean) {
+    Object target = requireNonNullElse(AopProxyUtils.getSingletonTarget(bean), bean);
+    observe(target);
+    try {
+      ReflectionUtils.doWithFields(
+          target.getClass(),
+          field -> {
+            ReflectionUtils.makeAccessible(field);
+            observe(field.get(target));
+          },
+          field ->
+              TransactionOperations.class.isAssignableFrom(field.getType())
+                  && !Modifier.isStatic(field.getModifiers()));
+    } catch (IllegalStateException unresolvable) {
+      // A library's bean may refer to optional classes.
+    }
+  }
+
+  private void observe(@Nullable Object candidate) {
+    if (candidate instanceof TransactionInterceptor interceptor
+        && interceptor.getTransactionAttributeSource() != null) {
+      interceptor.setTransactionAttributeSource(
+          new Methods(interceptor.getTransactionAttributeSource(), interceptor));
+    } else if (candidate instanceof TransactionTemplate template
+        && template.getIsolationLevel() != TransactionDefinition.ISOLATION_DEFAULT
+        && template.getTransactionManager() != null
+        && !(template.getTransactionManager() instanceof Templates)) {
+      template.setTransactionManager(new Templates(template.getTransactionManager(), guard));
+    }
+  }
+
+  /** The interceptor asks its source at each call. */
+  private final class Methods implements TransactionAttributeSource {
+    private final TransactionAttributeSource source;
+    private final TransactionInterceptor interceptor;
+
+    Methods(TransactionAttributeSource source, TransactionInterceptor interceptor) {
+      this.source = source;
+      this.interceptor = interceptor;
+    }
+
+    @Override
+    public boolean isCandidateClass(Class<?> type) {
+      return source.isCandidateClass(type);
+    }
+
+    @Override
+    public boolean hasTransactionAttribute(Method method, @Nullable Class<?> type) {
+      return source.hasTransactionAttribute(method, type);
+    }
+
+    @Override
+    public @Nullable TransactionAttribute getTransactionAttribute(
+        Method method, @Nullable Class<?> type) {
+      TransactionAttribute attribute = source.getTransactionAttribute(method, type);
+      if (attribute != null) {
+        guard.beforeJoining(
+            () -> databaseOf(attribute),
+            attribute,
+            () -> ClassUtils.getQualifiedMethodName(method));
+      }
+      return attribute;
+    }
+
+    private Optional<DataSource> databaseOf(TransactionAttribute attribute) {
+      String qualifier = requireNonNullElse(attribute.getQualifier(), "");
+      TransactionManager manager =
+          qualifier.isEmpty()
+              ? interceptor.getTransactionManager()
+              : BeanFactoryAnnotationUtils.qualifiedBeanOfType(
+                  beans, TransactionManager.class, qualifier);
+      return manager == null ? Optional.of(primary) : DataSources.of(manager);
+    }
+  }
+
+  private record Templates(PlatformTransactionManager manager, ListenerGuard guard)
+      implements PlatformTransactionManager {
+
+    @Override
+    public TransactionStatus getTransaction(@Nullable TransactionDefinition definition) {
+      if (definition != null) {
+        guard.beforeJoining(
+            () -> DataSources.of(manager), definition, () -> "A TransactionTemplate");
+      }
+      return manager.getTransaction(definition);
+    }
+
+    @Override
+    public void commit(TransactionStatus status) {
+      manager.commit(status);
+    }
+
+    @Override
+    public void rollback(TransactionStatus status) {
+      manager.rollback(status);
+    }
+  }
+}

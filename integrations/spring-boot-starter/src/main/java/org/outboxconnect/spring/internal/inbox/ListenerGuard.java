@@ -1,0 +1,179 @@
+package org.outboxconnect.spring.internal.inbox;
+
+import static org.springframework.transaction.TransactionDefinition.ISOLATION_DEFAULT;
+import static org.springframework.transaction.TransactionDefinition.ISOLATION_REPEATABLE_READ;
+
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import javax.sql.DataSource;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.spring.internal.DataSources;
+import org.outboxconnect.sql.SqlMigrator;
+import org.springframework.jdbc.UncategorizedSQLException;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.annotation.Isolation;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * The inbox transaction begins before its listener is called. This fails a listener that would
+ * otherwise silently lose the isolation, database or snapshot that it asks for later.
+ */
+final class ListenerGuard {
+
+  /** DDL takes such locks too, but it also writes the catalog row. */
+  private static final String HAS_LOCKED_TABLE =
+      """
+      SELECT FROM pg_catalog.pg_locks JOIN pg_catalog.pg_class AS class ON class.oid = relation
+      WHERE pid = pg_catalog.pg_backend_pid() AND locktype = 'relation' AND pg_catalog.age(class.xmin) > 0
+        AND relkind IN ('r', 'p') AND relpersistence <> 't'
+        AND mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock')""";
+
+  @SuppressWarnings("ThreadLocalUsage") // one for each application context, and removed after use
+  private final ThreadLocal<@Nullable Call> running = new ThreadLocal<>();
+
+  private final Map<DataSource, Integer> defaultIsolations = new ConcurrentHashMap<>();
+  private final Set<String> logged = ConcurrentHashMap.newKeySet();
+
+  private static final class Call {
+    final DataSource source;
+    final @Nullable Object transaction;
+    final Connection connection;
+    final ListenerTransaction declared;
+
+    /** Null if there is none, or once a change of its key would have no effect anyway. */
+    @Nullable AbstractRoutingDataSource router;
+
+    final Optional<Object> target;
+
+    Call(DataSource source, Connection connection, ListenerTransaction declared) {
+      this.source = source;
+      this.transaction = TransactionSynchronizationManager.getResource(source);
+      this.connection = connection;
+      this.declared = declared;
+      Optional<AbstractRoutingDataSource> found =
+          DataSources.router(source)
+              .filter(
+                  any -> !declared.isDeclared() || source instanceof LazyConnectionDataSourceProxy);
+      this.target = found.flatMap(DataSources::currentTarget);
+      // A router that balances load gives another answer each time.
+      this.router =
+          found.filter(each -> DataSources.currentTarget(each).equals(target)).orElse(null);
+    }
+  }
+
+  /** Calls a listener in the open inbox transaction. */
+  void run(
+      DataSource source, Connection connection, ListenerTransaction declared, Callable<?> listener)
+      throws Exception {
+    running.set(new Call(source, connection, declared));
+    try {
+      listener.call();
+    } finally {
+      running.remove();
+    }
+    if (!SqlMigrator.supports(connection)) {
+      requireNoTableLock(source, connection, declared.isolation());
+    }
+  }
+
+  /** Called before a method or template joins whatever transaction this data source has. */
+  void beforeJoining(
+      Supplier<Optional<DataSource>> source, TransactionDefinition wanted, Supplier<String> name) {
+    Call call = running.get();
+    if (call == null
+        || (call.router == null && wanted.getIsolationLevel() == ISOLATION_DEFAULT)
+        || !ListenerTransaction.joins(wanted)
+        || !source.get().equals(Optional.of(call.source))
+        || !Objects.equals(
+            call.transaction, TransactionSynchronizationManager.getResource(call.source))) {
+      return;
+    }
+    if (!call.declared.isDeclared()) {
+      requireSameDatabase(call);
+    }
+    if (wanted.getIsolationLevel() != ISOLATION_DEFAULT) {
+      requireIsolation(call, wanted.getIsolationLevel(), name.get());
+    }
+  }
+
+  void beforeStatement() {
+    Call call = running.get();
+    if (call != null) {
+      requireSameDatabase(call);
+      call.router = call.declared.isDeclared() ? null : call.router;
+    }
+  }
+
+  private void requireSameDatabase(Call call) {
+    if (call.router != null && !DataSources.currentTarget(call.router).equals(call.target)) {
+      throw refuse(
+          "An inbox listener has selected another database of the routing DataSource, but its transaction has already begun. [Hint: select the database in a MessageContext bean, see docs/guides/tenants.md; to read elsewhere, use a method with propagation REQUIRES_NEW]");
+    }
+  }
+
+  private void requireIsolation(Call call, int wanted, String name) {
+    int actual = call.declared.isolation();
+    try {
+      actual = actual == ISOLATION_DEFAULT ? call.connection.getTransactionIsolation() : actual;
+    } catch (SQLException e) {
+      throw new UncategorizedSQLException("Outbox", null, e);
+    }
+    String problem =
+        "%s asks for isolation %s, but joins the transaction of an inbox listener, which has %s. [Hint: put @Transactional(isolation = %2$s) on the listener method]"
+            .formatted(name, nameOf(wanted), nameOf(actual));
+    if (wanted > actual) {
+      throw refuse(problem);
+    } else if (wanted < actual && logged.add(problem)) {
+      LogFactory.getLog(getClass()).warn(problem);
+    }
+  }
+
+  private static String nameOf(int level) {
+    return Arrays.stream(Isolation.values())
+        .filter(each -> each.value() == level)
+        .map(Isolation::name)
+        .findFirst()
+        .orElse(Integer.toString(level));
+  }
+
+  /** On PostgreSQL the inbox insert takes the snapshot, which is then older than the lock. */
+  private void requireNoTableLock(DataSource source, Connection connection, int declared)
+      throws SQLException {
+    if (declared == ISOLATION_DEFAULT && !defaultIsolations.containsKey(source)) {
+      defaultIsolations.put(source, connection.getTransactionIsolation());
+    }
+    if ((declared == ISOLATION_DEFAULT ? defaultIsolations.getOrDefault(source, 0) : declared)
+        < ISOLATION_REPEATABLE_READ) {
+      return;
+    }
+    try (Statement statement = connection.createStatement();
+        ResultSet locks = statement.executeQuery(HAS_LOCKED_TABLE)) {
+      if (locks.next()) {
+        throw refuse(
+            "An inbox listener has run LOCK TABLE at REPEATABLE READ or SERIALIZABLE, so it may have read rows from before the lock. [Hint: use isolation READ_COMMITTED with the lock, or SERIALIZABLE without it]");
+      }
+    }
+  }
+
+  /** Logs the message, which has no payload, because the consumer logs only exceptions' types. */
+  private IllegalTransactionStateException refuse(String problem) {
+    if (logged.add(problem)) {
+      LogFactory.getLog(getClass()).error(problem);
+    }
+    return new IllegalTransactionStateException(problem);
+  }
+}

@@ -1,0 +1,220 @@
+package org.outboxconnect.spring.internal.relay;
+
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import javax.sql.DataSource;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.relay.OutboxRelay;
+import org.outboxconnect.spring.internal.DataSources;
+import org.outboxconnect.sql.internal.Sql;
+import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
+
+/**
+ * Runs a relay for each further target of a routing data source, and reports every database that
+ * has received events but has no relay. Thread-safe.
+ */
+final class TenantRelays implements AutoCloseable {
+
+  private static final Log LOG = LogFactory.getLog(TenantRelays.class);
+  private static final long INTERVAL_SECONDS = 2;
+  private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  private final DataSource primary;
+  private final Function<DataSource, OutboxRelay> starter;
+  private final Map<DataSource, Tenant> tenants = new ConcurrentHashMap<>();
+  private final Set<String> written = ConcurrentHashMap.newKeySet();
+  private final ScheduledExecutorService thread;
+  private Map<String, String> logged = Map.of();
+  private volatile @Nullable String primaryDatabase;
+  private volatile boolean isClosed;
+
+  /** A read replica has neither a relay nor a problem. */
+  private record Tenant(
+      String key,
+      String database,
+      @Nullable OutboxRelay relay,
+      @Nullable String problem,
+      long nanos) {}
+
+  TenantRelays(DataSource primary, Function<DataSource, OutboxRelay> starter) {
+    this.primary = primary;
+    this.starter = starter;
+    CustomizableThreadFactory factory = new CustomizableThreadFactory("outbox-relay-tenants-");
+    factory.setDaemon(true);
+    thread = Executors.newSingleThreadScheduledExecutor(factory);
+  }
+
+  void start() {
+    var unused =
+        thread.scheduleWithFixedDelay(this::refresh, 0, INTERVAL_SECONDS, TimeUnit.SECONDS);
+  }
+
+  /** The URL without parameters and login, and the catalog if the URL does not end with it. */
+  static String databaseOf(Connection connection) throws SQLException {
+    String url =
+        String.valueOf(connection.getMetaData().getURL())
+            .replaceFirst("(?s)[?;].*", "")
+            .replaceFirst("//[^/]*@", "//");
+    String catalog = connection.getCatalog();
+    return catalog == null || url.endsWith("/" + catalog) ? url : url + " " + catalog;
+  }
+
+  void committedIn(String database) {
+    written.add(database);
+    for (Tenant tenant : tenants.values()) {
+      if (tenant.relay != null && tenant.database.equals(database)) {
+        tenant.relay.wakeUp();
+      }
+    }
+  }
+
+  private void refresh() {
+    try {
+      Map<DataSource, String> targets = targets();
+      tenants.forEach(
+          (source, tenant) -> {
+            if (!targets.containsKey(source)) {
+              tenants.remove(source);
+              written.remove(tenant.database);
+              stop(tenant);
+            }
+          });
+      targets.forEach(this::startIfDue);
+      if (primaryDatabase == null && !written.isEmpty()) {
+        try (Connection connection = primary.getConnection()) {
+          primaryDatabase = databaseOf(connection);
+        }
+      }
+      logNewProblems();
+    } catch (SQLException | RuntimeException e) {
+      LOG.debug("Cannot inspect the data sources, retrying: " + e.getClass().getName());
+    }
+  }
+
+  /** Without the target that is selected outside a tenant, which has the application's relay. */
+  private Map<DataSource, String> targets() {
+    Map<DataSource, String> targets = new HashMap<>();
+    DataSources.router(primary)
+        .ifPresent(
+            router -> {
+              router.getResolvedDataSources().forEach((key, each) -> targets.put(each, "" + key));
+              DataSources.currentTarget(router).ifPresent(targets.keySet()::remove);
+            });
+    return targets;
+  }
+
+  private void startIfDue(DataSource source, String key) {
+    Tenant known = tenants.get(source);
+    if (isClosed
+        || (known != null
+            && (known.relay != null || System.nanoTime() - known.nanos < RETRY_NANOS))) {
+      return;
+    }
+    Tenant tenant = startRelay(source, key);
+    tenants.put(source, tenant);
+    if (isClosed) {
+      stop(tenant);
+    }
+  }
+
+  private Tenant startRelay(DataSource source, String key) {
+    String database = "";
+    try {
+      boolean isReplica;
+      try (Connection connection = source.getConnection()) {
+        database = databaseOf(connection);
+        isReplica = isReadOnly(connection);
+      }
+      return new Tenant(
+          key, database, isReplica ? null : starter.apply(source), null, System.nanoTime());
+    } catch (SQLException | RuntimeException e) {
+      String problem =
+          database.isEmpty() ? "Cannot connect: " + e.getClass().getName() : e.getMessage();
+      return new Tenant(key, database, null, String.valueOf(problem), System.nanoTime());
+    }
+  }
+
+  private static boolean isReadOnly(Connection connection) throws SQLException {
+    Optional<Sql> other = Sql.of(connection);
+    if (connection.isReadOnly()) {
+      return true;
+    } else if (other.isPresent()) {
+      return other.get().dialect().check(connection, List.of()).stream()
+          .anyMatch(finding -> finding.rule().equals(Sql.READ_ONLY_RULE));
+    }
+    try (Statement statement = connection.createStatement();
+        ResultSet row = statement.executeQuery("SHOW transaction_read_only")) {
+      return row.next() && row.getBoolean(1);
+    }
+  }
+
+  /** Why events wait, by tenant, or by database if that is no tenant's. */
+  Map<String, String> problems() {
+    Map<String, String> problems = new TreeMap<>();
+    if (primaryDatabase != null) {
+      written.forEach(
+          database ->
+              problems.put(
+                  database,
+                  "This application has published events there, but does not relay them. [Hint: make it a target of the routing DataSource, or run a relay for it]"));
+      problems.remove(primaryDatabase);
+    }
+    for (Tenant tenant : tenants.values()) {
+      problems.remove(tenant.database);
+      String problem = tenant.problem;
+      if (tenant.relay != null) {
+        problem =
+            tenant.relay.health().isRunning()
+                ? tenant.relay.health().problem()
+                : "The relay's thread has died. Restart the application.";
+      }
+      if (problem != null) {
+        problems.put(tenant.key, problem);
+      }
+    }
+    return problems;
+  }
+
+  /** A running relay logs its own problems. */
+  private void logNewProblems() {
+    Map<String, String> problems = problems();
+    tenants.values().stream()
+        .filter(each -> each.relay != null)
+        .forEach(each -> problems.remove(each.key));
+    problems.forEach(
+        (tenant, problem) -> {
+          if (!problem.equals(logged.get(tenant))) {
+            LOG.warn("The outbox of [%s] is not relayed: %s".formatted(tenant, problem));
+          }
+        });
+    logged = problems;
+  }
+
+  private static void stop(Tenant tenant) {
+    if (tenant.relay != null) {
+      tenant.relay.close();
+    }
+  }
+
+  @Override
+  public void close() {
+    isClosed = true;
+    thread.shutdown();
+    tenants.values().parallelStream().forEach(TenantRelays::stop);
+  }
+}
