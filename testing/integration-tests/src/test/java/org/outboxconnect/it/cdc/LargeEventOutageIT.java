@@ -24,7 +24,14 @@ class LargeEventOutageIT {
   private static final String WRITE =
       "SELECT outbox_write('order', 'a', 'Placed', to_jsonb(repeat('x', 899000))) FROM generate_series(1, %d)";
 
-  @RegisterExtension static final CdcRoad PIPELINE = new CdcRoad(settings -> settings);
+  /** After one heartbeat interval without a broker, the worker would stop the task. */
+  @RegisterExtension
+  static final CdcRoad PIPELINE =
+      new CdcRoad(
+          settings ->
+              settings
+                  .workerSetting("heartbeat.interval.ms", "120000")
+                  .workerSetting("session.timeout.ms", "240000"));
 
   @Test
   void should_leave_large_events_in_postgres_while_the_broker_is_down() throws Exception {
