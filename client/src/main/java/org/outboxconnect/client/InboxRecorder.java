@@ -4,7 +4,6 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Savepoint;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -78,15 +77,15 @@ final class InboxRecorder {
    */
   private void forceFlushAtCommit(Connection connection, UUID messageId) throws SQLException {
     long random = ThreadLocalRandom.current().nextLong();
-    Savepoint savepoint = connection.setSavepoint();
+    ManagedSavepoint savepoint = ManagedSavepoint.set(connection);
     try (PreparedStatement statement = schema.prepare(connection, INSERT)) {
       statement.setString(1, consumer);
       statement.setObject(
           2, new UUID(messageId.getMostSignificantBits(), random)); // same partition
       statement.executeUpdate();
     }
-    connection.rollback(savepoint);
-    connection.releaseSavepoint(savepoint);
+    savepoint.rollBack();
+    savepoint.release();
     Durability.require(connection);
   }
 

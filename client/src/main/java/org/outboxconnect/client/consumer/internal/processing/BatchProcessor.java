@@ -89,10 +89,12 @@ final class BatchProcessor {
 
   private void processRecords(Begun begun) {
     List<Received> resumed =
-        byPartition(begun.records).stream()
-            .map(own -> own.get(0))
-            .filter(first -> pauses.resume(first) && !begun.parked.contains(first))
-            .toList();
+        pauses.isEmpty()
+            ? List.of()
+            : byPartition(begun.records).stream()
+                .map(own -> own.get(0))
+                .filter(first -> pauses.resume(first) && !begun.parked.contains(first))
+                .toList();
     List<Received> records = retry(begun, resumed);
     if (records.isEmpty()) {
       return;

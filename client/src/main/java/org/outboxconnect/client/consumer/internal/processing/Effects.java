@@ -28,10 +28,12 @@ record Effects(Settings settings, Settings.Handler handler) {
     if (records.isEmpty()) {
       return 0;
     }
+    List<UUID> ids = idsOf(records);
     List<Received.WithMessage> handled = new ArrayList<>();
     InboxBatchHandler<HandlerFailure> handling =
         (guarded, newIds) -> {
-          List<Received.WithMessage> fresh = withIds(records, newIds);
+          List<Received.WithMessage> fresh =
+              newIds.size() == ids.size() ? records : withIds(records, newIds);
           if (!fresh.isEmpty()) {
             beforeHandler.run();
             handled.addAll(fresh);
@@ -39,7 +41,7 @@ record Effects(Settings settings, Settings.Handler handler) {
           }
         };
     try {
-      settings.inbox().applyAll(connection, idsOf(records), handling);
+      settings.inbox().applyAll(connection, ids, handling);
       return handled.size();
     } catch (SQLException | AbortedTransactionException | EndedTransactionException e) {
       if (!handled.isEmpty()) { // the handler may have swallowed an error or lost the connection

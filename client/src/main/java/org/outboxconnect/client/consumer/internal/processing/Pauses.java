@@ -41,6 +41,10 @@ final class Pauses {
     return pause != null && pause.offset == first.raw().offset();
   }
 
+  boolean isEmpty() {
+    return pauses.isEmpty();
+  }
+
   boolean hasAttempts(TopicPartition partition) {
     Pause pause = pauses.get(partition);
     return pause != null && pause.hasAttempts;

@@ -180,7 +180,8 @@ class UnchangedTransactionsIT {
     }
     // An event or an inbox row needs the transaction's connection, even if nothing else does.
     boolean writes =
-        mode == Mode.LISTENER || (mode == Mode.PUBLISHING && !each.scenario.equals("empty"));
+        mode == Mode.LISTENER
+            || (mode == Mode.PUBLISHING && !each.scenario.matches("empty|expired"));
     softly
         .assertThat(with)
         .as(what)
