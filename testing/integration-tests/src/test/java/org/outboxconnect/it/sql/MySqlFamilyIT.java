@@ -156,6 +156,8 @@ abstract class MySqlFamilyIT extends AnySqlDatabaseIT {
                     }))) {
       awaitSettled(1, 2);
     }
+
+    assertThat(DeadLetters.redrive(consumer()).applied()).isEqualTo(2);
   }
 
   @Test

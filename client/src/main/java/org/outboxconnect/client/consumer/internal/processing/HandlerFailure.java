@@ -69,7 +69,7 @@ final class HandlerFailure extends Exception {
     return phase == Phase.COMMIT;
   }
 
-  /** A retry would skip the record as a duplicate, although the rest of its effect is missing. */
+  /** Part of its effect is stored, and a retry would repeat that part. */
   boolean isPartlyCommitted() {
     return phase == Phase.PARTLY_COMMITTED;
   }

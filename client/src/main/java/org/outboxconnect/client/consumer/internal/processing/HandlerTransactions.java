@@ -5,11 +5,13 @@ import static java.util.Objects.requireNonNull;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import org.outboxconnect.client.InboxOutcome;
@@ -20,6 +22,7 @@ import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.processing.HandlerFailure.Phase;
+import org.outboxconnect.sql.internal.Sql;
 
 /**
  * Runs the transactions that call the handler, and decides whose failure each one is. An exception
@@ -136,12 +139,42 @@ final class HandlerTransactions {
     HandlerFailure failure = new HandlerFailure(reason, Phase.PARTLY_COMMITTED);
     LOG.log(
         Level.ERROR,
-        "A statement of the handler has committed the transaction of {0}, and the writes after it are lost. A retry would skip it as a duplicate, so it is dead-lettered. [Hint: move DDL, TRUNCATE, LOCK TABLES and COMMIT out of the handler; then repair the data or replay the event for this consumer]",
+        "A statement of the handler has committed the transaction of {0}, and the writes after it are lost. It is dead-lettered now, because each retry repeats the writes before it. [Hint: move DDL, TRUNCATE, LOCK TABLES and COMMIT out of the handler, undo those writes, and retry the dead letter]",
         handled.stream().map(Received::position).toList());
+    try {
+      database.execute(this::deleteInboxRows);
+    } catch (InboxConsumerException denied) {
+      LOG.log(
+          Level.ERROR,
+          "Cannot delete the inbox rows of {0}, so a redrive would skip them as duplicates. [Hint: delete them before you retry the dead letters]",
+          handled.stream().map(Received.WithMessage::inboxId).toList());
+    }
     if (isBatch) {
       handled.forEach(record -> partlyCommitted.put(record.inboxId(), failure));
     }
     return failure;
+  }
+
+  private void deleteInboxRows(Connection connection) throws SQLException {
+    String where = " WHERE consumer = ? AND message_id = ?";
+    Optional<Sql> other = Sql.of(connection);
+    for (Received.WithMessage record : handled) {
+      if (other.isPresent()) {
+        other
+            .get()
+            .update(
+                "DELETE FROM " + settings.schema().table() + where,
+                settings.name(),
+                record.inboxId());
+      } else {
+        try (PreparedStatement delete =
+            settings.schema().prepare(connection, "DELETE FROM inbox" + where)) {
+          delete.setString(1, settings.name());
+          delete.setObject(2, record.inboxId());
+          delete.executeUpdate();
+        }
+      }
+    }
   }
 
   /** Inserts and rolls back, because a query would not wait for a commit that is still running. */
