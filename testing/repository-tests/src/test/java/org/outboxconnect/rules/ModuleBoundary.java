@@ -139,7 +139,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.apache.kafka.common..",
               "org.postgresql..",
               "jakarta.persistence..",
-              "org.hibernate",
+              "org.hibernate..",
               "javax.net.ssl..",
               "io.micrometer..",
               "io.r2dbc.spi..",

@@ -10,8 +10,8 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Set;
 import javax.sql.DataSource;
-import org.hibernate.Session;
 import org.hibernate.SessionEventListener;
+import org.hibernate.engine.spi.SessionImplementor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.datasource.ConnectionHandle;
@@ -70,8 +70,14 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
     this.action = action;
   }
 
-  /** Does nothing unless the manager's current transaction has a connection of this data source. */
-  public static void install(PlatformTransactionManager manager, DataSource source, Action action) {
+  /**
+   * Does nothing unless the manager's current transaction has a connection of this data source.
+   *
+   * @param runsEarly whether to run the action now if Hibernate already has its connection, because
+   *     the statements in its {@code doWork} are not seen
+   */
+  public static void install(
+      PlatformTransactionManager manager, DataSource source, Action action, boolean runsEarly) {
     if (!(TransactionSynchronizationManager.getResource(source) instanceof ConnectionHolder holder)
         || holder.getConnectionHandle() == null
         || !TransactionSynchronizationManager.isSynchronizationActive()) {
@@ -85,7 +91,7 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
             StatementHook.class.getClassLoader(), new Class<?>[] {ConnectionProxy.class}, hook));
     TransactionSynchronizationManager.registerSynchronization(hook);
     if (HAS_HIBERNATE && manager instanceof ResourceTransactionManager resources) {
-      HibernateStatements.listen(resources, source, hook);
+      HibernateStatements.listen(resources, source, hook, runsEarly);
     }
   }
 
@@ -143,12 +149,25 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
       this.hook = hook;
     }
 
-    static void listen(ResourceTransactionManager manager, DataSource source, StatementHook hook) {
+    static void listen(
+        ResourceTransactionManager manager,
+        DataSource source,
+        StatementHook hook,
+        boolean runsEarly) {
       if (TransactionSynchronizationManager.getResource(manager.getResourceFactory())
               instanceof EntityManagerHolder entities
-          && entities.getEntityManager() instanceof Session session
+          && entities.getEntityManager() instanceof SessionImplementor session
           && DataSources.of(manager).filter(source::equals).isPresent()) {
         session.addEventListeners(new HibernateStatements(hook));
+        try {
+          if (runsEarly
+              && session.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected()
+              && !hook.original.getConnection().isWrapperFor(ConnectionProxy.class)) { // not lazy
+            hook.fire();
+          }
+        } catch (SQLException broken) {
+          // The application's first statement reports it.
+        }
       }
     }
 

@@ -60,7 +60,7 @@ public final class Destination {
       if (!hasSameTopics || (other != own && (other & CLUSTER) != 0 && (own & CLUSTER) != 0)) {
         throw new StoreException(
             kind,
-            "Relay [%s] already sends this outbox to %s, and the two would divide the events between them. [Hint: give each service its own outbox, in Spring Boot with outbox.table=SCHEMA.outbox; to change the destination, first stop all relays that use the old one]"
+            "Relay [%s] already sends this outbox to %s, and the two would divide the events between them. [Hint: give each service its own outbox, in Spring Boot with outbox.table=SERVICE.outbox on PostgreSQL, or outbox.table=SERVICE_outbox elsewhere; to change the destination, first stop all relays that use the old one]"
                 .formatted(
                     peer.getValue(),
                     hasSameTopics

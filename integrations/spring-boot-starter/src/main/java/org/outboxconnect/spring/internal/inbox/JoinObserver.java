@@ -5,10 +5,13 @@ import static java.util.Objects.requireNonNullElse;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Optional;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.spring.internal.DataSources;
+import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
@@ -31,6 +34,9 @@ import org.springframework.util.ReflectionUtils;
  */
 final class JoinObserver implements BeanPostProcessor {
 
+  private static final String REPOSITORY_FACTORY =
+      "org.springframework.data.repository.core.support.RepositoryFactoryInformation";
+
   private final ConfigurableBeanFactory beans;
   private final ListenerGuard guard;
   private final DataSource primary;
@@ -48,8 +54,17 @@ final class JoinObserver implements BeanPostProcessor {
     JoinObserver observer = new JoinObserver(beans, guard, primary);
     beans.addBeanPostProcessor(observer);
     for (String name : beans.getSingletonNames()) {
-      Optional.ofNullable(beans.getSingleton(name)).ifPresent(observer::inspect);
+      Object bean = beans.getSingleton(name);
+      if (bean != null) {
+        observer.inspect(isRepositoryFactory(bean) ? beans.getBean(name) : bean);
+      }
     }
+  }
+
+  /** Other factory beans are not asked for their products, which might create them. */
+  private static boolean isRepositoryFactory(Object bean) {
+    return ClassUtils.getAllInterfacesAsSet(bean).stream()
+        .anyMatch(type -> type.getName().equals(REPOSITORY_FACTORY));
   }
 
   @Override
@@ -58,9 +73,18 @@ final class JoinObserver implements BeanPostProcessor {
     return bean;
   }
 
-  /** A service usually creates its template in its constructor, so fields are searched too. */
+  /** A Spring Data repository has an interceptor of its own, which is not a bean. */
   private void inspect(Object bean) {
-    Object target = requireNonNullElse(AopProxyUtils.getSingletonTarget(bean), bean);
+    if (bean instanceof Advised proxy) {
+      Stream.of(proxy.getAdvisors()).forEach(advisor -> observe(advisor.getAdvice()));
+      Optional.ofNullable(AopProxyUtils.getSingletonTarget(bean)).ifPresent(this::inspect);
+    } else {
+      inspectTarget(bean);
+    }
+  }
+
+  /** A service usually creates its template in its constructor, so fields are searched too. */
+  private void inspectTarget(Object target) {
     observe(target);
     try {
       ReflectionUtils.doWithFields(
@@ -79,7 +103,8 @@ final class JoinObserver implements BeanPostProcessor {
 
   private void observe(@Nullable Object candidate) {
     if (candidate instanceof TransactionInterceptor interceptor
-        && interceptor.getTransactionAttributeSource() != null) {
+        && interceptor.getTransactionAttributeSource() != null
+        && !(interceptor.getTransactionAttributeSource() instanceof Methods)) {
       interceptor.setTransactionAttributeSource(
           new Methods(interceptor.getTransactionAttributeSource(), interceptor));
     } else if (candidate instanceof TransactionTemplate template
@@ -125,6 +150,11 @@ final class JoinObserver implements BeanPostProcessor {
 
     private Optional<DataSource> databaseOf(TransactionAttribute attribute) {
       String qualifier = requireNonNullElse(attribute.getQualifier(), "");
+      if (qualifier.isEmpty()
+          && new DirectFieldAccessor(interceptor).getPropertyValue("transactionManagerBeanName")
+              instanceof String name) {
+        qualifier = name; // as a repository's transactionManagerRef
+      }
       TransactionManager manager =
           qualifier.isEmpty()
               ? interceptor.getTransactionManager()

@@ -59,6 +59,9 @@ final class ListenerGuard {
 
     final Optional<Object> target;
 
+    /** Fails the event even if the listener catches it. */
+    @Nullable RuntimeException refusal;
+
     Call(DataSource source, Connection connection, ListenerTransaction declared) {
       this.source = source;
       this.transaction = TransactionSynchronizationManager.getResource(source);
@@ -79,11 +82,15 @@ final class ListenerGuard {
   void run(
       DataSource source, Connection connection, ListenerTransaction declared, Callable<?> listener)
       throws Exception {
-    running.set(new Call(source, connection, declared));
+    Call call = new Call(source, connection, declared);
+    running.set(call);
     try {
       listener.call();
     } finally {
       running.remove();
+    }
+    if (call.refusal != null) {
+      throw call.refusal;
     }
     if (!SqlMigrator.supports(connection)) {
       requireNoTableLock(source, connection, declared.isolation());
@@ -174,6 +181,11 @@ final class ListenerGuard {
     if (logged.add(problem)) {
       LogFactory.getLog(getClass()).error(problem);
     }
-    return new IllegalTransactionStateException(problem);
+    IllegalTransactionStateException refusal = new IllegalTransactionStateException(problem);
+    Call call = running.get();
+    if (call != null) {
+      call.refusal = refusal;
+    }
+    return refusal;
   }
 }

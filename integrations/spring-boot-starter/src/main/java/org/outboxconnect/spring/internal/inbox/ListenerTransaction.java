@@ -123,7 +123,7 @@ record ListenerTransaction(
     }
     LogFactory.getLog(ListenerTransaction.class)
         .warn(
-            "The listener of event [%s] threw %s. Its noRollbackFor commits the transaction, so the event is not retried"
+            "The listener of event [%s] threw %s. Its noRollbackFor names that exception, so the event counts as applied unless its transaction fails otherwise"
                 .formatted(event, thrown.getClass().getName()));
     return true;
   }

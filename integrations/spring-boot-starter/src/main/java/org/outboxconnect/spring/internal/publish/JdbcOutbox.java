@@ -44,6 +44,7 @@ final class JdbcOutbox implements Outbox {
     this.dataSource = DataSources.resourceKey(dataSource);
     this.relay = relay;
     this.tracker = tracker;
+    tracker.guardRoutes(this.dataSource);
     this.converter = converter;
     this.writer = converter.writer();
     this.flushes = flushes;
@@ -58,6 +59,12 @@ final class JdbcOutbox implements Outbox {
       transaction.flushEntities();
     }
     List<OutboxEvent> batch = converter.of(events);
+    transaction.runOwn(() -> append(batch, transaction));
+    transaction.onCommit(() -> batch.forEach(committed));
+    return Events.ids(batch);
+  }
+
+  private void append(List<OutboxEvent> batch, TransactionTracker.Tracked transaction) {
     onConnection(
         connection -> {
           // LazyConnectionDataSourceProxy does not mark the connections of its read-only
@@ -78,8 +85,6 @@ final class JdbcOutbox implements Outbox {
             transaction.onCommit(relay.afterCommitOn(connection));
           }
         });
-    transaction.onCommit(() -> batch.forEach(committed));
-    return Events.ids(batch);
   }
 
   /** For a database other than PostgreSQL. */

@@ -40,11 +40,9 @@ final class TransactionGuard {
   void requireIntact() throws SQLException {
     if (hasFailed || (mark != null && !mark.isIntact())) {
       throw new UnexpectedRollbackException(
-          "The transaction cannot commit, because %s. [Hint: let SQL errors end the transaction, and retry it as a whole; run DDL outside it]"
-              .formatted(
-                  hasFailed
-                      ? "one of its events could not be written"
-                      : "a deadlock or a DDL statement ended it before its events could commit with its changes"));
+          hasFailed
+              ? "The transaction cannot commit, because one of its events could not be written. [Hint: let that exception end the transaction, and retry it as a whole]"
+              : "The transaction cannot commit, because a deadlock or a DDL statement has ended it early. A deadlock has undone what preceded it; DDL has committed that, including events. [Hint: let a deadlock end the transaction, and retry it as a whole; run DDL outside it]");
     }
   }
 }

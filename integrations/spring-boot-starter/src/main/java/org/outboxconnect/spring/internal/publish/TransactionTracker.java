@@ -10,10 +10,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.spring.internal.DataSources;
 import org.outboxconnect.spring.internal.StatementHook;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.core.Ordered;
 import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionExecution;
@@ -34,6 +36,9 @@ final class TransactionTracker implements BeanPostProcessor {
 
   /** The outbox's data source, once its database is known not to be PostgreSQL. */
   private volatile @Nullable DataSource guarded;
+
+  /** The outbox's data source, if it is a lazy proxy over a router. */
+  private volatile @Nullable DataSource lazilyRouted;
 
   private final class Listener implements TransactionExecutionListener {
     private final PlatformTransactionManager manager;
@@ -64,7 +69,13 @@ final class TransactionTracker implements BeanPostProcessor {
             && !transaction.isReadOnly()
             && TransactionSynchronizationManager.hasResource(dataSource)) {
           tracked.guarded = dataSource;
-          StatementHook.install(manager, dataSource, tracked.guard::mark);
+          StatementHook.install(manager, dataSource, tracked.guard::mark, true);
+        }
+        DataSource lazy = lazilyRouted;
+        if (lazy != null && !transaction.isReadOnly()) {
+          RouteGuard route = new RouteGuard(DataSources.router(lazy).orElseThrow());
+          tracked.route = route;
+          StatementHook.install(manager, lazy, unused -> route.beforeStatement(), false);
         }
       }
     }
@@ -110,6 +121,14 @@ final class TransactionTracker implements BeanPostProcessor {
     guarded = dataSource;
   }
 
+  /** Gives each later transaction a {@link RouteGuard}, if this data source needs one. */
+  void guardRoutes(DataSource dataSource) {
+    if (dataSource instanceof LazyConnectionDataSourceProxy
+        && DataSources.router(dataSource).isPresent()) {
+      lazilyRouted = dataSource;
+    }
+  }
+
   /** The running transaction that holds a connection of this DataSource. */
   static Tracked require(DataSource dataSource) {
     return of(dataSource).orElseThrow(Events::noTransaction);
@@ -137,6 +156,7 @@ final class TransactionTracker implements BeanPostProcessor {
     private final PlatformTransactionManager manager;
     private final TransactionGuard guard = new TransactionGuard();
     private @Nullable DataSource guarded;
+    private @Nullable RouteGuard route;
 
     /** A connection that is bound later is not part of the transaction. */
     private final List<Object> resources =
@@ -155,6 +175,15 @@ final class TransactionTracker implements BeanPostProcessor {
 
     TransactionGuard guard() {
       return guard;
+    }
+
+    /** Runs statements that are ours, and not the application's. */
+    void runOwn(Runnable statements) {
+      if (route == null) {
+        statements.run();
+      } else {
+        route.publish(statements);
+      }
     }
 
     private void markNow() {
@@ -193,7 +222,7 @@ final class TransactionTracker implements BeanPostProcessor {
 
     /** Sets what runs immediately before the commit. */
     void checkAtCommit(Runnable check) {
-      lastCheck = check;
+      lastCheck = () -> runOwn(check);
     }
 
     /** Adds to what runs after the commit. */

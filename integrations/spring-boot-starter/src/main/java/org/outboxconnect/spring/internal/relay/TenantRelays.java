@@ -5,6 +5,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,6 +20,7 @@ import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.spring.internal.DataSources;
 import org.outboxconnect.sql.internal.Sql;
@@ -40,6 +42,10 @@ final class TenantRelays implements AutoCloseable {
   private final Set<String> written = ConcurrentHashMap.newKeySet();
   private final ScheduledExecutorService thread;
   private Map<String, String> logged = Map.of();
+
+  /** {@link #written} before the last search for new tenants. */
+  private volatile Set<String> reviewed = Set.of();
+
   private volatile @Nullable String primaryDatabase;
   private volatile boolean isClosed;
 
@@ -85,6 +91,7 @@ final class TenantRelays implements AutoCloseable {
 
   private void refresh() {
     try {
+      Set<String> databases = new HashSet<>(written);
       Map<DataSource, String> targets = targets();
       tenants.forEach(
           (source, tenant) -> {
@@ -100,6 +107,8 @@ final class TenantRelays implements AutoCloseable {
           primaryDatabase = databaseOf(connection);
         }
       }
+      databases.retainAll(written);
+      reviewed = databases;
       logNewProblems();
     } catch (SQLException | RuntimeException e) {
       LOG.debug("Cannot inspect the data sources, retrying: " + e.getClass().getName());
@@ -144,7 +153,10 @@ final class TenantRelays implements AutoCloseable {
           key, database, isReplica ? null : starter.apply(source), null, System.nanoTime());
     } catch (SQLException | RuntimeException e) {
       String problem =
-          database.isEmpty() ? "Cannot connect: " + e.getClass().getName() : e.getMessage();
+          database.isEmpty()
+              ? "Cannot connect: %s. [Hint: check that its database exists and accepts the login]"
+                  .formatted(Failures.describe(e))
+              : e.getMessage();
       return new Tenant(key, database, null, String.valueOf(problem), System.nanoTime());
     }
   }
@@ -167,7 +179,7 @@ final class TenantRelays implements AutoCloseable {
   Map<String, String> problems() {
     Map<String, String> problems = new TreeMap<>();
     if (primaryDatabase != null) {
-      written.forEach(
+      reviewed.forEach(
           database ->
               problems.put(
                   database,

@@ -129,8 +129,8 @@ final class Application implements AutoCloseable {
     List<String> excluded = new ArrayList<>();
     for (String name : ImportCandidates.load(AutoConfiguration.class, null)) {
       if ((!hasStarter && name.startsWith("org.outboxconnect"))
-          || name.matches("(?i).*(r2dbc|actuate|micrometer|kafka|\\.data\\.).*")
-          || (setup.access == Access.JDBC && name.endsWith("HibernateJpaAutoConfiguration"))) {
+          || name.matches("(?i).*(r2dbc|actuate|micrometer|kafka).*")
+          || (setup.access == Access.JDBC && name.contains("Jpa"))) {
         excluded.add(name);
       }
     }

@@ -1,10 +1,12 @@
 package org.outboxconnect.spring.it.differential;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.io.IOException;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.spring.InboxEventListener;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
@@ -49,10 +51,16 @@ class Scenarios {
   private final Probe probe;
   private final Service service;
   private final PlatformTransactionManager manager;
+  private final ObjectProvider<Entries> repositories;
   private volatile TransactionDefinition inner;
   private volatile boolean innerFails;
 
-  Scenarios(Probe probe, Service service, PlatformTransactionManager manager) {
+  Scenarios(
+      Probe probe,
+      Service service,
+      PlatformTransactionManager manager,
+      ObjectProvider<Entries> repositories) {
+    this.repositories = repositories;
     this.probe = probe;
     this.service = service;
     this.manager = manager;
@@ -365,6 +373,54 @@ class Scenarios {
           } finally {
             Probe.SHARD.remove();
           }
+        });
+  }
+
+  @InboxEventListener(consumer = NAME, topics = NAME, type = "stricterRepository")
+  public void stricterRepository(InboxMessage unused) throws Exception {
+    probe.run(
+        () -> {
+          Entries entries = repositories.getIfAvailable();
+          if (entries == null) {
+            service.serializable();
+          } else {
+            entries.serializable(service::write);
+          }
+        });
+  }
+
+  @InboxEventListener(consumer = NAME, topics = NAME, type = "stricterCaught")
+  public void stricterCaught(InboxMessage unused) throws Exception {
+    probe.run(
+        () -> {
+          probe.seen.add(catchThrowable(service::serializable) == null);
+        });
+  }
+
+  @InboxEventListener(consumer = NAME, topics = NAME, type = "shardAfterEvent")
+  @Transactional
+  public void shardAfterEvent(InboxMessage unused) throws Exception {
+    probe.run(
+        () -> {
+          probe.publish.run();
+          Probe.SHARD.set("b");
+          try {
+            probe.execute("INSERT INTO entry VALUES ('a')");
+          } finally {
+            Probe.SHARD.remove();
+          }
+        });
+  }
+
+  @InboxEventListener(consumer = NAME, topics = NAME, type = "repeatableSnapshot")
+  @Transactional(isolation = Isolation.REPEATABLE_READ)
+  public void repeatableSnapshot(InboxMessage unused) throws Exception {
+    probe.run(
+        () -> {
+          probe.publish.run();
+          probe.rival.update("INSERT INTO entry VALUES ('rival')");
+          probe.see("SELECT name FROM entry");
+          probe.write("a");
         });
   }
 }

@@ -41,7 +41,8 @@ class UnchangedTransactionsIT {
       "snapshot empty commit unchecked checked rollbackFor noRollbackFor rollbackOnly readUncommitted"
           + " readCommitted repeatableRead serializable timeout expired readOnly duplicateKey"
           + " caughtError ddl setTransaction lockTable failingCallback shard stricterMethod"
-          + " stricterTemplate shardInService";
+          + " stricterTemplate stricterRepository stricterCaught shardInService"
+          + " shardAfterEvent repeatableSnapshot";
   private static final String REFUSED = "IllegalTransactionStateException";
 
   private static SqlDatabaseServer mysql;
@@ -65,8 +66,16 @@ class UnchangedTransactionsIT {
       case "LISTENER checked" -> failure("IOException");
       case "LISTENER rollbackOnly" -> failure("UnexpectedRollbackException");
       case "LISTENER noRollbackFor", "LISTENER failingCallback" -> new Result(without.rows(), "");
-      case "LISTENER stricterMethod", "LISTENER stricterTemplate" -> failure(REFUSED);
-      case "LISTENER shard", "LISTENER shardInService" -> routes ? failure(REFUSED) : null;
+      case "LISTENER stricterMethod",
+          "LISTENER stricterTemplate",
+          "LISTENER stricterRepository",
+          "LISTENER stricterCaught" ->
+          failure(REFUSED);
+      case "LISTENER shard",
+          "LISTENER shardInService",
+          "LISTENER shardAfterEvent",
+          "PUBLISHING shardAfterEvent" ->
+          routes ? failure(REFUSED) : null;
       case "LISTENER lockTable" -> postgres ? failure(REFUSED) : null;
       case "LISTENER setTransaction" -> failure("UncategorizedSQLException");
       default -> null;
@@ -176,6 +185,13 @@ class UnchangedTransactionsIT {
       softly.assertThat(with.rows()).as(what).isEqualTo(intended.rows);
       softly.assertThat(with.exception()).as(what).matches(intended.exception);
       softly.assertThat(events).as(what).isEmpty();
+      return;
+    }
+    if (setup.isPostgres() && each.scenario.equals("repeatableSnapshot") && mode != Mode.IDLE) {
+      softly
+          .assertThat(with.seen().toString())
+          .as(what)
+          .doesNotContain("rival"); // any write takes the snapshot
       return;
     }
     // An event or an inbox row needs the transaction's connection, even if nothing else does.

@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import javax.sql.DataSource;
+import org.hibernate.Session;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayNameGeneration;
@@ -133,6 +134,24 @@ class OtherDatabasesIT {
   @RequiredTool("mariadbd")
   void should_not_commit_after_a_caught_failure_on_mariadb() throws Exception {
     requireRollbacks(SqlProduct.MARIADB);
+
+    assertThatThrownBy(
+            () ->
+                transactions.executeWithoutResult(
+                    status -> {
+                      // As after a deadlock, in statements that the starter does not see.
+                      entities
+                          .unwrap(Session.class)
+                          .doWork(
+                              connection -> {
+                                try (Statement update = connection.createStatement()) {
+                                  update.execute("UPDATE account SET balance = 3");
+                                }
+                                connection.rollback();
+                              });
+                      outbox.publish(OutboxEvent.of("account", "1", "Credited", "{}"));
+                    }))
+        .isInstanceOf(UnexpectedRollbackException.class);
   }
 
   private void requireRollbacks(SqlProduct product) throws Exception {

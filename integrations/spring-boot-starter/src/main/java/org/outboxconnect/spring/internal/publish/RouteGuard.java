@@ -1,0 +1,51 @@
+package org.outboxconnect.spring.internal.publish;
+
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.spring.internal.DataSources;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.transaction.IllegalTransactionStateException;
+
+/**
+ * Behind a lazy proxy, the first statement selects a transaction's database. If an event comes
+ * first, this refuses an application statement that would have selected another one.
+ */
+final class RouteGuard {
+
+  private final AbstractRoutingDataSource router;
+  private boolean hasStatement;
+  private boolean isPublishing;
+  private @Nullable Object selectedByEvent;
+
+  RouteGuard(AbstractRoutingDataSource router) {
+    this.router = router;
+  }
+
+  /** Runs our own statements. */
+  void publish(Runnable statements) {
+    if (!hasStatement && selectedByEvent == null) {
+      Optional<Object> target = DataSources.currentTarget(router);
+      // A router that balances load gives another answer each time.
+      selectedByEvent =
+          target.equals(DataSources.currentTarget(router)) ? target.orElse(null) : null;
+    }
+    isPublishing = true;
+    try {
+      statements.run();
+    } finally {
+      isPublishing = false;
+    }
+  }
+
+  void beforeStatement() {
+    if (hasStatement || isPublishing) {
+      return;
+    }
+    if (selectedByEvent != null
+        && !DataSources.currentTarget(router).equals(Optional.of(selectedByEvent))) {
+      throw new IllegalTransactionStateException(
+          "The transaction has selected another database of the routing DataSource after it published an event, which is in the first one. [Hint: select the database before you publish]");
+    }
+    hasStatement = true;
+  }
+}
