@@ -51,7 +51,7 @@ class JavaApiIT {
           + "[not(scope) or scope='compile'][not(optional='true')][not(type)]/artifactId";
 
   private static final String ABSENT_LIBRARIES =
-      "(io.debezium|io.micrometer.tracing|org.aopalliance|org.springframework|org.testcontainers|software.amazon)\\..*";
+      "(io.debezium|io.micrometer.tracing|org.aopalliance|org.hibernate|org.springframework|org.testcontainers|software.amazon)\\..*";
 
   static Stream<Arguments> releasedJars() {
     return Stream.of(Release.values())

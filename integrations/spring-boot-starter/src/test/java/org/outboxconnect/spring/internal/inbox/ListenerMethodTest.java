@@ -27,6 +27,7 @@ import org.springframework.beans.BeanUtils;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.core.io.DefaultResourceLoader;
 import org.springframework.scheduling.annotation.Async;
+import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 
@@ -107,6 +108,12 @@ class ListenerMethodTest {
 
     @Transactional(propagation = Propagation.REQUIRES_NEW)
     void ownTransaction(Placed event) {}
+
+    @Transactional(readOnly = true)
+    void readOnly(Placed event) {}
+
+    @Transactional(isolation = Isolation.SERIALIZABLE)
+    void serializable(Placed event) {}
   }
 
   private final Methods methods = new Methods();
@@ -125,7 +132,8 @@ class ListenerMethodTest {
     "sibling, , shares the event type [CardEvent]",
     "sharedType, , nothing shows the class",
     "async, , remove @Async",
-    "ownTransaction, , does not join"
+    "ownTransaction, , does not join",
+    "readOnly, , is read-only"
   })
   void should_name_the_method_and_its_fault(String method, String topic, String message) {
     assertThatThrownBy(() -> listener(method, topic == null ? List.of() : List.of(topic)))
@@ -165,6 +173,16 @@ class ListenerMethodTest {
 
     assertThatThrownBy(() -> both.requireConsistency(ListenerTransaction::equals))
         .hasMessageContaining("former type [Shut]");
+  }
+
+  @Test
+  void should_refuse_two_methods_that_take_one_event_with_different_isolation() {
+    ListenerMethods both =
+        new ListenerMethods(
+            List.of(listener("typed", List.of()), listener("serializable", List.of())));
+
+    assertThatThrownBy(() -> both.requireConsistency(ListenerTransaction::beginsLike))
+        .hasMessageContaining("the same @Transactional");
   }
 
   @Test
