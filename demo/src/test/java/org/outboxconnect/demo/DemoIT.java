@@ -67,7 +67,7 @@ class DemoIT {
   /** The store contract runs the connector on MySQL and MariaDB only. */
   @ParameterizedTest
   @Tag("ci")
-  @ValueSource(strings = {"h2", "sqlite"})
+  @ValueSource(strings = "sqlite")
   void should_deliver_from_another_store_when_the_worker_is_killed(String store) throws Exception {
     assertDeliveredFrom(store, "polling");
   }
@@ -80,7 +80,8 @@ class DemoIT {
     "mariadb, embedded",
     "h2, embedded",
     "sqlite, embedded",
-    "mysql, polling"
+    "mysql, polling",
+    "h2, polling"
   })
   void should_deliver_from_every_store(String store, String relay) throws Exception {
     assertDeliveredFrom(store, relay);

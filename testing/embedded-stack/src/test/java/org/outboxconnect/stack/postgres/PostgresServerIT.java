@@ -225,6 +225,7 @@ class PostgresServerIT {
 
   @ParameterizedTest
   @ValueSource(ints = {14, 15, 16, 17})
+  @Tag("soak")
   void should_survive_a_kill_when_the_major_is(int major) throws Exception {
     try (PostgresServer server = PostgresServer.builder().major(major).start(work)) {
       assertThat(ask(server, "SHOW server_version")).startsWith(major + ".");

@@ -68,7 +68,7 @@ class NeighboursIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("soak") // in CI, MissingLibrariesTest checks the message
   void should_explain_the_missing_driver_when_the_archive_is_outside_debeziums_folder()
       throws Exception {
     worker = new SharedWorker("3.7", "3.0.8.Final", 60_000);

@@ -13,7 +13,7 @@ import org.outboxconnect.testing.RequiredTool;
  * The store contract for MariaDB under {@code PollingOutboxSource}, as {@code config render} prints
  * it.
  */
-@Tag("ci")
+@Tag("soak")
 @RequiredTool("mariadbd")
 class MariaDbConnectContractIT extends StoreContract {
 
