@@ -8,7 +8,7 @@ root=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")" && pwd -P) || exit 3
 module=demo
 # Only these need the vendors' SDKs.
 if [[ " $* " =~ \ --store[=\ ](mongodb|dynamodb|firestore)\  ]]; then
-  module=testing/document-stores
+  module=examples/document-stores
   export NO_GCE_CHECK=true
 fi
 readonly root script=demo.sh module
@@ -18,7 +18,7 @@ readonly root script=demo.sh module
 # Without a JDK or a build: a test keeps the text equal to the options.
 for argument in "$@"; do
   case $argument in
-    -h | --help) exec cat "$root/demo/usage.txt" ;;
+    -h | --help) exec cat "$root/examples/demo/usage.txt" ;;
   esac
 done
 

@@ -21,33 +21,34 @@
     <module>testing/test-support</module>
     <module>testing/embedded-stack/runtimes</module>
     <module>testing/embedded-stack</module>
-    <module>event-contract</module>
-    <module>event-records</module>
-    <module>stores/admin</module>
-    <module>sql</module>
-    <module>relay</module>
-    <module>stores/postgresql</module>
-    <module>stores/sql</module>
-    <module>stores/contract</module>
-    <module>schema</module>
-    <module>client</module>
-    <module>integrations/client-micrometer</module>
-    <module>stores/document</module>
-    <module>stores/mongodb</module>
-    <module>stores/dynamodb</module>
-    <module>stores/firestore</module>
-    <module>integrations/s3-store</module>
-    <module>integrations/spring-boot-starter</module>
+    <module>libraries/core/event-contract</module>
+    <module>libraries/core/event-records</module>
+    <module>libraries/core/store-admin</module>
+    <module>libraries/core/sql-dialects</module>
+    <module>libraries/relay</module>
+    <module>libraries/stores/postgresql</module>
+    <module>libraries/stores/sql</module>
+    <module>testing/store-contract</module>
+    <module>libraries/core/postgresql-schema</module>
+    <module>libraries/client</module>
+    <module>libraries/integrations/client-micrometer</module>
+    <module>libraries/stores/document</module>
+    <module>libraries/stores/mongodb</module>
+    <module>libraries/stores/dynamodb</module>
+    <module>libraries/stores/firestore</module>
+    <module>libraries/integrations/s3-store</module>
+    <module>libraries/integrations/spring-boot-starter</module>
     <module>smt-extensions</module>
     <module>connect-plugin</module>
-    <module>stores/archives</module>
-    <module>integrations/test-kit</module>
-    <module>database-url</module>
-    <module>scan</module>
+    <module>scripts/packaging/store-archives</module>
+    <module>libraries/integrations/test-kit</module>
+    <module>libraries/core/database-url</module>
+    <module>operations/scan</module>
     <module>operations</module>
     <module>replication-slot-monitor</module>
-    <module>demo</module>
-    <module>testing/document-stores</module>
+    <module>examples/demo</module>
+    <module>examples/document-stores</module>
+    <module>testing/store-tests</module>
     <module>testing/repository-tests</module>
     <module>testing/benchmarks</module>
     <module>testing/compatibility</module>
@@ -574,7 +575,7 @@
           <artifactId>maven-dependency-plugin</artifactId>
           <version>3.11.0</version>
           <executions>
-            <!-- A document store binds this and sdk-licenses to the package phase, for stores/archives. -->
+            <!-- A document store binds this and sdk-licenses to the package phase, for scripts/packaging/store-archives. -->
             <execution>
               <id>sdk-for-archive</id>
               <goals>
@@ -687,7 +688,7 @@
                 <outputDirectory>${project.build.directory}/archive</outputDirectory>
                 <includedScopes>compile,runtime</includedScopes>
                 <failOnMissing>true</failOnMissing>
-                <fileTemplate>${outbox.root}/stores/archives/src/main/third-party.ftl</fileTemplate>
+                <fileTemplate>${outbox.root}/scripts/packaging/store-archives/src/main/third-party.ftl</fileTemplate>
                 <excludedGroups>org\.slf4j|org\.outboxconnect|org\.apache\.kafka|com\.github\.luben|at\.yawk\.lz4|org\.xerial\.snappy|com\.fasterxml\.jackson\.core</excludedGroups>
               </configuration>
             </execution>
@@ -977,9 +978,9 @@
       <modules>
         <!-- In the reactor, so that it finds the starter without an install. -->
         <module>examples/orders</module>
-        <module>release/plugin</module>
-        <module>release/plugin-slim</module>
-        <module>release/tools</module>
+        <module>scripts/packaging/plugin</module>
+        <module>scripts/packaging/plugin-slim</module>
+        <module>scripts/packaging/tools</module>
       </modules>
       <build>
         <pluginManagement>

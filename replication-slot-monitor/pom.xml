@@ -156,11 +156,19 @@
         <targetPath>org/outboxconnect/monitor/page/manual</targetPath>
         <includes>
           <include>docs/**/*.md</include>
-          <include>client/*.md</include>
+          <include>libraries/client/*.md</include>
           <include>connector-configs/*.md</include>
           <include>deploy/*.md</include>
           <include>replication-slot-monitor/*.md</include>
           <include>schema/*.md</include>
+        </includes>
+      </resource>
+      <!-- The address that this page had in earlier releases. -->
+      <resource>
+        <directory>${outbox.root}/libraries</directory>
+        <targetPath>org/outboxconnect/monitor/page/manual</targetPath>
+        <includes>
+          <include>client/README.md</include>
         </includes>
       </resource>
     </resources>

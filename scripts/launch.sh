@@ -38,8 +38,7 @@ find_java() {
 # a deleted file changes nothing else.
 has_newer_sources() {
   local newer
-  newer=$(cd "$root" && find pom.xml .mvn event-contract event-records relay sql stores/admin stores/postgresql stores/sql schema client smt-extensions connect-plugin demo "$module" \
-    $([ "$module" = demo ] || echo stores) \
+  newer=$(cd "$root" && find pom.xml .mvn libraries schema smt-extensions connect-plugin examples/demo "$module" \
     testing/embedded-stack testing/test-support ${jar:+"${jar%/target/*}"} \
     -name target -prune -o -path '*/src/test' -prune \
     -o \( -type f -o -path '*/src/*' -o -path 'schema/*' \) -newer "$class_path_file" -print)
@@ -53,7 +52,7 @@ has_archive() {
 # The class path names files of this clone and of a local Maven repository; either may have moved.
 has_class_path() {
   local entry entries
-  grep -qF "$root/schema/target/" "$class_path_file" 2>/dev/null || return 1
+  grep -qF "$root/libraries/core/postgresql-schema/target/" "$class_path_file" 2>/dev/null || return 1
   IFS=: read -r -a entries <"$class_path_file"
   for entry in "${entries[@]}"; do
     [ -r "$entry" ] || return 1

@@ -46,22 +46,22 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "com.sun.net.httpserver..",
               JACKSON,
               "org.junit.jupiter.api.."),
-          of("event-contract", CONTRACT),
+          of("libraries/core/event-contract", CONTRACT),
           of(
-              "event-records",
+              "libraries/core/event-records",
               "org.outboxconnect.relay.internal..",
               CONTRACT,
               "org.apache.kafka.common.config.."),
           // Neither Kafka Connect nor SQL; see CodeRulesTest.
           of(
-              "relay",
+              "libraries/relay",
               "org.outboxconnect.relay..",
               CONTRACT,
               "org.apache.kafka.clients..",
               "org.apache.kafka.common..",
               "org.slf4j.."),
           of(
-              "stores/postgresql",
+              "libraries/stores/postgresql",
               POSTGRESQL_STORE,
               CONTRACT,
               "org.outboxconnect.relay.store",
@@ -70,24 +70,24 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "javax.net",
               "org.slf4j.."),
           of(
-              "stores/contract",
+              "testing/store-contract",
               "org.outboxconnect.storecontract..",
               "org.outboxconnect.client",
               "org.apache.kafka..",
               "org.junit.jupiter.api..",
               "org.assertj..",
               "org.awaitility.."),
-          of("stores/admin", STORE_ADMIN),
-          of("sql", SQL, STORE_ADMIN),
+          of("libraries/core/store-admin", STORE_ADMIN),
+          of("libraries/core/sql-dialects", SQL, STORE_ADMIN),
           of(
-              "stores/sql",
+              "libraries/stores/sql",
               "org.outboxconnect.sqlstore..",
               "org.outboxconnect.relay.store",
               SQL,
               STORE_ADMIN,
               "org.slf4j.."),
           of(
-              "stores/document",
+              "libraries/stores/document",
               DOCUMENT,
               "org.outboxconnect.client",
               "org.outboxconnect.relay.store",
@@ -96,10 +96,10 @@ record ModuleBoundary(String module, String own, List<String> known) {
           documentStore("mongodb", "com.mongodb..", "org.bson.."),
           documentStore("dynamodb", "software.amazon.awssdk.."),
           documentStore("firestore", "com.google..", "io.grpc"),
-          of("schema", "org.outboxconnect.schema..", "org.outboxconnect.sql"),
+          of("libraries/core/postgresql-schema", "org.outboxconnect.schema..", "org.outboxconnect.sql"),
           // All but jackson-core is optional: the classes that need it stand apart.
           of(
-              "client",
+              "libraries/client",
               "org.outboxconnect.client..",
               CONTRACT,
               JACKSON,
@@ -112,17 +112,17 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.apache.kafka.common..",
               "org.postgresql.."),
           of(
-              "integrations/client-micrometer",
+              "libraries/integrations/client-micrometer",
               "org.outboxconnect.micrometer..",
               "org.outboxconnect.client.consumer..",
               "io.micrometer.core.instrument.."),
           of(
-              "integrations/s3-store",
+              "libraries/integrations/s3-store",
               "org.outboxconnect.s3..",
               "org.outboxconnect.client",
               "software.amazon.awssdk.."),
           of(
-              "integrations/spring-boot-starter",
+              "libraries/integrations/spring-boot-starter",
               "org.outboxconnect.spring..",
               "org.outboxconnect.client..",
               "org.outboxconnect.micrometer..",
@@ -148,7 +148,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
               JACKSON,
               "tools.jackson.."),
           of(
-              "integrations/test-kit",
+              "libraries/integrations/test-kit",
               "org.outboxconnect.test..",
               CONTRACT,
               "org.outboxconnect.client..",
@@ -179,8 +179,8 @@ record ModuleBoundary(String module, String own, List<String> known) {
                           POSTGRESQL_STORE,
                           SHARED_WITH_SMTS))
                   .toList()),
-          of("database-url", "org.outboxconnect.internal.."),
-          of("scan", "org.outboxconnect.scan..", "com.github.javaparser.."),
+          of("libraries/core/database-url", "org.outboxconnect.internal.."),
+          of("operations/scan", "org.outboxconnect.scan..", "com.github.javaparser.."),
           of(
               "operations",
               "org.outboxconnect.operations..",
@@ -225,8 +225,8 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.commonmark..",
               "org.apache.kafka.clients..",
               "org.apache.kafka.common.."),
-          of("demo", "org.outboxconnect.demo..", EVERYTHING),
-          of("testing/document-stores", "org.outboxconnect.documentdemo..", EVERYTHING),
+          of("examples/demo", "org.outboxconnect.demo..", EVERYTHING),
+          of("examples/document-stores", "org.outboxconnect.documentdemo..", EVERYTHING),
           of("testing/benchmarks", "org.outboxconnect.bench..", EVERYTHING));
 
   private static ModuleBoundary of(String module, String own, String... known) {
@@ -238,7 +238,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
         Stream.of(
             DOCUMENT, "org.outboxconnect.client", "org.outboxconnect.relay.store", STORE_ADMIN);
     return new ModuleBoundary(
-        "stores/" + name,
+        "libraries/stores/" + name,
         "org.outboxconnect.%s..".formatted(name),
         Stream.concat(ours, Stream.of(sdk)).toList());
   }

@@ -29,7 +29,7 @@ public final class SkippedTests {
 
   static final String FOLDER_PARAMETER = "outbox.skipped.folder";
   private static final String FILE = "skipped-tests.tsv";
-  private static final int MODULE_DEPTH = 4; // testing/<module>/target/<file>
+  private static final int MODULE_DEPTH = 5; // libraries/<group>/<module>/target/<file>
 
   private final Path file;
   private final String build;

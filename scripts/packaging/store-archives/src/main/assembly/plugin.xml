@@ -1,0 +1,43 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- What each archive contains besides its store and the vendor's SDK. -->
+<component xmlns="http://maven.apache.org/ASSEMBLY-COMPONENT/2.2.0">
+  <files>
+    <file>
+      <source>${outbox.root}/LICENSE</source>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>${outbox.root}/NOTICE</source>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>${outbox.root}/connect-plugin/target/archive/outbox-connect-plugin-${project.version}-metrics-api.jar</source>
+      <destName>outbox-kafka-metrics-api-${project.version}.jar</destName>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>${outbox.root}/connect-plugin/target/outbox-connect-plugin-${project.version}.jar</source>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>${outbox.root}/smt-extensions/target/outbox-smt-extensions-${project.version}.jar</source>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>${outbox.root}/libraries/relay/target/outbox-relay-${project.version}.jar</source>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>${outbox.root}/libraries/stores/postgresql/target/outbox-relay-postgresql-${project.version}.jar</source>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>${outbox.root}/libraries/core/store-admin/target/outbox-store-admin-${project.version}.jar</source>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>${outbox.root}/libraries/stores/document/target/outbox-relay-document-${project.version}.jar</source>
+      <fileMode>0644</fileMode>
+    </file>
+  </files>
+</component>

@@ -1,0 +1,67 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<assembly xmlns="http://maven.apache.org/ASSEMBLY/2.2.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/ASSEMBLY/2.2.0 http://maven.apache.org/xsd/assembly-2.2.0.xsd">
+  <id>tools</id>
+  <formats>
+    <format>tar.gz</format>
+  </formats>
+  <!-- A tool is lib/NAME.jar and a copy of the launcher as bin/NAME. Its module must be a dependency in pom.xml. -->
+  <files>
+    <file>
+      <source>src/launcher.sh</source>
+      <destName>bin/outboxctl</destName>
+      <fileMode>0755</fileMode>
+    </file>
+    <file>
+      <source>${outbox.root}/operations/target/outboxctl.jar</source>
+      <outputDirectory>lib</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>src/launcher.sh</source>
+      <destName>bin/replication-slot-monitor</destName>
+      <fileMode>0755</fileMode>
+    </file>
+    <file>
+      <source>${outbox.root}/replication-slot-monitor/target/replication-slot-monitor.jar</source>
+      <outputDirectory>lib</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>${project.build.directory}/THIRD-PARTY.txt</source>
+      <fileMode>0644</fileMode>
+    </file>
+  </files>
+  <fileSets>
+    <!-- Under the same paths as in the repository, so that the manual's links and commands apply to both. -->
+    <fileSet>
+      <directory>${outbox.root}</directory>
+      <outputDirectory/>
+      <includes>
+        <include>LICENSE</include>
+        <include>NOTICE</include>
+        <include>**/*.md</include>
+        <include>connector-configs/**</include>
+        <include>deploy/alertmanager/**</include>
+        <include>deploy/grafana/**</include>
+        <include>deploy/prometheus/*.yml</include>
+        <include>deploy/systemd/**</include>
+        <include>docs/**</include>
+        <include>examples/node/**</include>
+        <include>examples/orders/**</include>
+        <include>examples/python/**</include>
+        <include>replication-slot-monitor/*.yaml</include>
+        <include>schema/**/*.sql</include>
+        <include>testing/benchmarks/*.json</include>
+      </includes>
+      <excludes>
+        <exclude>**/target/**</exclude>
+        <exclude>**/node_modules/**</exclude>
+        <exclude>**/__pycache__/**</exclude>
+        <exclude>**/src/**/*.md</exclude>
+        <exclude>scripts/**</exclude>
+      </excludes>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+  </fileSets>
+</assembly>
