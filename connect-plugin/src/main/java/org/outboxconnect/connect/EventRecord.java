@@ -10,7 +10,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.delivery.EventInspector;
 import org.outboxconnect.relay.internal.engine.Message;
 import org.outboxconnect.relay.internal.engine.Outcomes;
-import org.outboxconnect.relay.internal.plugin.PayloadMarker;
+import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 
 /** The record of a polled event, with the receipt for its outcome. */
 final class EventRecord extends SourceRecord {

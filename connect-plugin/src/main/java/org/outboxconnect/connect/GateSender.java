@@ -7,7 +7,7 @@ import org.outboxconnect.connect.internal.delivery.Delivery;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.relay.internal.engine.Message;
 import org.outboxconnect.relay.internal.engine.Sender;
-import org.outboxconnect.relay.internal.plugin.PayloadMarker;
+import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 import org.outboxconnect.relay.store.Event;
 
 /** Queues the engine's messages in a task's gate, from which the task returns them to Connect. */

@@ -16,7 +16,7 @@ import org.outboxconnect.connect.internal.cdc.CdcTask;
 import org.outboxconnect.connect.internal.cdc.CdcValidation;
 import org.outboxconnect.connect.internal.cdc.RecoveryWatch;
 import org.outboxconnect.connect.internal.delivery.RestartChannel;
-import org.outboxconnect.relay.internal.plugin.PluginVersion;
+import org.outboxconnect.smt.internal.plugin.PluginVersion;
 
 /**
  * Relays outbox events from a replication slot. Debezium's PostgreSQL connector or the direct

@@ -12,7 +12,7 @@ import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.storage.Converter;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.PayloadFormat;
-import org.outboxconnect.relay.internal.plugin.PluginVersion;
+import org.outboxconnect.smt.internal.plugin.PluginVersion;
 
 /**
  * The {@code value.converter} of both connectors. It writes a binary payload as its exact bytes, a

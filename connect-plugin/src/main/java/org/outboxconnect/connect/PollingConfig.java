@@ -14,7 +14,7 @@ import org.outboxconnect.postgresql.internal.PostgresStore;
 import org.outboxconnect.postgresql.internal.Reports;
 import org.outboxconnect.relay.internal.engine.RelaySettings;
 import org.outboxconnect.relay.internal.engine.Stores;
-import org.outboxconnect.relay.internal.guard.UnknownKeys;
+import org.outboxconnect.records.internal.guard.UnknownKeys;
 import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreSettings;
 

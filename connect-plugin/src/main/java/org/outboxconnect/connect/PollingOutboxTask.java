@@ -22,7 +22,7 @@ import org.outboxconnect.postgresql.internal.Reports;
 import org.outboxconnect.relay.internal.engine.Buckets;
 import org.outboxconnect.relay.internal.engine.Engine;
 import org.outboxconnect.relay.internal.engine.Sender;
-import org.outboxconnect.relay.internal.plugin.PluginVersion;
+import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreException;
 import org.outboxconnect.relay.store.StoreSession;

@@ -3,7 +3,7 @@ package org.outboxconnect.connect;
 import java.time.Duration;
 import java.util.concurrent.atomic.LongAdder;
 import org.outboxconnect.relay.RelayListener;
-import org.outboxconnect.relay.internal.plugin.PluginCounters;
+import org.outboxconnect.smt.internal.plugin.PluginCounters;
 
 /** What a task counts as long as it lives, whatever becomes of its sessions. */
 final class RelayCounters implements RelayListener {

@@ -7,8 +7,8 @@ import org.apache.kafka.connect.components.Versioned;
 import org.apache.kafka.connect.connector.ConnectRecord;
 import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.transforms.predicates.Predicate;
-import org.outboxconnect.relay.internal.guard.UnknownKeys;
-import org.outboxconnect.relay.internal.plugin.PluginVersion;
+import org.outboxconnect.records.internal.guard.UnknownKeys;
+import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.outboxconnect.smt.internal.row.Captured;
 import org.outboxconnect.smt.internal.row.OutboxTables;
 

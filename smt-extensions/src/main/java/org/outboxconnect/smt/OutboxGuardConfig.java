@@ -8,10 +8,10 @@ import org.apache.kafka.common.config.ConfigDef.Importance;
 import org.apache.kafka.common.config.ConfigDef.ValidString;
 import org.apache.kafka.common.config.ConfigDef.Width;
 import org.apache.kafka.common.config.ConfigException;
-import org.outboxconnect.relay.internal.guard.RowRules;
-import org.outboxconnect.relay.internal.guard.RuleSettings;
-import org.outboxconnect.relay.internal.guard.TopicRule;
-import org.outboxconnect.relay.internal.header.HeaderSelection;
+import org.outboxconnect.records.internal.guard.RowRules;
+import org.outboxconnect.records.internal.guard.RuleSettings;
+import org.outboxconnect.records.internal.guard.TopicRule;
+import org.outboxconnect.records.internal.header.HeaderSelection;
 import org.outboxconnect.smt.internal.guard.Quarantine;
 
 /** Settings of {@link OutboxGuard}. */

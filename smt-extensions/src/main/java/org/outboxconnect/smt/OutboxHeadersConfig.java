@@ -3,7 +3,7 @@ package org.outboxconnect.smt;
 import java.util.Map;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
-import org.outboxconnect.relay.internal.header.HeaderSelection;
+import org.outboxconnect.records.internal.header.HeaderSelection;
 
 /** Settings of {@link OutboxHeaders}. */
 final class OutboxHeadersConfig extends AbstractConfig {

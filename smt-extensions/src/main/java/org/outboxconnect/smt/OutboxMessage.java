@@ -11,11 +11,11 @@ import org.apache.kafka.connect.components.Versioned;
 import org.apache.kafka.connect.connector.ConnectRecord;
 import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.transforms.Transformation;
-import org.outboxconnect.relay.internal.guard.UnknownKeys;
-import org.outboxconnect.relay.internal.message.LogicalMessage;
-import org.outboxconnect.relay.internal.message.MessageRow;
-import org.outboxconnect.relay.internal.plugin.PluginCounters;
-import org.outboxconnect.relay.internal.plugin.PluginVersion;
+import org.outboxconnect.records.internal.guard.UnknownKeys;
+import org.outboxconnect.smt.internal.wal.LogicalMessage;
+import org.outboxconnect.smt.internal.wal.MessageRow;
+import org.outboxconnect.smt.internal.plugin.PluginCounters;
+import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.outboxconnect.smt.internal.message.MessageChanges;
 
 /**

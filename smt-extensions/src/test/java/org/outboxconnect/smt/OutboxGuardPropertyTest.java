@@ -20,13 +20,13 @@ import net.jqwik.api.statistics.Statistics;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.contract.internal.TopicNaming;
-import org.outboxconnect.relay.internal.guard.AggregateTypes;
-import org.outboxconnect.relay.internal.guard.RowRules;
-import org.outboxconnect.relay.internal.guard.RuleSettings;
-import org.outboxconnect.relay.internal.header.HeaderSelection;
-import org.outboxconnect.relay.internal.header.JsonTexts;
-import org.outboxconnect.relay.internal.plugin.RecordHeaders;
-import org.outboxconnect.relay.internal.row.OutboxRow;
+import org.outboxconnect.records.internal.guard.AggregateTypes;
+import org.outboxconnect.records.internal.guard.RowRules;
+import org.outboxconnect.records.internal.guard.RuleSettings;
+import org.outboxconnect.records.internal.header.HeaderSelection;
+import org.outboxconnect.records.internal.header.JsonTexts;
+import org.outboxconnect.smt.internal.plugin.RecordHeaders;
+import org.outboxconnect.records.internal.row.OutboxRow;
 import org.outboxconnect.smt.internal.row.OutboxTables;
 
 /**

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.outboxconnect.contract.internal.PayloadFormat;
-import org.outboxconnect.relay.internal.header.HeaderSet;
+import org.outboxconnect.records.internal.header.HeaderSet;
 
 /**
  * What a worker needs of our plugins: manifests, versions, self-description, no foreign classes.

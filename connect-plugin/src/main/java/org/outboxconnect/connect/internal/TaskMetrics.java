@@ -2,7 +2,7 @@ package org.outboxconnect.connect.internal;
 
 import org.apache.kafka.common.metrics.PluginMetrics;
 import org.apache.kafka.connect.source.SourceTaskContext;
-import org.outboxconnect.relay.internal.plugin.PluginCounters;
+import org.outboxconnect.smt.internal.plugin.PluginCounters;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

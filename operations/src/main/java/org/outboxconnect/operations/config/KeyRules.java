@@ -14,7 +14,7 @@ import org.outboxconnect.connect.OutboxCdcSource;
 import org.outboxconnect.connect.PollingOutboxSource;
 import org.outboxconnect.connect.internal.cdc.CdcValidation;
 import org.outboxconnect.contract.internal.connector.ConnectorModel.Kind;
-import org.outboxconnect.relay.internal.guard.UnknownKeys;
+import org.outboxconnect.records.internal.guard.UnknownKeys;
 
 /** The file's keys, and the offline validation of our own connectors. */
 final class KeyRules {

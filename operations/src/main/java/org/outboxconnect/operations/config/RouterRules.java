@@ -8,7 +8,7 @@ import java.util.regex.PatternSyntaxException;
 import org.outboxconnect.contract.internal.TopicNaming;
 import org.outboxconnect.contract.internal.Topics;
 import org.outboxconnect.contract.internal.connector.Plugin;
-import org.outboxconnect.relay.internal.guard.UnknownKeys;
+import org.outboxconnect.records.internal.guard.UnknownKeys;
 
 /** Debezium's EventRouter, which validates little before the first event. */
 final class RouterRules {

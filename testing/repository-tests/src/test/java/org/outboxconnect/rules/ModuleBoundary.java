@@ -17,8 +17,9 @@ record ModuleBoundary(String module, String own, List<String> known) {
 
   private static final String CONTRACT = "org.outboxconnect.contract..";
   private static final List<String> PLUGIN_API =
-      List.of(CONTRACT, "org.apache.kafka.connect..", "org.apache.kafka.common..", "org.slf4j..");
-  private static final String SHARED_WITH_SMTS = "org.outboxconnect.relay..";
+      List.of(CONTRACT, RECORDS, "org.apache.kafka.connect..", "org.apache.kafka.common..", "org.slf4j..");
+  private static final String RECORDS = "org.outboxconnect.records..";
+  private static final String RELAY = "org.outboxconnect.relay..";
   private static final String POSTGRESQL_STORE = "org.outboxconnect.postgresql..";
   private static final String SQL = "org.outboxconnect.sql..";
   private static final String STORE_ADMIN = "org.outboxconnect.storeadmin..";
@@ -49,13 +50,12 @@ record ModuleBoundary(String module, String own, List<String> known) {
           of("libraries/core/event-contract", CONTRACT),
           of(
               "libraries/core/event-records",
-              "org.outboxconnect.relay.internal..",
+              RECORDS,
               CONTRACT,
               "org.apache.kafka.common.config.."),
           // Neither Kafka Connect nor SQL; see CodeRulesTest.
           of(
-              "libraries/relay",
-              "org.outboxconnect.relay..",
+              "libraries/relay", RELAY, RECORDS,
               CONTRACT,
               "org.apache.kafka.clients..",
               "org.apache.kafka.common..",
@@ -161,7 +161,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.testcontainers..",
               "com.github.dockerjava.api..",
               "org.springframework.."),
-          new ModuleBoundary("smt-extensions", "org.outboxconnect.[smt|relay]..", PLUGIN_API),
+          new ModuleBoundary("smt-extensions", "org.outboxconnect.smt..", PLUGIN_API),
           new ModuleBoundary(
               "connect-plugin",
               "org.outboxconnect.connect..",
@@ -175,9 +175,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
                           "io.debezium.pipeline..",
                           "io.debezium.service..",
                           "javax.management", // a task reads its producer's metrics
-                          "org.outboxconnect.smt", // without its internal packages
-                          POSTGRESQL_STORE,
-                          SHARED_WITH_SMTS))
+                          "org.outboxconnect.smt", "org.outboxconnect.smt.internal.plugin", "org.outboxconnect.smt.internal.wal", POSTGRESQL_STORE, RELAY))
                   .toList()),
           of("libraries/core/database-url", "org.outboxconnect.internal.."),
           of("operations/scan", "org.outboxconnect.scan..", "com.github.javaparser.."),
@@ -191,7 +189,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
               STORE_ADMIN,
               "org.outboxconnect.schema..",
               "org.outboxconnect.smt", // without its internal packages
-              SHARED_WITH_SMTS,
+              RECORDS, RELAY,
               "org.apache.kafka.clients..",
               "org.apache.kafka.common..",
               "org.apache.kafka.connect..",

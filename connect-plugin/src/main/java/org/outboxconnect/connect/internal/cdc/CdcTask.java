@@ -21,8 +21,8 @@ import org.outboxconnect.connect.internal.delivery.RestartChannel;
 import org.outboxconnect.connect.internal.delivery.SendGate;
 import org.outboxconnect.postgresql.internal.Connections;
 import org.outboxconnect.postgresql.internal.Reports;
-import org.outboxconnect.relay.internal.header.CloudEvents;
-import org.outboxconnect.relay.internal.plugin.PluginVersion;
+import org.outboxconnect.records.internal.header.CloudEvents;
+import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,7 +54,7 @@ public final class CdcTask extends SourceTask {
 
   /** A connection with the connector's login, for its {@code RestartChannel}. */
   public static Connection connect(CdcConfig config) throws SQLException {
-    return Database.connect(config, config.driverProperties());
+    return CdcDatabase.connect(config, config.driverProperties());
   }
 
   @Override

@@ -11,7 +11,7 @@ import org.apache.kafka.common.config.Config;
 import org.apache.kafka.common.config.ConfigValue;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.outboxconnect.connect.internal.JdbcDriver;
-import org.outboxconnect.relay.internal.guard.UnknownKeys;
+import org.outboxconnect.records.internal.guard.UnknownKeys;
 
 /** Answers Connect's {@code config/validate}: the values first, then the database. */
 public final class CdcValidation {
@@ -77,7 +77,7 @@ public final class CdcValidation {
   }
 
   private static List<Problem> databaseProblems(CdcConfig config) {
-    try (Database database = Database.open(config)) {
+    try (CdcDatabase database = CdcDatabase.open(config)) {
       Findings findings = Findings.of(database, config);
       List<Problem> problems = new ArrayList<>(findings.problems);
       problems.addAll(OwnedSettings.filterProblems(config.given(), findings.outboxes));

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.Plugin;
-import org.outboxconnect.relay.internal.header.HeaderSelection;
+import org.outboxconnect.records.internal.header.HeaderSelection;
 
 /** The connector's SMTs, as far as delivery depends on them. */
 final class Chain {

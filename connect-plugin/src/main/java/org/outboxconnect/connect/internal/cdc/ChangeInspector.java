@@ -17,7 +17,7 @@ import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.contract.internal.TopicNaming;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.Plugin;
-import org.outboxconnect.relay.internal.plugin.PayloadMarker;
+import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 
 /** Describes Debezium's rows and logical decoding messages, which no SMT has validated yet. */
 final class ChangeInspector implements EventInspector {

@@ -64,7 +64,7 @@ final class DirectStream implements ChangeStream {
   }
 
   /** Starts streaming at the slot's position. */
-  static ChangeStream start(CdcConfig config, Database database, Position.Origin origin)
+  static ChangeStream start(CdcConfig config, CdcDatabase database, Position.Origin origin)
       throws SQLException {
     Properties properties = config.driverProperties();
     // The driver takes a timeout in the middle of a message for an empty socket, and would go on
@@ -73,7 +73,7 @@ final class DirectStream implements ChangeStream {
     if (FastPath.sharesClassLoader("org.postgresql.Driver")) {
       properties.putIfAbsent("socketFactory", PeekingSocketFactory.class.getName());
     }
-    Connection connection = Database.connectForReplication(config, properties);
+    Connection connection = CdcDatabase.connectForReplication(config, properties);
     ScheduledThreadPoolExecutor timer =
         new ScheduledThreadPoolExecutor(
             2, BackgroundJob.daemon("outbox-keep-alive-" + config.slot()));
@@ -113,7 +113,7 @@ final class DirectStream implements ChangeStream {
   }
 
   /** A read that is stuck in a message holds the driver's lock, so it blocks these calls too. */
-  private <T> T watched(Database.Work<T> call) throws SQLException {
+  private <T> T watched(CdcDatabase.Work<T> call) throws SQLException {
     Future<?> abort = timer.schedule(this::abort, MAX_SILENCE.toMillis(), TimeUnit.MILLISECONDS);
     try {
       return call.run();

@@ -21,7 +21,7 @@ final class Heartbeats {
    */
   private record Sent(long records, long commitMicros) {}
 
-  private final Database database;
+  private final CdcDatabase database;
   private final String slot;
   private final Duration interval;
   private final SendGate gate;
@@ -30,7 +30,7 @@ final class Heartbeats {
   private long reportedMicros;
   private long nextNanos = System.nanoTime();
 
-  Heartbeats(Database database, CdcConfig config, SendGate gate) {
+  Heartbeats(CdcDatabase database, CdcConfig config, SendGate gate) {
     this.database = database;
     this.slot = config.slot();
     this.interval = config.heartbeatInterval();

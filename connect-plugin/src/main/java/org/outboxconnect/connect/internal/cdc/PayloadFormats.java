@@ -6,10 +6,10 @@ import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
-import org.outboxconnect.relay.internal.header.HeaderSet;
-import org.outboxconnect.relay.internal.message.LogicalMessage;
-import org.outboxconnect.relay.internal.message.MessageRow;
-import org.outboxconnect.relay.internal.plugin.PayloadMarker;
+import org.outboxconnect.records.internal.header.HeaderSet;
+import org.outboxconnect.smt.internal.wal.LogicalMessage;
+import org.outboxconnect.smt.internal.wal.MessageRow;
+import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 
 /** Notes in each record whether its event is binary or a tombstone. See {@link PayloadMarker}. */
 final class PayloadFormats {

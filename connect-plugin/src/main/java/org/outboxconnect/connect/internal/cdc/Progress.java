@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.LongAdder;
-import org.outboxconnect.relay.internal.plugin.PluginCounters;
+import org.outboxconnect.smt.internal.plugin.PluginCounters;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -30,7 +30,7 @@ public final class RecoveryWatch implements AutoCloseable {
   private final OffsetStorageReader offsets;
   private final Runnable restartTask;
   private final ScheduledExecutorService thread;
-  private @Nullable Database database;
+  private @Nullable CdcDatabase database;
   private @Nullable Problem blockedBy;
   private int rejectedLogins;
   private @Nullable Map<String, Object> lastOffset;
@@ -57,7 +57,7 @@ public final class RecoveryWatch implements AutoCloseable {
   private void check() {
     try {
       if (database == null) {
-        database = Database.open(config);
+        database = CdcDatabase.open(config);
       }
       update(Findings.of(database, config).problems.stream().findFirst().orElse(null));
     } catch (SQLException | RuntimeException e) {

@@ -17,11 +17,11 @@ final class RowReader {
   private record Definition(
       Flag.Table table, List<String> names, List<ColumnType> types, Map<String, Column> columns) {}
 
-  private final Database database;
+  private final CdcDatabase database;
   private final ChangeEvents events;
   private final Map<Definition, ChangeEvents.Table> tables = new HashMap<>();
 
-  RowReader(Database database, CdcConfig config) {
+  RowReader(CdcDatabase database, CdcConfig config) {
     this.database = database;
     this.events = new ChangeEvents(config);
   }

@@ -27,7 +27,7 @@ final class ServerWatch implements AutoCloseable {
             BackgroundJob.daemon("outbox-server-watch-" + config.slot()));
   }
 
-  void start(Database database, Runnable closeStream) {
+  void start(CdcDatabase database, Runnable closeStream) {
     var unused =
         thread.scheduleWithFixedDelay(
             () -> check(database, closeStream),
@@ -36,7 +36,7 @@ final class ServerWatch implements AutoCloseable {
             TimeUnit.SECONDS);
   }
 
-  private void check(Database database, Runnable closeStream) {
+  private void check(CdcDatabase database, Runnable closeStream) {
     try {
       database.run("SELECT 1");
     } catch (SQLException e) {

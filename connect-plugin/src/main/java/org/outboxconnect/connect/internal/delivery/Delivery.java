@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.delivery.RestartRequest.Reason;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.relay.internal.engine.Refusal;
-import org.outboxconnect.relay.internal.guard.ExistingTopics;
+import org.outboxconnect.records.internal.guard.ExistingTopics;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -11,11 +11,11 @@ import java.util.zip.CRC32C;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.relay.internal.header.CloudEvents;
-import org.outboxconnect.relay.internal.header.HeaderSelection;
-import org.outboxconnect.relay.internal.header.HeaderSet;
-import org.outboxconnect.relay.internal.header.InvalidHeadersException;
-import org.outboxconnect.relay.internal.row.OutboxRow;
+import org.outboxconnect.records.internal.header.CloudEvents;
+import org.outboxconnect.records.internal.header.HeaderSelection;
+import org.outboxconnect.records.internal.header.HeaderSet;
+import org.outboxconnect.records.internal.header.InvalidHeadersException;
+import org.outboxconnect.records.internal.row.OutboxRow;
 
 /**
  * Sums the headers that a row should give its record. A record can have more, from Debezium or

@@ -9,13 +9,13 @@ import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.postgresql.PGConnection;
 import org.postgresql.copy.CopyOut;
 
 /** Reads the rows of an outbox that match a filter. */
-record OutboxReader(Database database, Outbox outbox, Filter filter) {
+record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
 
   /** Null matches everything. */
   record Filter(@Nullable String aggregateType, @Nullable String since, @Nullable String until) {}

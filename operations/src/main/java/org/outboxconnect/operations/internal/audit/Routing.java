@@ -12,7 +12,7 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
-import org.outboxconnect.relay.internal.header.HeaderSelection;
+import org.outboxconnect.records.internal.header.HeaderSelection;
 
 /** How the relay of an outbox turns rows into records. */
 public final class Routing {

@@ -6,9 +6,9 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.PayloadFormat;
-import org.outboxconnect.relay.internal.header.HeaderSet;
-import org.outboxconnect.relay.internal.row.Column;
-import org.outboxconnect.relay.internal.row.OutboxRow;
+import org.outboxconnect.records.internal.header.HeaderSet;
+import org.outboxconnect.records.internal.row.Column;
+import org.outboxconnect.records.internal.row.OutboxRow;
 
 /** One row of {@link OutboxReader}, decoded from the binary format of COPY. */
 final class Row implements OutboxRow {

@@ -14,7 +14,7 @@ import org.outboxconnect.operations.internal.cli.Failures;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.cli.Subcommand;
 import org.outboxconnect.operations.internal.cli.Times;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.InboxOptions;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.OutboxOption;
@@ -103,7 +103,7 @@ public final class CleanupCommand extends Subcommand {
     if (context.hasStore()) {
       return planStore(context, retention);
     }
-    Database database = context.database();
+    PostgresDatabase database = context.database();
     Round round = new Round(context);
     boolean hasInbox = database.locate("inbox_progress").isPresent();
     for (Outbox outbox : hasInbox ? selected.allIfInstalled(database) : selected.all(database)) {
@@ -138,7 +138,7 @@ public final class CleanupCommand extends Subcommand {
     return round;
   }
 
-  private static void addOutbox(Round round, Database database, Outbox outbox, Duration retention)
+  private static void addOutbox(Round round, PostgresDatabase database, Outbox outbox, Duration retention)
       throws SQLException {
     String table = outbox.table();
     OutboxHousekeeping jobs =
@@ -161,7 +161,7 @@ public final class CleanupCommand extends Subcommand {
         table, "deleted", description.formatted(table, Times.format(retention)), jobs::cleanUp);
   }
 
-  private static void addAdopted(Round round, Database database, String table, Duration retention) {
+  private static void addAdopted(Round round, PostgresDatabase database, String table, Duration retention) {
     round.add(
         table,
         "deleted",

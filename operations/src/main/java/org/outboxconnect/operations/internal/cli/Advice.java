@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.operations.internal.server.ConnectClient;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
@@ -24,7 +24,7 @@ final class Advice {
   private final RootCommand root;
 
   /** Unlike the other commands, install needs to be told a schema outside the search path. */
-  @Nullable Database database;
+  @Nullable PostgresDatabase database;
 
   Advice(RootCommand root) {
     this.root = root;

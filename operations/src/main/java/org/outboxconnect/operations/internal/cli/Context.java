@@ -12,7 +12,7 @@ import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.internal.url.InvalidUrlException;
 import org.outboxconnect.operations.internal.server.ConnectClient;
 import org.outboxconnect.operations.internal.server.Connector;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Kafka;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.Roles;
@@ -27,7 +27,7 @@ public final class Context implements AutoCloseable {
 
   private final RootCommand options;
   private final Output output;
-  private @Nullable Database database;
+  private @Nullable PostgresDatabase database;
   private @Nullable StoreAdmin store;
   private @Nullable ConnectClient connect;
   private @Nullable Kafka kafka;
@@ -58,7 +58,7 @@ public final class Context implements AutoCloseable {
   }
 
   /** The database; a usage error if none is named. */
-  public Database database() {
+  public PostgresDatabase database() {
     if (!hasDatabase()) {
       throw CommandException.usage(
           "No database is given", "add --url postgres://user@host:5432/database, or set PGHOST");
@@ -72,7 +72,7 @@ public final class Context implements AutoCloseable {
       String url = options.valueOf("url", options.url).orElse(DatabaseUrl.FROM_ENVIRONMENT);
       try {
         database =
-            new Database(
+            new PostgresDatabase(
                 new DatabaseUrl(url, null, terminal().environment()), schema().orElse(null));
         output.advice.database = database;
       } catch (InvalidUrlException invalid) {

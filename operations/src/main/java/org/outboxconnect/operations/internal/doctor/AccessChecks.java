@@ -3,12 +3,12 @@ package org.outboxconnect.operations.internal.doctor;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.Sql;
 
 /** Logins of other services on the same server that can read or write this database's events. */
-record AccessChecks(Database database, Report report, Roles roles) {
+record AccessChecks(PostgresDatabase database, Report report, Roles roles) {
 
   private static final String MAY_CONNECT =
       "login.rolcanlogin AND NOT login.rolsuper AND has_database_privilege(login.oid, current_database(), 'CONNECT')";

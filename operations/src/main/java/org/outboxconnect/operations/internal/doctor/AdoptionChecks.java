@@ -2,10 +2,10 @@ package org.outboxconnect.operations.internal.doctor;
 
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
 /** Adopted tables, by the rules that {@code outbox_adopt} applies to a new one. */
-record AdoptionChecks(Database database, Report report) {
+record AdoptionChecks(PostgresDatabase database, Report report) {
 
   private static final String FINDINGS =
       "SELECT (pg_identify_object('pg_class'::regclass, source_table, 0)).identity AS name, * FROM outbox_check_adoptions()";

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Objects;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.operations.internal.install.Registration;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.ServerRisk;
@@ -51,10 +51,10 @@ final class DatabaseChecks {
 
   private static final String WAITING = "Events are not delivered";
 
-  private final Database database;
+  private final PostgresDatabase database;
   private final Report report;
 
-  DatabaseChecks(Database database, Report report) {
+  DatabaseChecks(PostgresDatabase database, Report report) {
     this.database = database;
     this.report = report;
   }

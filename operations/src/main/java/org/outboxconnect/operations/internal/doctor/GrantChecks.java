@@ -5,7 +5,7 @@ import java.sql.SQLException;
 import java.sql.SQLWarning;
 import java.util.List;
 import java.util.Optional;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.Roles;
 import org.postgresql.util.PSQLWarning;
@@ -32,12 +32,12 @@ final class GrantChecks {
   private static final String ONLY_STATUS =
       "[^;]*REVOKE ALL ON ROUTINE [^,;]*\\.outbox_read_status\\(\\) FROM (?!PUBLIC )[^;]*;";
 
-  private final Database database;
+  private final PostgresDatabase database;
   private final Report report;
   private final Roles roles;
   private final boolean hasRoles;
 
-  GrantChecks(Database database, Report report) throws SQLException {
+  GrantChecks(PostgresDatabase database, Report report) throws SQLException {
     Optional<Roles> found = Roles.find(database);
     this.hasRoles = found.isPresent();
     this.roles = found.orElse(Roles.SHARED);

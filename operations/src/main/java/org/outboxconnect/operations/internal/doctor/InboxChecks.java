@@ -9,7 +9,7 @@ import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Times;
 import org.outboxconnect.operations.internal.doctor.Report.Hinted;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.InboxOptions;
 
 /** The definition of the inbox, and its retention compared with that of the topics. */
@@ -27,7 +27,7 @@ final class InboxChecks {
   }
 
   void run(Context context, Report report, boolean hasKafka) throws Exception {
-    Database database = context.database();
+    PostgresDatabase database = context.database();
     Optional<String> schema = database.locate(MARKER);
     if (schema.isEmpty()) {
       report.unchecked(

@@ -2,14 +2,14 @@ package org.outboxconnect.operations.internal.doctor;
 
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Roles;
 
 /**
  * Members of a shared role, such as {@code outbox_writer}, that seem to be meant for an outbox
  * which that role does not reach. Such a grant opens another database's outbox instead.
  */
-record StrayGrants(Database database, Report report, Roles roles) {
+record StrayGrants(PostgresDatabase database, Report report, Roles roles) {
 
   /**
    * A membership belongs to the server, so only the member's objects, privileges and sessions show

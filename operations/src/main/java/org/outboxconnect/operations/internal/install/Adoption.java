@@ -9,7 +9,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Plan;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.Sql;
 import picocli.CommandLine.Option;
@@ -54,7 +54,7 @@ final class Adoption {
   private Map<String, String> arguments = new LinkedHashMap<>();
 
   /** Checks the options, and qualifies the table while the search path is still the user's. */
-  void resolve(Database database) throws SQLException {
+  void resolve(PostgresDatabase database) throws SQLException {
     if (!ARGUMENTS.containsAll(arguments.keySet()) || (table == null && !arguments.isEmpty())) {
       throw CommandException.usage(
           "Cannot use --adopt-arg " + arguments.keySet(),
@@ -64,7 +64,7 @@ final class Adoption {
     }
   }
 
-  static String qualify(Database database, String given) throws SQLException {
+  static String qualify(PostgresDatabase database, String given) throws SQLException {
     String table = database.qualify(given);
     if (table == null) {
       throw CommandException.usage(
@@ -83,7 +83,7 @@ final class Adoption {
   }
 
   /** The previous relay's slot and publication, which an outbox without a slot takes over. */
-  Outbox slotNames(Database database, Outbox outbox) throws SQLException {
+  Outbox slotNames(PostgresDatabase database, Outbox outbox) throws SQLException {
     String slot = requireNonNull(arguments.get("slot_name"));
     if (!database.holds(
         "SELECT NOT active FROM pg_replication_slots WHERE slot_name = ? AND database = current_database()",
@@ -112,7 +112,7 @@ final class Adoption {
    * @param preparation the earlier steps of the plan that the adoption needs
    */
   void rehearse(Plan plan, String outbox, List<String> preparation) throws SQLException {
-    Database database = plan.context().database();
+    PostgresDatabase database = plan.context().database();
     database.executeScript("BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = '2s'");
     try {
       Sql.run(database, preparation, ignored -> {}, ignored -> {});

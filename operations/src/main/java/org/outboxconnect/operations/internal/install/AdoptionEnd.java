@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Plan;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Sql;
 import picocli.CommandLine.Option;
 
@@ -30,7 +30,7 @@ final class AdoptionEnd {
   private @Nullable String mark;
 
   /** Checks the options, and qualifies the table while the search path is still the user's. */
-  void resolve(Database database, boolean hasOtherOptions) throws SQLException {
+  void resolve(PostgresDatabase database, boolean hasOtherOptions) throws SQLException {
     if (table == null && mark != null) {
       throw CommandException.usage("--mark needs --adopt", "add --adopt TABLE");
     } else if (table != null && hasOtherOptions) {

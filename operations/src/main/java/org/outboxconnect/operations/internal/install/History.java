@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.zip.CRC32;
 import org.outboxconnect.operations.internal.cli.CommandException;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.SchemaScripts;
 
@@ -43,7 +43,7 @@ record History(String table, boolean isFlyway) {
       """;
 
   /** With several installations in the database, only a table in the same schema counts. */
-  static List<History> of(Database database, Migrations migrations) throws SQLException {
+  static List<History> of(PostgresDatabase database, Migrations migrations) throws SQLException {
     boolean isOnly =
         Migrations.homes(database, migrations.part()).equals(List.of(migrations.schema()));
     List<History> found = new ArrayList<>();
@@ -64,7 +64,7 @@ record History(String table, boolean isFlyway) {
    * The statements that add the missing entries, by version. Refuses if migrations are to be
    * applied whose entries cannot be derived.
    */
-  NavigableMap<Integer, String> missingEntries(Database database, Migrations migrations)
+  NavigableMap<Integer, String> missingEntries(PostgresDatabase database, Migrations migrations)
       throws SQLException {
     NavigableMap<Integer, String> entries = new TreeMap<>();
     if (isDocumented(database, migrations)) {
@@ -83,7 +83,7 @@ record History(String table, boolean isFlyway) {
   }
 
   /** Makes the tool forget our migrations, unless they are mixed with the user's. */
-  void forget(Database database, Migrations migrations) throws SQLException {
+  void forget(PostgresDatabase database, Migrations migrations) throws SQLException {
     if (isDocumented(database, migrations)) {
       database.executeScript("DELETE FROM " + table + " WHERE " + anyVersion(migrations));
     }
@@ -96,7 +96,7 @@ record History(String table, boolean isFlyway) {
   }
 
   /** Whether it has the versions or IDs of the install guide, so that the next ones are known. */
-  private boolean isDocumented(Database database, Migrations migrations) throws SQLException {
+  private boolean isDocumented(PostgresDatabase database, Migrations migrations) throws SQLException {
     return database.holds(
         isFlyway
             ? "SELECT bool_and((%s) IS TRUE) AND bool_or(version = '1') FROM %s WHERE version IS NOT NULL AND type <> 'BASELINE'"
@@ -104,7 +104,7 @@ record History(String table, boolean isFlyway) {
             : "SELECT true FROM %s WHERE %s".formatted(table, changeSet(migrations, 1)));
   }
 
-  private boolean has(Database database, Migrations migrations, int version) throws SQLException {
+  private boolean has(PostgresDatabase database, Migrations migrations, int version) throws SQLException {
     return database.holds(
         "SELECT EXISTS (SELECT FROM " + table + " WHERE " + condition(migrations, version) + ")");
   }

@@ -20,7 +20,7 @@ import org.outboxconnect.operations.internal.render.ConnectorOptions;
 import org.outboxconnect.operations.internal.render.Relay;
 import org.outboxconnect.operations.internal.render.Rendered;
 import org.outboxconnect.operations.internal.server.Control;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Readers;
 import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.ServerRisk;
@@ -179,7 +179,7 @@ public final class InstallCommand extends Subcommand {
     return true;
   }
 
-  private void checkInput(Database database) throws SQLException {
+  private void checkInput(PostgresDatabase database) throws SQLException {
     if (inboxOnly
         && (options.relay != null
             || options.table != null

@@ -15,7 +15,7 @@ import org.outboxconnect.operations.internal.render.ConnectorOptions;
 import org.outboxconnect.operations.internal.render.Platform;
 import org.outboxconnect.operations.internal.render.Relay;
 import org.outboxconnect.operations.internal.server.Connector;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.postgresql.util.PasswordUtil;
@@ -38,7 +38,7 @@ final class Login {
       "SELECT coalesce(shobj_description(oid, 'pg_authid'), '') FROM pg_roles WHERE rolname = ?";
 
   private final Plan plan;
-  private final Database database;
+  private final PostgresDatabase database;
   private final ConnectorOptions options;
   private final Relay relay;
   private final Roles roles;

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Plan;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Sql;
@@ -41,14 +41,14 @@ record Migrations(SchemaScripts part, String schema, int installed) {
 
   /** Finds the installation that a command means, or the schema for a new one. */
   static Migrations find(Context context, SchemaScripts part) throws SQLException {
-    Database database = context.database();
+    PostgresDatabase database = context.database();
     String schema = context.schema().isPresent() ? context.schema().get() : choose(database, part);
     int version = SchemaMigrator.versions(database.connection(), part).getOrDefault(schema, 0);
     return new Migrations(part, schema, version);
   }
 
   /** An installation off the search path may be another service's, so it is not chosen. */
-  private static String choose(Database database, SchemaScripts part) throws SQLException {
+  private static String choose(PostgresDatabase database, SchemaScripts part) throws SQLException {
     List<String> homes = homes(database, part);
     List<String> path =
         database.query("SELECT unnest(current_schemas(false))", row -> row.getString(1));
@@ -71,7 +71,7 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   }
 
   /** The schemas that have any version. */
-  static List<String> homes(Database database, SchemaScripts part) throws SQLException {
+  static List<String> homes(PostgresDatabase database, SchemaScripts part) throws SQLException {
     return List.copyOf(SchemaMigrator.versions(database.connection(), part).keySet());
   }
 
@@ -104,13 +104,13 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   }
 
   /** The missing migrations, without transaction control. */
-  List<String> missing(Database database) throws SQLException {
+  List<String> missing(PostgresDatabase database) throws SQLException {
     List<String> statements = createSchema(database);
     part.scripts().stream().skip(installed).forEach(script -> statements.add(script.text()));
     return statements;
   }
 
-  private List<String> createSchema(Database database) throws SQLException {
+  private List<String> createSchema(PostgresDatabase database) throws SQLException {
     List<String> statements = new ArrayList<>();
     if (!database.holds("SELECT to_regnamespace(?) IS NOT NULL", Sql.identifier(schema))) {
       statements.add("CREATE SCHEMA IF NOT EXISTS " + Sql.identifier(schema) + ";");
@@ -120,7 +120,7 @@ record Migrations(SchemaScripts part, String schema, int installed) {
 
   /** Adds the missing migrations, and their entries in the history of Flyway or Liquibase. */
   void plan(Plan plan) throws SQLException {
-    Database database = plan.context().database();
+    PostgresDatabase database = plan.context().database();
     if (installed == 0
         && database.holds(
             "SELECT to_regclass(?) IS NOT NULL", Sql.identifier(schema) + "." + name())) {
@@ -158,7 +158,7 @@ record Migrations(SchemaScripts part, String schema, int installed) {
 
   /** The registry does not know that a slot has existed, so a later run would create a new one. */
   private void planGaps(Plan plan, Map<Integer, String> followUps) throws SQLException {
-    Database database = plan.context().database();
+    PostgresDatabase database = plan.context().database();
     for (Outbox outbox : Registry.all(database, installed)) {
       if (outbox.needsRecovery(database)) {
         plan.note("A possible gap is recorded for %s.".formatted(outbox.table()));
@@ -169,7 +169,7 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   }
 
   private void planMigrations(Plan plan, IntFunction<String> followUp) throws SQLException {
-    Database database = plan.context().database();
+    PostgresDatabase database = plan.context().database();
     List<String> printed = createSchema(database);
     printed.add(SchemaMigrator.script(part, installed, followUp));
     plan.sql(
@@ -181,7 +181,7 @@ record Migrations(SchemaScripts part, String schema, int installed) {
 
   /** Each migration commits by itself, so those before a failed one remain. */
   private void migrate(Context context, IntFunction<String> followUp) throws SQLException {
-    Database database = context.database();
+    PostgresDatabase database = context.database();
     try {
       SchemaMigrator.migrate(database.dataSource(), part, schema, followUp);
     } catch (SQLException | RuntimeException failure) {

@@ -13,7 +13,7 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.render.ConnectorOptions;
 import org.outboxconnect.operations.internal.render.Relay;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Roles;
@@ -38,7 +38,7 @@ final class OutboxSetup {
 
   final Target target;
   private final Plan plan;
-  private final Database database;
+  private final PostgresDatabase database;
   private final Migrations migrations;
   private final List<Outbox> outboxes;
   private final String home;
@@ -59,19 +59,19 @@ final class OutboxSetup {
   /** The outbox that the options mean. Call it while the search path is still the user's. */
   static Outbox selected(Plan plan, Migrations migrations, ConnectorOptions options)
       throws SQLException {
-    Database database = plan.context().database();
+    PostgresDatabase database = plan.context().database();
     String table = named(database, migrations, options);
     plan.useSchema(migrations.schema());
     return select(Registry.all(database), table, home(database, migrations));
   }
 
-  private static String home(Database database, Migrations migrations) throws SQLException {
+  private static String home(PostgresDatabase database, Migrations migrations) throws SQLException {
     return requireNonNull(
         database.text("SELECT format('%I.outbox', ?::text)", migrations.schema()));
   }
 
   private static @Nullable String named(
-      Database database, Migrations migrations, ConnectorOptions options) throws SQLException {
+      PostgresDatabase database, Migrations migrations, ConnectorOptions options) throws SQLException {
     return options.table == null
         ? null
         : database.text(QUALIFY, migrations.schema(), options.table);

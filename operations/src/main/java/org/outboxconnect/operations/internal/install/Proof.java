@@ -33,7 +33,7 @@ import org.outboxconnect.operations.internal.render.Relay;
 import org.outboxconnect.operations.internal.render.Rendered;
 import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Control;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
 /** Shows that the relay delivers, with a test event if that is safe. */
 final class Proof {
@@ -51,7 +51,7 @@ final class Proof {
 
   private final Control control;
   private final Context context;
-  private final Database database;
+  private final PostgresDatabase database;
   private final Target target;
   private final List<Rendered> connectors;
 

@@ -6,7 +6,7 @@ import java.util.stream.Collectors;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.render.ConnectorOptions;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Roles;
@@ -28,7 +28,7 @@ public final class Registration {
 
   /** Gives the objects of an installation one owner again. Until then, its functions fail. */
   static void planOwners(Plan plan) throws SQLException {
-    Database database = plan.context().database();
+    PostgresDatabase database = plan.context().database();
     if (Registry.hasSplitOwners(database)) {
       plan.sql(
           "Give the outbox's tables and functions the same owner again",
@@ -67,13 +67,13 @@ public final class Registration {
   }
 
   /** What to do about an outbox whose slot belongs to another database. */
-  public static String remedyForCopy(Database database) {
+  public static String remedyForCopy(PostgresDatabase database) {
     return "give this copy its own relay and topics with `outboxctl install --connect URL --name outbox_%1$s --topic-pattern '%1$s.${aggregate_type}.events'`; omit the pattern if it replaces the original"
         .formatted(Roles.word(database.url().database()));
   }
 
   /** The error for such an outbox. */
-  public static CommandException copy(Database database, Outbox outbox, String original) {
+  public static CommandException copy(PostgresDatabase database, Outbox outbox, String original) {
     return CommandException.refused(
         "Slot [%s] of %s belongs to database [%s], so this database seems to be a copy of that one"
             .formatted(outbox.slot(), outbox.table(), original),
@@ -82,7 +82,7 @@ public final class Registration {
 
   /** Gives the outboxes of a copied database a new slot name, and forgets the original's slot. */
   static void planDetach(Plan plan, Outbox selected, ConnectorOptions options) throws SQLException {
-    Database database = plan.context().database();
+    PostgresDatabase database = plan.context().database();
     String original = selected.original(database);
     if (original == null) {
       return;

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 import java.sql.SQLException;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Plan;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.SchemaScripts;
@@ -82,10 +82,10 @@ final class Removal {
       WHERE relnamespace = quote_ident(current_schema())::regnamespace AND relname = ANY (?::name[]) AND relkind IN ('r', 'p')
       """;
 
-  private final Database database;
+  private final PostgresDatabase database;
   private final Migrations migrations;
 
-  Removal(Database database, Migrations migrations) {
+  Removal(PostgresDatabase database, Migrations migrations) {
     this.database = database;
     this.migrations = migrations;
   }

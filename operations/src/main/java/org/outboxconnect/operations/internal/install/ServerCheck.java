@@ -4,14 +4,14 @@ import java.sql.SQLException;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.render.Platform;
 import org.outboxconnect.operations.internal.render.Relay;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
 /** Refuses a server or an administrator that cannot complete an installation. */
 final class ServerCheck {
 
   private ServerCheck() {}
 
-  static void requireSupported(Database database) throws SQLException {
+  static void requireSupported(PostgresDatabase database) throws SQLException {
     database.requirePrimary();
     require(
         database,
@@ -22,7 +22,7 @@ final class ServerCheck {
 
   /** With {@code printSql}, another role runs the steps later, so only the encoding is checked. */
   static void requireOutboxSupport(
-      Database database, Target target, Platform platform, boolean printSql) throws SQLException {
+      PostgresDatabase database, Target target, Platform platform, boolean printSql) throws SQLException {
     require(
         database,
         "current_setting('server_encoding') = 'UTF8'",
@@ -58,7 +58,7 @@ final class ServerCheck {
     }
   }
 
-  private static void require(Database database, String condition, String problem, String hint)
+  private static void require(PostgresDatabase database, String condition, String problem, String hint)
       throws SQLException {
     if (!database.holds("SELECT " + condition)) {
       throw CommandException.refused(problem, hint);

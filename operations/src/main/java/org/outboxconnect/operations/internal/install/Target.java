@@ -7,7 +7,7 @@ import java.util.Locale;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.render.ConnectorOptions;
 import org.outboxconnect.operations.internal.render.Relay;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.Readers;
 import org.outboxconnect.operations.internal.server.Sql;
@@ -26,7 +26,7 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
       "give this service its own names with --name, or with --slot and --publication";
 
   static Target choose(
-      Database database, ConnectorOptions options, Outbox current, Adoption adoption)
+      PostgresDatabase database, ConnectorOptions options, Outbox current, Adoption adoption)
       throws SQLException {
     boolean usesSlot = current.usesSlot();
     Relay relay = relay(database, options, current, usesSlot, adoption);
@@ -60,7 +60,7 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
   }
 
   private static Relay relay(
-      Database database,
+      PostgresDatabase database,
       ConnectorOptions options,
       Outbox current,
       boolean usesSlot,
@@ -96,7 +96,7 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
   }
 
   /** Every row was written while no relay existed, and none has been published since. */
-  private static boolean isFirstInstallation(Database database, Outbox outbox) throws SQLException {
+  private static boolean isFirstInstallation(PostgresDatabase database, Outbox outbox) throws SQLException {
     return database.holds("SELECT to_regclass('outbox_fallback') IS NOT NULL")
         && database.holds(
             "SELECT NOT EXISTS (SELECT FROM %s AS event WHERE published_at IS NOT NULL OR NOT EXISTS (SELECT FROM outbox_fallback AS flag WHERE flag.outbox_table = %s::regclass AND flag.position = event.position))"
@@ -115,7 +115,7 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
   }
 
   /** An outbox may join the slot of other outboxes, if its registration or the options name it. */
-  private void requireFreeNames(Database database, boolean mayJoin) throws SQLException {
+  private void requireFreeNames(PostgresDatabase database, boolean mayJoin) throws SQLException {
     for (int shard = 0; shard < planned.shards(); shard++) {
       String slot = planned.slots().get(shard);
       String publication = planned.publications().get(shard);
@@ -138,7 +138,7 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
     }
   }
 
-  private static boolean isOutboxSlot(Database database, String slot, String publication)
+  private static boolean isOutboxSlot(PostgresDatabase database, String slot, String publication)
       throws SQLException {
     return database.holds("SELECT to_regclass('outbox_shards') IS NOT NULL")
         && database.holds(

@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.outboxconnect.operations.internal.cli.CommandException;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.Sql;
 
@@ -35,12 +35,12 @@ final class Undelivered {
       WHERE prefix IS NULL OR prefix = 'outbox.' || array_to_string(parse_ident(?), '.')
       """;
 
-  private final Database database;
+  private final PostgresDatabase database;
   private final List<Outbox> outboxes;
   private final List<Outbox> withSlots;
   private final Map<String, String> seen = new HashMap<>();
 
-  Undelivered(Database database, List<Outbox> outboxes, List<Outbox> withSlots) {
+  Undelivered(PostgresDatabase database, List<Outbox> outboxes, List<Outbox> withSlots) {
     this.database = database;
     this.outboxes = outboxes;
     this.withSlots = withSlots;

@@ -18,7 +18,7 @@ import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.cli.Subcommand;
 import org.outboxconnect.operations.internal.cli.Times;
 import org.outboxconnect.operations.internal.server.Control;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.Readers;
 import org.outboxconnect.operations.internal.server.Registry;
@@ -105,7 +105,7 @@ public final class UninstallCommand extends Subcommand {
     return ExitCode.OK;
   }
 
-  private void planInbox(Plan plan, Database database, Migrations migrations) throws Exception {
+  private void planInbox(Plan plan, PostgresDatabase database, Migrations migrations) throws Exception {
     Plan.Action check =
         () ->
             Undelivered.requireNone(
@@ -119,7 +119,7 @@ public final class UninstallCommand extends Subcommand {
   }
 
   private void planOutbox(Plan plan, Control control, Migrations migrations) throws Exception {
-    Database database = control.context().database();
+    PostgresDatabase database = control.context().database();
     List<Outbox> outboxes = Registry.all(database);
     List<Outbox> withSlots = withSlots(database, outboxes);
     Set<String> connectors = connectors(plan, control.context(), outboxes);
@@ -157,7 +157,7 @@ public final class UninstallCommand extends Subcommand {
                 }));
   }
 
-  private List<Outbox> withSlots(Database database, List<Outbox> outboxes) throws SQLException {
+  private List<Outbox> withSlots(PostgresDatabase database, List<Outbox> outboxes) throws SQLException {
     if (!discard && database.holds(UNFORWARDED)) {
       throw CommandException.refused(
           "An adopted table has events that were not forwarded; outboxctl status names it",
@@ -217,7 +217,7 @@ public final class UninstallCommand extends Subcommand {
   private static void planCatchUp(
       Plan plan, Control control, Undelivered undelivered, boolean hasConnector)
       throws SQLException {
-    Database database = control.context().database();
+    PostgresDatabase database = control.context().database();
     if (!hasConnector
         || !(undelivered.isReading("FFFFFFFF/FFFFFFFF") || Readers.hasPoller(database))) {
       Undelivered.requireNone(undelivered.count(), CATCH_UP);

@@ -9,7 +9,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.server.Connector;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.Readers;
 
@@ -67,7 +67,7 @@ final class Diagnosis {
   final long strandedRows;
 
   private final Context context;
-  private final Database database;
+  private final PostgresDatabase database;
 
   Diagnosis(Context context, Outbox outbox) throws SQLException {
     this.context = context;

@@ -12,7 +12,7 @@ import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Control;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Sql;
 
 /**
@@ -53,7 +53,7 @@ final class Procedure {
   private final Control control;
   private final PublicationChange replacement;
   private final Context context;
-  private final Database database;
+  private final PostgresDatabase database;
   private final Set<String> toReset = new LinkedHashSet<>();
   private final Set<String> toResume = new LinkedHashSet<>();
 

@@ -11,7 +11,7 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.server.Connector;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Sql;
@@ -33,7 +33,7 @@ final class PublicationChange {
       """;
 
   private final Context context;
-  private final Database database;
+  private final PostgresDatabase database;
   private final @Nullable String newName;
 
   /** The outboxes that move, including those that only share the slot of a selected one. */

@@ -19,7 +19,7 @@ import org.outboxconnect.operations.internal.cli.Times;
 import org.outboxconnect.operations.internal.install.Registration;
 import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Control;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.OutboxOption;
 import org.outboxconnect.operations.internal.server.Readers;
@@ -102,7 +102,7 @@ public final class RecoverCommand extends Subcommand {
   @Override
   protected ExitCode run(Context context) throws Exception {
     Control control = new Control(context, Times.duration("--timeout", timeout));
-    Database database = context.database();
+    PostgresDatabase database = context.database();
     database.requirePrimary();
     Plan registration = new Plan(context);
     if (database.locate("outbox_registry").isPresent()) {
@@ -142,7 +142,7 @@ public final class RecoverCommand extends Subcommand {
   }
 
   private List<Diagnosis> diagnose(Context context) throws SQLException {
-    Database database = context.database();
+    PostgresDatabase database = context.database();
     List<String> tables = outboxOption.all(database).stream().map(Outbox::table).toList();
     if (!database.holds("SELECT to_regproc('outbox_recovery_slots') IS NOT NULL")) {
       throw CommandException.refused(

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.CommandException;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
 import picocli.CommandLine.Option;
 
@@ -212,7 +212,7 @@ public final class ConnectorOptions {
   }
 
   /** The keys for the address at which a database was reached. */
-  public static Map<String, String> addressOf(Database database) throws SQLException {
+  public static Map<String, String> addressOf(PostgresDatabase database) throws SQLException {
     Map<String, String> address = new LinkedHashMap<>();
     address.put("database.hostname", database.address().host());
     address.put("database.port", database.address().port());

@@ -11,10 +11,10 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.PayloadFormat;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
 /** The replay functions of one outbox. */
-record Replays(Database database, String table) {
+record Replays(PostgresDatabase database, String table) {
 
   /** A row of outbox_replays. */
   record Replay(

@@ -159,7 +159,7 @@ public record Outbox(
   }
 
   /** Those of its slots that exist in this database and meet a condition. */
-  public List<String> slots(Database database, String condition) throws SQLException {
+  public List<String> slots(PostgresDatabase database, String condition) throws SQLException {
     return database.query(
         "SELECT slot_name FROM pg_replication_slots WHERE database = current_database() AND slot_name = ANY (?::name[]) AND "
             + condition,
@@ -168,7 +168,7 @@ public record Outbox(
   }
 
   /** The other database of this server that has its slot, as the original of a copy does. */
-  public @Nullable String original(Database database) throws SQLException {
+  public @Nullable String original(PostgresDatabase database) throws SQLException {
     return !usesSlot() || isPolled() || !slots(database, "true").isEmpty()
         ? null
         : database.text(
@@ -177,7 +177,7 @@ public record Outbox(
   }
 
   /** Its problem in {@code outbox_status}, which exists from V7 on; null if it has none. */
-  public @Nullable OutboxProblem problem(Database database) throws SQLException {
+  public @Nullable OutboxProblem problem(PostgresDatabase database) throws SQLException {
     List<Optional<OutboxProblem>> rows =
         database.query(
             "SELECT * FROM outbox_status WHERE outbox_table = ?",
@@ -187,18 +187,18 @@ public record Outbox(
   }
 
   /** The polling relays that hold its buckets now. */
-  public List<RelayInstance> instances(Database database) throws SQLException {
+  public List<RelayInstance> instances(PostgresDatabase database) throws SQLException {
     String query = "SELECT %s AS instances".formatted(RelayInstance.column("?::regclass::oid"));
     return database.query(query, row -> RelayInstance.read(row, "instances"), table).get(0);
   }
 
   /** Whether an application or {@code outboxctl relay} holds some of its buckets. */
-  public boolean hasEmbeddedRelay(Database database) throws SQLException {
+  public boolean hasEmbeddedRelay(PostgresDatabase database) throws SQLException {
     return instances(database).stream().anyMatch(RelayInstance::isEmbedded);
   }
 
   /** Whether it had a slot, and that slot or its publication no longer works. */
-  public boolean needsRecovery(Database database) throws SQLException {
+  public boolean needsRecovery(PostgresDatabase database) throws SQLException {
     return hadSlot
         && (retired
             || publishedShards < shards
@@ -206,7 +206,7 @@ public record Outbox(
   }
 
   /** Whether its write functions accept binary payloads and tombstones. */
-  public boolean acceptsBinary(Database database) throws SQLException {
+  public boolean acceptsBinary(PostgresDatabase database) throws SQLException {
     return database.holds(ACCEPTS_BINARY, slots().toArray(String[]::new), table);
   }
 
@@ -217,7 +217,7 @@ public record Outbox(
   }
 
   /** The statement that acknowledges the possible gap of an outbox, on any search path. */
-  public static String clearGap(Database database, String table) throws SQLException {
+  public static String clearGap(PostgresDatabase database, String table) throws SQLException {
     return "SELECT %s.outbox_clear_gap(%s)".formatted(Registry.home(database), Sql.literal(table));
   }
 }

@@ -27,18 +27,18 @@ public final class OutboxOption {
   }
 
   /** The named outbox, or all. */
-  public List<Outbox> all(Database database) throws SQLException {
+  public List<Outbox> all(PostgresDatabase database) throws SQLException {
     return Registry.find(database, name);
   }
 
   /** Like {@link #all}, but empty for a database that has no outbox, such as a consumer's. */
-  public List<Outbox> allIfInstalled(Database database) throws SQLException {
+  public List<Outbox> allIfInstalled(PostgresDatabase database) throws SQLException {
     // Every version has outbox_marks, so one that needs an upgrade is not overlooked.
     return name == null && database.locate("outbox_marks").isEmpty() ? List.of() : all(database);
   }
 
   /** The named outbox, or the only one. */
-  public Outbox one(Database database) throws SQLException {
+  public Outbox one(PostgresDatabase database) throws SQLException {
     List<Outbox> all = all(database);
     if (all.size() > 1) {
       throw CommandException.usage(

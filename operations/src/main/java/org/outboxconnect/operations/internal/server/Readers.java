@@ -59,7 +59,7 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
   }
 
   /** Whether a polling relay is connected to this database. */
-  public static boolean hasPoller(Database database) throws SQLException {
+  public static boolean hasPoller(PostgresDatabase database) throws SQLException {
     return database.holds(
         "SELECT true FROM pg_stat_activity WHERE datname = current_database() AND application_name ~ '^outbox-polling( |$)'");
   }
@@ -75,7 +75,7 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
    * Whether the unconfirmed connectors can be the relay: no two compete for it, and they run
    * exactly if something reads this outbox.
    */
-  public boolean agreesWith(Database database, Outbox outbox) throws SQLException {
+  public boolean agreesWith(PostgresDatabase database, Outbox outbox) throws SQLException {
     Set<String> slots = new HashSet<>();
     for (Connector each : unconfirmed) {
       boolean isRead =

@@ -76,12 +76,12 @@ public final class Registry {
   private Registry() {}
 
   /** Whether the functions cannot use some of their tables, which belong to another role. */
-  public static boolean hasSplitOwners(Database database) throws SQLException {
+  public static boolean hasSplitOwners(PostgresDatabase database) throws SQLException {
     return database.holds(HAS_SPLIT_OWNERS);
   }
 
   /** Refuses if {@link #hasSplitOwners}. */
-  public static void requireOneOwner(Database database) throws SQLException {
+  public static void requireOneOwner(PostgresDatabase database) throws SQLException {
     if (hasSplitOwners(database)) {
       throw CommandException.refused(
           "The outbox's functions and tables have different owners, so writes fail. The admin/1_roles.sql of an earlier release causes that",
@@ -90,7 +90,7 @@ public final class Registry {
   }
 
   /** The registered outboxes. Only a role that can read the marks learns of every former slot. */
-  public static List<Outbox> all(Database database) throws SQLException {
+  public static List<Outbox> all(PostgresDatabase database) throws SQLException {
     boolean seesMarks = database.holds("SELECT has_table_privilege('outbox_marks', 'SELECT')");
     return read(
         database,
@@ -99,18 +99,18 @@ public final class Registry {
   }
 
   /** The outboxes of a schema version, which may be older than the registry. */
-  public static List<Outbox> all(Database database, int version) throws SQLException {
+  public static List<Outbox> all(PostgresDatabase database, int version) throws SQLException {
     return version >= 5 ? all(database) : version >= 2 ? read(database, BEFORE_V5) : List.of();
   }
 
   /** The outboxes that an emptied registry has lost, as their write functions describe them. */
-  public static List<Outbox> lost(Database database) throws SQLException {
+  public static List<Outbox> lost(PostgresDatabase database) throws SQLException {
     return database.holds("SELECT EXISTS (SELECT FROM outbox_registry)")
         ? List.of()
         : read(database, GENERATED);
   }
 
-  private static List<Outbox> read(Database database, String source) throws SQLException {
+  private static List<Outbox> read(PostgresDatabase database, String source) throws SQLException {
     return database.query(OUTBOXES.replace("SOURCE", source), Outbox::read);
   }
 
@@ -119,7 +119,7 @@ public final class Registry {
    *
    * @throws CommandException if there is none
    */
-  public static List<Outbox> find(Database database, @Nullable String name) throws SQLException {
+  public static List<Outbox> find(PostgresDatabase database, @Nullable String name) throws SQLException {
     if (database.locate("outbox_registry").isEmpty()) {
       throw CommandException.refused(
           "Database [%s] has no outbox, or one of an older version".formatted(database.url()),
@@ -142,7 +142,7 @@ public final class Registry {
   }
 
   /** The schema of its functions, quoted for SQL. */
-  public static String home(Database database) throws SQLException {
+  public static String home(PostgresDatabase database) throws SQLException {
     return String.valueOf(
         database.text(
             "SELECT relnamespace::regnamespace FROM pg_class WHERE oid = 'outbox_registry'::regclass"));

@@ -41,12 +41,12 @@ public record Roles(String suffix) {
       "oid IN (SELECT member FROM pg_auth_members WHERE starts_with(pg_get_userbyid(roleid), rolname || '_'))";
 
   /** Those of the installation on the search path; empty if it has none yet. */
-  public static Optional<Roles> find(Database database) throws SQLException {
+  public static Optional<Roles> find(PostgresDatabase database) throws SQLException {
     return Optional.ofNullable(database.text(SUFFIX)).map(Roles::new);
   }
 
   /** Roles for a new installation, named after its database, that nothing else uses. */
-  public static Roles unused(Database database, String schema) throws SQLException {
+  public static Roles unused(PostgresDatabase database, String schema) throws SQLException {
     String base =
         "_"
             + word(
@@ -75,7 +75,7 @@ public record Roles(String suffix) {
     return PURPOSES.stream().map(this::name).toArray(String[]::new);
   }
 
-  private boolean areFree(Database database, String orElse) throws SQLException {
+  private boolean areFree(PostgresDatabase database, String orElse) throws SQLException {
     return !database.holds(
         "SELECT true FROM pg_roles WHERE rolname = ANY (?::name[]) AND (%s OR NOT %s OR %s)"
             .formatted(IS_USED, MAY_GRANT, orElse),
@@ -86,7 +86,7 @@ public record Roles(String suffix) {
    * The statements that let members of the shared roles use a new installation. If another one on
    * the server answers to the shared roles already, that goes only for outbox_monitor.
    */
-  public String aliases(Database database) throws SQLException {
+  public String aliases(PostgresDatabase database) throws SQLException {
     StringBuilder sql = new StringBuilder();
     for (String purpose : isFirst(database) ? PURPOSES : List.of("monitor")) {
       String shared = SHARED.name(purpose);
@@ -99,12 +99,12 @@ public record Roles(String suffix) {
   }
 
   /** Whether the shared roles are free to stand for those of a new installation. */
-  public static boolean isFirst(Database database) throws SQLException {
+  public static boolean isFirst(PostgresDatabase database) throws SQLException {
     return SHARED.areFree(database, "rolname <> 'outbox_monitor' AND " + IS_ALIAS);
   }
 
   /** Refuses if a role exists and the current one may not grant it. */
-  public void requireAdmin(Database database, String purpose) throws SQLException {
+  public void requireAdmin(PostgresDatabase database, String purpose) throws SQLException {
     if (database.holds(
         "SELECT NOT %s FROM pg_roles WHERE rolname = ?".formatted(MAY_GRANT), name(purpose))) {
       String user = database.url().user();

@@ -32,7 +32,7 @@ public record ServerRisk(
   }
 
   /** The risks of the server behind a connection, for the connectors of these slots. */
-  public static List<ServerRisk> of(Database database, List<String> slots) throws SQLException {
+  public static List<ServerRisk> of(PostgresDatabase database, List<String> slots) throws SQLException {
     List<ServerRisk> risks = new ArrayList<>(ofStandbys(database, slots));
     int version = (int) database.number("SHOW server_version_num");
     int major = version / 10_000;
@@ -60,7 +60,7 @@ public record ServerRisk(
     return risks;
   }
 
-  private static List<ServerRisk> ofStandbys(Database database, List<String> slots)
+  private static List<ServerRisk> ofStandbys(PostgresDatabase database, List<String> slots)
       throws SQLException {
     SynchronousStandbys standbys =
         new SynchronousStandbys(requireNonNull(database.text("SHOW synchronous_standby_names")));

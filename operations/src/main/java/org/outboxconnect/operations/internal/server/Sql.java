@@ -61,7 +61,7 @@ public final class Sql {
 
   /** The same, with other receivers. */
   public static void run(
-      Database database,
+      PostgresDatabase database,
       List<String> statements,
       Consumer<String> notices,
       Consumer<String> warnings)

@@ -15,7 +15,7 @@ import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Subcommand;
 import org.outboxconnect.operations.internal.cli.Times;
 import org.outboxconnect.operations.internal.server.Connector;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.OutboxOption;
 import org.outboxconnect.operations.internal.server.Readers;
@@ -71,7 +71,7 @@ public final class StatusCommand extends Subcommand {
     if (context.hasStore()) {
       return new StoreStatus(context, report).print(selected, limit);
     }
-    Database database = context.database();
+    PostgresDatabase database = context.database();
     database.requirePrimary();
     boolean hasInbox = database.locate("inbox_parked").isPresent();
     List<ConsumerRow> consumers = hasInbox ? consumers(context) : List.of();
@@ -124,7 +124,7 @@ public final class StatusCommand extends Subcommand {
 
   private List<OutboxRow> rows(Context context, List<Outbox> outboxes, Duration limit)
       throws SQLException {
-    Database database = context.database();
+    PostgresDatabase database = context.database();
     List<OutboxRow> rows = new ArrayList<>();
     for (Outbox outbox : outboxes) {
       boolean isSpare = !outbox.isInUse() && outboxes.stream().anyMatch(Outbox::isInUse);
@@ -196,7 +196,7 @@ public final class StatusCommand extends Subcommand {
   }
 
   private OutboxRow read(
-      Database database,
+      PostgresDatabase database,
       String table,
       List<String> connectors,
       List<String> instances,

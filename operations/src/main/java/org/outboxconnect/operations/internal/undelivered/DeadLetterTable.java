@@ -5,7 +5,7 @@ import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.CommandException;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.storeadmin.DeadLetters;
 import org.outboxconnect.storeadmin.DeadLetters.Count;
 import org.outboxconnect.storeadmin.DeadLetters.DeadLetter;
@@ -35,11 +35,11 @@ final class DeadLetterTable implements DeadLetters {
       " WHERE (?::text IS NULL OR consumer = ?) AND (?::text[] IS NULL OR %s = ANY (?::text[])) AND parked_at <= ?::timestamptz "
           .formatted(ID);
 
-  private final Database database;
+  private final PostgresDatabase database;
   private final @Nullable Object[] selection;
 
   /** Selects by consumer and IDs, where null is all. Rows that arrive later are never selected. */
-  DeadLetterTable(Database database, @Nullable String consumer, @Nullable List<String> ids)
+  DeadLetterTable(PostgresDatabase database, @Nullable String consumer, @Nullable List<String> ids)
       throws SQLException {
     if (database.locate("inbox_parked").isEmpty()) {
       throw CommandException.refused(
@@ -56,7 +56,7 @@ final class DeadLetterTable implements DeadLetters {
   public List<DeadLetter> list(long limit) {
     String sql =
         "SELECT %s, consumer, %s, message_key, reason, attempts, parked_at, error FROM inbox_parked %s ORDER BY parked_at, record_offset LIMIT %d";
-    return Database.unchecked(
+    return PostgresDatabase.unchecked(
         () ->
             database.query(
                 sql.formatted(ID, POSITION, SELECTED, limit), DeadLetterTable::read, selection));
@@ -76,7 +76,7 @@ final class DeadLetterTable implements DeadLetters {
 
   @Override
   public List<Count> counts() {
-    return Database.unchecked(
+    return PostgresDatabase.unchecked(
         () ->
             database.query(
                 "SELECT consumer, count(*) FROM inbox_parked" + SELECTED + "GROUP BY 1 ORDER BY 1",
@@ -103,7 +103,7 @@ final class DeadLetterTable implements DeadLetters {
   }
 
   private void change(String statement) {
-    Database.unchecked(
+    PostgresDatabase.unchecked(
         () ->
             database.execute(
                 "WITH changed AS (%s %s RETURNING *) %s".formatted(statement, SELECTED, WAITING),
@@ -112,7 +112,7 @@ final class DeadLetterTable implements DeadLetters {
 
   @Override
   public long pending(List<String> consumers) {
-    return Database.unchecked(
+    return PostgresDatabase.unchecked(
         () ->
             database.number(
                 "SELECT count(*) FROM inbox_parked WHERE retry IS NOT NULL AND consumer = ANY (?::text[])",

@@ -11,9 +11,9 @@ import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.cli.Subcommand;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.OutboxOption;
-import org.outboxconnect.relay.internal.header.HeaderSet;
+import org.outboxconnect.records.internal.header.HeaderSet;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ParkedEvents;
 import org.outboxconnect.storeadmin.ParkedEvents.Content;
@@ -40,7 +40,7 @@ public final class ParkedCommand {
     if (context.hasStore()) {
       return outboxes.all(context.store()).stream().map(OutboxAdmin::parked).toList();
     }
-    Database database = context.database();
+    PostgresDatabase database = context.database();
     return outboxes.all(database).stream()
         .<ParkedEvents>map(outbox -> new PostgresParkedEvents(database, outbox.table()))
         .toList();

@@ -5,14 +5,14 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.storeadmin.ParkedEvents;
 import org.outboxconnect.storeadmin.ParkedEvents.Content;
 import org.outboxconnect.storeadmin.ParkedEvents.Parked;
 import org.snakeyaml.engine.v2.events.Event;
 
 /** The parked events of an outbox in PostgreSQL. */
-record PostgresParkedEvents(Database database, String outbox) implements ParkedEvents {
+record PostgresParkedEvents(PostgresDatabase database, String outbox) implements ParkedEvents {
 
   /** Only columns that outbox_housekeeper may read. */
   private static final String PARKED =
@@ -34,7 +34,7 @@ record PostgresParkedEvents(Database database, String outbox) implements ParkedE
   @Override
   public List<Parked> list(@Nullable List<String> ids, long limit) {
     String[] array = ids == null ? null : ids.toArray(String[]::new);
-    return Database.unchecked(
+    return PostgresDatabase.unchecked(
         () -> {
           String table = database.text("SELECT outbox_parked_table(?::regclass)", outbox);
           return table == null
@@ -55,7 +55,7 @@ record PostgresParkedEvents(Database database, String outbox) implements ParkedE
 
   @Override
   public Optional<Event> describe(String id) {
-    Database.RowMapper<Event> event =
+    PostgresDatabase.RowMapper<Event> event =
         row ->
             new Event(
                 row.getString(1),
@@ -64,14 +64,14 @@ record PostgresParkedEvents(Database database, String outbox) implements ParkedE
                 row.getTimestamp(4).toInstant(),
                 row.getLong(5),
                 row.getLong(6));
-    return Database.unchecked(() -> database.query(EVENT.formatted(outbox), event, id)).stream()
+    return PostgresDatabase.unchecked(() -> database.query(EVENT.formatted(outbox), event, id)).stream()
         .findFirst();
   }
 
   @Override
   public Optional<Content> content(String id) {
     String sql = "SELECT headers::text, payload::text FROM " + outbox + " WHERE id = ?::uuid";
-    return Database.unchecked(
+    return PostgresDatabase.unchecked(
             () -> database.query(sql, row -> new Content(row.getString(1), row.getString(2)), id))
         .stream()
         .findFirst();
@@ -88,7 +88,7 @@ record PostgresParkedEvents(Database database, String outbox) implements ParkedE
   }
 
   private void call(String function, List<String> ids) {
-    Database.unchecked(
+    PostgresDatabase.unchecked(
         () ->
             database.execute(
                 "SELECT %s(?::uuid[], ?::regclass)".formatted(function),

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
-import org.outboxconnect.relay.internal.header.HeaderSet;
+import org.outboxconnect.records.internal.header.HeaderSet;
 
 /** The records of the quarantine topic that belong to one outbox and are not resolved. */
 final class Quarantine {
@@ -23,7 +23,7 @@ final class Quarantine {
   /** Bounds the memory: only the headers of each record are kept. */
   private static final int MAX_RECORDS = 100_000;
 
-  private final Database database;
+  private final PostgresDatabase database;
   private final Outbox outbox;
   private final long reported;
   private final Map<String, Entry> pending = new LinkedHashMap<>();

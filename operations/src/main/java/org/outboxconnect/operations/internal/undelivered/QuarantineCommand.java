@@ -15,7 +15,7 @@ import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.cli.Subcommand;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.OutboxOption;
 import org.outboxconnect.operations.internal.undelivered.Quarantine.Entry;
@@ -175,7 +175,7 @@ public final class QuarantineCommand {
     }
 
     private static void resolve(
-        Database database, Quarantine quarantine, List<Entry> entries, boolean retry, Action action)
+        PostgresDatabase database, Quarantine quarantine, List<Entry> entries, boolean retry, Action action)
         throws SQLException {
       Connection connection = database.connection();
       connection.setAutoCommit(false); // closing the connection rolls back after a failure

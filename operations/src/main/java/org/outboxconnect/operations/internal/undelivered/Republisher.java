@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.TextFile;
-import org.outboxconnect.operations.internal.server.Database;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.undelivered.Quarantine.Entry;
-import org.outboxconnect.relay.internal.header.HeaderSet;
+import org.outboxconnect.records.internal.header.HeaderSet;
 import picocli.CommandLine.Option;
 
 /** The options and the SQL that write a quarantined event to the outbox again. */
@@ -72,7 +72,7 @@ final class Republisher {
   }
 
   /** Replaces a retained row, which also has the values that were too large for the record. */
-  static void write(Database database, Outbox outbox, Entry entry, Map<String, byte[]> corrections)
+  static void write(PostgresDatabase database, Outbox outbox, Entry entry, Map<String, byte[]> corrections)
       throws SQLException {
     if (!Selection.isUuid(entry.id())) {
       throw CommandException.refused(
@@ -112,7 +112,7 @@ final class Republisher {
   }
 
   private static void insert(
-      Database database, @Nullable String function, Entry entry, Map<String, String> event)
+      PostgresDatabase database, @Nullable String function, Entry entry, Map<String, String> event)
       throws SQLException {
     for (String column : COLUMNS) {
       if (!event.containsKey(column)) {

@@ -24,7 +24,7 @@ class SessionSettingsIT {
             shop.postgres().user(),
             Map.of("PGPASSWORD", shop.postgres().password()));
 
-    try (Database database = new Database(url, null)) {
+    try (PostgresDatabase database = new PostgresDatabase(url, null)) {
       assertThat(database.text("SHOW transaction_timeout")).isEqualTo("0");
       assertThat(database.text("SHOW statement_timeout")).isEqualTo("2min");
     }

@@ -17,11 +17,11 @@ import org.apache.kafka.connect.header.Header;
 import org.apache.kafka.connect.header.Headers;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.PayloadFormat;
-import org.outboxconnect.relay.internal.guard.RecordSize;
-import org.outboxconnect.relay.internal.guard.RuleSettings;
-import org.outboxconnect.relay.internal.header.CloudEvents;
-import org.outboxconnect.relay.internal.plugin.PayloadMarker;
-import org.outboxconnect.relay.internal.plugin.RecordHeaders;
+import org.outboxconnect.records.internal.guard.RecordSize;
+import org.outboxconnect.records.internal.guard.RuleSettings;
+import org.outboxconnect.records.internal.header.CloudEvents;
+import org.outboxconnect.smt.internal.plugin.PayloadMarker;
+import org.outboxconnect.smt.internal.plugin.RecordHeaders;
 
 /**
  * A record of texts alone, put together piece by piece, that fits into what a producer accepts: of

@@ -7,8 +7,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import org.apache.kafka.common.metrics.PluginMetrics;
-import org.outboxconnect.relay.internal.guard.Rule;
-import org.outboxconnect.relay.internal.plugin.PluginCounters;
+import org.outboxconnect.records.internal.guard.Rule;
+import org.outboxconnect.smt.internal.plugin.PluginCounters;
 import org.outboxconnect.smt.internal.row.ProbeFilter;
 
 /** What the guard counts, and what of it came for the first time. Safe for use by many threads. */

@@ -2,10 +2,10 @@ package org.outboxconnect.smt.internal.guard;
 
 import java.util.Base64;
 import org.apache.kafka.connect.connector.ConnectRecord;
-import org.outboxconnect.relay.internal.guard.Violation;
-import org.outboxconnect.relay.internal.message.LogicalMessage;
-import org.outboxconnect.relay.internal.plugin.PayloadMarker;
-import org.outboxconnect.relay.internal.row.Column;
+import org.outboxconnect.records.internal.guard.Violation;
+import org.outboxconnect.smt.internal.wal.LogicalMessage;
+import org.outboxconnect.smt.internal.plugin.PayloadMarker;
+import org.outboxconnect.records.internal.row.Column;
 import org.outboxconnect.smt.internal.row.CapturedRow;
 
 /**

@@ -4,7 +4,7 @@ import org.apache.kafka.connect.data.Field;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.SchemaBuilder;
 import org.apache.kafka.connect.data.Struct;
-import org.outboxconnect.relay.internal.message.MessageRow;
+import org.outboxconnect.smt.internal.wal.MessageRow;
 
 /** The schemas that Debezium gives the change events of one outbox table. */
 final class ChangeSchemas {

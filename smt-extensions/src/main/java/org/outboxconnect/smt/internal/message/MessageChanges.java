@@ -4,9 +4,9 @@ import org.apache.kafka.connect.connector.ConnectRecord;
 import org.apache.kafka.connect.data.Field;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.Struct;
-import org.outboxconnect.relay.internal.message.LogicalMessage;
-import org.outboxconnect.relay.internal.message.MessageRow;
-import org.outboxconnect.relay.internal.message.MessageTable;
+import org.outboxconnect.smt.internal.wal.LogicalMessage;
+import org.outboxconnect.smt.internal.wal.MessageRow;
+import org.outboxconnect.smt.internal.wal.MessageTable;
 import org.outboxconnect.smt.internal.row.LastFew;
 
 /**

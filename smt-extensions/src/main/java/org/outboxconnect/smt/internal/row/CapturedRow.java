@@ -5,8 +5,8 @@ import org.apache.kafka.connect.data.Field;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.errors.DataException;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.relay.internal.row.Column;
-import org.outboxconnect.relay.internal.row.OutboxRow;
+import org.outboxconnect.records.internal.row.Column;
+import org.outboxconnect.records.internal.row.OutboxRow;
 
 /** An outbox row whose insert was captured from the WAL. */
 public final class CapturedRow implements OutboxRow {

@@ -9,7 +9,7 @@ import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.errors.DataException;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.relay.internal.row.Column;
+import org.outboxconnect.records.internal.row.Column;
 
 /**
  * Where the parts of a row lie in the change events of one captured table, an outbox or not.

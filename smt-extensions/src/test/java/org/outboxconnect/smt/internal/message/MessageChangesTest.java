@@ -7,7 +7,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
-import org.outboxconnect.relay.internal.message.LogicalMessage;
+import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.row.LastFew;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)

@@ -27,44 +27,44 @@ class AdoptedTablesIT {
   private static final String TRACEPARENT =
       "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @BeforeAll
   static void createSchema() throws Exception {
-    ROAD.run("CREATE SCHEMA app", "GRANT outbox_poller TO " + CdcRoad.RELAY);
+    PIPELINE.run("CREATE SCHEMA app", "GRANT outbox_poller TO " + CdcPipeline.RELAY);
   }
 
   @AfterEach
   void removeRelay() throws Exception {
-    assertThat(ROAD.texts("SELECT concat(problem, possible_gap) FROM outbox_status"))
+    assertThat(PIPELINE.texts("SELECT concat(problem, possible_gap) FROM outbox_status"))
         .containsExactly("");
-    ROAD.removeRelay();
+    PIPELINE.removeRelay();
   }
 
   @Test
   void should_adopt_our_columns_while_the_cdc_relay_runs() throws Exception {
-    ROAD.run(
+    PIPELINE.run(
         """
         CREATE TABLE app.outbox (id uuid PRIMARY KEY DEFAULT gen_random_uuid(), aggregate_type text DEFAULT 'Plain', aggregate_id text,
           event_type text DEFAULT 'Placed', payload jsonb, headers jsonb DEFAULT '{"v": "2"}', created_at timestamptz DEFAULT now(),
           published_at timestamptz, tenant_id int DEFAULT 7)""",
         "INSERT INTO app.outbox (aggregate_id, payload, published_at) VALUES ('history', '0', now())",
         "SELECT outbox_create('sales', 'outbox', 'outbox', 'outbox')");
-    try (Connection superuser = ROAD.superuser()) {
+    try (Connection superuser = PIPELINE.superuser()) {
       SchemaScripts.ADMIN.apply(superuser);
     }
-    ROAD.createConnector();
+    PIPELINE.createConnector();
 
     try (PlainWriters writers =
         new PlainWriters(
-            ROAD, "INSERT INTO app.outbox (aggregate_id, payload) VALUES ('%d', '%d')")) {
+            PIPELINE, "INSERT INTO app.outbox (aggregate_id, payload) VALUES ('%d', '%d')")) {
       writers.awaitMore();
-      ROAD.run("CALL outbox_adopt('app.outbox', header_columns => '{tenant_id:tenant}')");
+      PIPELINE.run("CALL outbox_adopt('app.outbox', header_columns => '{tenant_id:tenant}')");
       List<ConsumerRecord<byte[], byte[]>> records = writers.finishAndVerify("Plain.events");
 
       assertThat(records.stream().map(record -> header(record, "id")))
           .containsExactlyInAnyOrderElementsOf(
-              ROAD.texts("SELECT id FROM app.outbox WHERE aggregate_id <> 'history'"));
+              PIPELINE.texts("SELECT id FROM app.outbox WHERE aggregate_id <> 'history'"));
       assertThat(TopicReader.headers(records.get(0)))
           .contains("v=2", "tenant=7", "eventType=Placed");
     }
@@ -72,23 +72,23 @@ class AdoptedTablesIT {
 
   @Test
   void should_adopt_numeric_ids_while_the_polling_relay_runs() throws Exception {
-    ROAD.run(
+    PIPELINE.run(
         """
         CREATE TABLE app.events (id bigserial PRIMARY KEY, aggregate_id uuid, event_type text DEFAULT 'Placed', payload json,
           created_at timestamp DEFAULT now(), published_at timestamp)""",
         "INSERT INTO app.events (aggregate_id, payload, published_at) VALUES (gen_random_uuid(), '0', now())",
         "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots");
-    ConnectorFile polling = ROAD.packagedConnector("outbox-polling.json").named(CdcRoad.CONNECTOR);
-    ROAD.create(polling);
+    ConnectorFile polling = PIPELINE.packagedConnector("outbox-polling.json").named(CdcPipeline.CONNECTOR);
+    PIPELINE.create(polling);
 
     try (PlainWriters writers =
         new PlainWriters(
-            ROAD,
+            PIPELINE,
             "INSERT INTO app.events (aggregate_id, payload) VALUES (md5('%d')::uuid, '%d')")) {
       writers.awaitMore();
-      ROAD.run("CALL outbox_adopt('app.events', aggregate_type => 'Numbered')");
+      PIPELINE.run("CALL outbox_adopt('app.events', aggregate_type => 'Numbered')");
       writers.awaitMore();
-      assertThat(ROAD.reconfigure(polling.with("table", "app.events")).running()).isTrue();
+      assertThat(PIPELINE.reconfigure(polling.with("table", "app.events")).running()).isTrue();
       List<ConsumerRecord<byte[], byte[]>> records = writers.finishAndVerify("Numbered.events");
 
       assertThat(
@@ -96,23 +96,23 @@ class AdoptedTablesIT {
                   .map(record -> header(record, "id") + " " + TopicReader.key(record))
                   .distinct())
           .containsExactlyInAnyOrderElementsOf(
-              ROAD.texts("SELECT id || ' ' || aggregate_id FROM app.events WHERE id > 1"));
+              PIPELINE.texts("SELECT id || ' ' || aggregate_id FROM app.events WHERE id > 1"));
       assertThat(UUID.fromString(header(records.get(0), "eventId")).version()).isEqualTo(8);
     }
   }
 
   @Test
   void should_take_over_the_slot_and_publication_of_debezium() throws Exception {
-    ROAD.run(
+    PIPELINE.run(
         """
         CREATE TABLE app.outboxevent (id uuid PRIMARY KEY, aggregatetype varchar(255) NOT NULL, aggregateid varchar(255) NOT NULL,
           type varchar(255) NOT NULL, payload jsonb, tracingspancontext varchar(256))""",
         "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots",
         "CREATE PUBLICATION dbz_publication FOR ALL TABLES",
         "SELECT pg_create_logical_replication_slot('debezium', 'pgoutput')");
-    ROAD.create(
-        ROAD.debeziumConnector()
-            .named(CdcRoad.CONNECTOR)
+    PIPELINE.create(
+        PIPELINE.debeziumConnector()
+            .named(CdcPipeline.CONNECTOR)
             .without("table.exclude.list")
             .without("heartbeat.action.query")
             .without("transforms.outbox.table.field.event.key")
@@ -125,7 +125,7 @@ class AdoptedTablesIT {
             .with("publication.name", "dbz_publication")
             .with("key.converter", JSON));
     ConnectorFile ours =
-        ROAD.packagedConnector()
+        PIPELINE.packagedConnector()
             .with("slot.name", "debezium")
             .with("publication.name", "dbz_publication")
             .with("transforms.outbox.route.topic.replacement", "outbox.event.${routedByValue}")
@@ -134,21 +134,21 @@ class AdoptedTablesIT {
 
     try (PlainWriters writers =
             new PlainWriters(
-                ROAD,
+                PIPELINE,
                 """
                 INSERT INTO app.outboxevent VALUES (md5('%%1$d %%2$d')::uuid, 'Order', '%%1$d', 'Placed', '%%2$d', E'#Sat\\ntraceparent=%s\\n');
                 DELETE FROM app.outboxevent WHERE aggregateid = '%%1$d'"""
                     .formatted(TRACEPARENT));
-        TopicReader reader = ROAD.reader("outbox.event.Order")) {
+        TopicReader reader = PIPELINE.reader("outbox.event.Order")) {
       reader.await(100);
       assertThatThrownBy(
-              () -> ROAD.run("CALL outbox_adopt('app.outboxevent', slot_name => 'debezium')"))
+              () -> PIPELINE.run("CALL outbox_adopt('app.outboxevent', slot_name => 'debezium')"))
           .hasMessageContaining("Stop its connector first");
-      ROAD.stopConnector();
-      assertThatThrownBy(() -> ROAD.rest().put(ours)).hasMessageContaining("outbox_adopt");
+      PIPELINE.stopConnector();
+      assertThatThrownBy(() -> PIPELINE.rest().put(ours)).hasMessageContaining("outbox_adopt");
       writers.awaitMore(); // these exist only in the slot
-      ROAD.run("CALL outbox_adopt('app.outboxevent', slot_name => 'debezium')");
-      assertThat(ROAD.reconfigure(ours).running()).isTrue();
+      PIPELINE.run("CALL outbox_adopt('app.outboxevent', slot_name => 'debezium')");
+      assertThat(PIPELINE.reconfigure(ours).running()).isTrue();
       List<ConsumerRecord<byte[], byte[]>> records = writers.finishAndVerify("outbox.event.Order");
 
       ConsumerRecord<byte[], byte[]> ofOurs =

@@ -24,12 +24,12 @@ import org.outboxconnect.stack.process.Wait;
 @Tag("ci")
 class BinaryPayloadsIT {
 
-  @RegisterExtension static final CdcRoad PIPELINE = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @AfterEach
   void removeRelay() throws SQLException {
     for (var name : PIPELINE.rest().get("/connectors")) {
-      if (!name.asText().equals(CdcRoad.CONNECTOR)) {
+      if (!name.asText().equals(CdcPipeline.CONNECTOR)) {
         PIPELINE.rest().delete(name.asText());
       }
     }
@@ -89,7 +89,7 @@ class BinaryPayloadsIT {
   private static void awaitAccepted() {
     Wait.require(
         "the relay to declare binary payloads",
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () ->
             !PIPELINE
                 .texts("SELECT 1 FROM outbox_registry AS e WHERE outbox_accepts_binary(e)")
@@ -100,7 +100,7 @@ class BinaryPayloadsIT {
   @ValueSource(strings = {"outbox-cdc-wal-message.json", "outbox-polling.json"})
   void should_arrive_unchanged_in_every_mode_and_in_a_replay(String preset) throws Exception {
     boolean polling = preset.contains("polling");
-    PIPELINE.run("GRANT outbox_poller TO " + CdcRoad.RELAY);
+    PIPELINE.run("GRANT outbox_poller TO " + CdcPipeline.RELAY);
     PIPELINE.create(PIPELINE.packagedConnector(preset));
     awaitAccepted();
     if (!polling) {
@@ -119,7 +119,7 @@ class BinaryPayloadsIT {
     }
     Wait.require(
         "the rows to be marked",
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () -> {
           PIPELINE.run("SELECT outbox_mark_published() WHERE " + !polling);
           return PIPELINE.texts("SELECT 1 FROM outbox WHERE published_at IS NULL").isEmpty();

@@ -26,25 +26,25 @@ class CdcPathIT {
 
   private static final int EARLY_EVENTS = 5;
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @BeforeAll
   static void writeSomeEventsBeforeTheConnectorExists() throws Exception {
-    ROAD.run("SELECT pg_drop_replication_slot('outbox')");
-    ROAD.write(List.of(eventWithOddText("Fallback.v1-x_y")));
-    try (Connection superuser = ROAD.superuser()) {
+    PIPELINE.run("SELECT pg_drop_replication_slot('outbox')");
+    PIPELINE.write(List.of(eventWithOddText("Fallback.v1-x_y")));
+    try (Connection superuser = PIPELINE.superuser()) {
       SchemaScripts.ADMIN.apply(superuser);
     }
     for (int i = 0; i < EARLY_EVENTS; i++) {
-      ROAD.write(List.of(event("Early", "early-" + i, "{}")));
+      PIPELINE.write(List.of(event("Early", "early-" + i, "{}")));
     }
-    assertThat(ROAD.rest().get("/connectors")).isEmpty();
-    ROAD.createConnector();
+    assertThat(PIPELINE.rest().get("/connectors")).isEmpty();
+    PIPELINE.createConnector();
   }
 
   @Test
   void should_deliver_events_that_were_written_before_the_connector_existed() {
-    try (TopicReader reader = ROAD.reader("Early.events")) {
+    try (TopicReader reader = PIPELINE.reader("Early.events")) {
       assertThat(reader.await(EARLY_EVENTS))
           .extracting(TopicReader::key)
           .containsExactlyInAnyOrder("early-0", "early-1", "early-2", "early-3", "early-4");
@@ -53,11 +53,11 @@ class CdcPathIT {
 
   @Test
   void should_send_no_record_when_the_transaction_is_rolled_back() throws Exception {
-    try (Connection service = ROAD.service();
-        TopicReader reader = ROAD.reader("Rollback.events")) {
-      ROAD.writer().append(service, event("Rollback", "one", "{\"committed\": false}"));
+    try (Connection service = PIPELINE.service();
+        TopicReader reader = PIPELINE.reader("Rollback.events")) {
+      PIPELINE.writer().append(service, event("Rollback", "one", "{\"committed\": false}"));
       service.rollback();
-      ROAD.writer().append(service, event("Rollback", "one", "{\"committed\": true}"));
+      PIPELINE.writer().append(service, event("Rollback", "one", "{\"committed\": true}"));
       service.commit();
 
       // The same aggregate, so the same partition: the other record would stand before it.
@@ -71,11 +71,11 @@ class CdcPathIT {
   void should_deliver_many_rapid_events_of_one_aggregate_in_order() throws Exception {
     int transactions = 200;
     int perTransaction = 10;
-    try (Connection service = ROAD.service();
-        TopicReader reader = ROAD.reader("Rapid.events")) {
+    try (Connection service = PIPELINE.service();
+        TopicReader reader = PIPELINE.reader("Rapid.events")) {
       for (int t = 0; t < transactions; t++) {
         int first = t * perTransaction;
-        ROAD.writer()
+        PIPELINE.writer()
             .appendAll(
                 service,
                 IntStream.range(first, first + perTransaction)
@@ -106,27 +106,27 @@ class CdcPathIT {
     "errors.tolerance, all"
   })
   void should_reject_a_setting_that_drops_events_on_its_key(String key, String value) {
-    ConnectorFile connector = ROAD.packagedConnector().named("rejected").with(key, value);
+    ConnectorFile connector = PIPELINE.packagedConnector().named("rejected").with(key, value);
 
-    assertThat(ROAD.rest().validate(connector).findParents("errors"))
+    assertThat(PIPELINE.rest().validate(connector).findParents("errors"))
         .filteredOn(result -> !result.path("errors").isEmpty())
         .extracting(result -> result.path("name").asText())
         .containsExactly(key);
-    assertThatThrownBy(() -> ROAD.rest().create(connector)).hasMessageContainingAll("400", key);
+    assertThatThrownBy(() -> PIPELINE.rest().create(connector)).hasMessageContainingAll("400", key);
   }
 
   @Test
   void should_give_the_remedy_when_the_worker_hides_the_error_of_a_provided_value()
       throws Exception {
-    Files.writeString(ROAD.stack().secretsFolder().resolve("wrong-password"), "not-the-password");
+    Files.writeString(PIPELINE.stack().secretsFolder().resolve("wrong-password"), "not-the-password");
     ConnectorFile connector =
-        ROAD.packagedConnector()
+        PIPELINE.packagedConnector()
             .named("rejected")
             .with(
                 "database.password",
-                "${dir:%s:wrong-password}".formatted(ROAD.stack().secretsFolder()));
+                "${dir:%s:wrong-password}".formatted(PIPELINE.stack().secretsFolder()));
 
-    assertThatThrownBy(() -> ROAD.rest().create(connector))
+    assertThatThrownBy(() -> PIPELINE.rest().create(connector))
         .hasMessageContainingAll("400", "database.password was rejected", "trailing newline")
         .hasMessageNotContaining("not-the-password");
   }
@@ -152,16 +152,16 @@ class CdcPathIT {
     assertBytesOn("Fallback.v1-x_y.events");
     Wait.require(
         "the fallback row to be deleted",
-        CdcRoad.GENEROUS,
-        () -> ROAD.texts("SELECT id FROM outbox").isEmpty());
+        CdcPipeline.GENEROUS,
+        () -> PIPELINE.texts("SELECT id FROM outbox").isEmpty());
 
-    ROAD.write(List.of(eventWithOddText("Bytes.v1-x_y")));
+    PIPELINE.write(List.of(eventWithOddText("Bytes.v1-x_y")));
 
     assertBytesOn("Bytes.v1-x_y.events");
   }
 
   private static void assertBytesOn(String topic) {
-    try (TopicReader reader = ROAD.reader(topic)) {
+    try (TopicReader reader = PIPELINE.reader(topic)) {
       assertThat(reader.await(1))
           .singleElement()
           .satisfies(

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("ci")
 class CloudEventsIT {
 
-  @RegisterExtension static final CdcRoad PIPELINE = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   private static final String SOURCE = "https://shop.example/orders";
   private static final String TRACEPARENT = "00-" + "a".repeat(32) + "-" + "b".repeat(16) + "-01";
@@ -38,7 +38,7 @@ class CloudEventsIT {
     assertGuardCountsTheSubject();
 
     PIPELINE.removeRelay();
-    PIPELINE.run("GRANT outbox_poller TO " + CdcRoad.RELAY);
+    PIPELINE.run("GRANT outbox_poller TO " + CdcPipeline.RELAY);
     PIPELINE.create(
         PIPELINE.packagedConnector("outbox-polling.json").with("cloudevents.source", SOURCE));
     assertReadable("append");

@@ -18,22 +18,22 @@ class CollidingTopicsIT {
 
   private static final String POLICY = "transforms.guard.on.violation";
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @Test
   void should_quarantine_the_second_spelling_when_the_hint_is_followed() throws Exception {
-    TopicFaults faults = new TopicFaults(ROAD);
-    ROAD.stack().broker().createTopic("older_type.events", 1);
-    ROAD.createConnector();
-    try (TopicReader events = ROAD.reader("order.item.events");
-        TopicReader quarantine = ROAD.reader("outbox.quarantine")) {
+    TopicFaults faults = new TopicFaults(PIPELINE);
+    PIPELINE.stack().broker().createTopic("older_type.events", 1);
+    PIPELINE.createConnector();
+    try (TopicReader events = PIPELINE.reader("order.item.events");
+        TopicReader quarantine = PIPELINE.reader("outbox.quarantine")) {
       faults.append("order.item", "a", 1, 1, 10);
       events.await(1);
-      ROAD.reconfigure(ROAD.packagedConnector()); // the task starts after that event
+      PIPELINE.reconfigure(PIPELINE.packagedConnector()); // the task starts after that event
       faults.append("order_item", "a", 2, 2, 10);
-      assertThat(ROAD.awaitFailure()).contains("[order.item.events]", "on.violation=quarantine");
+      assertThat(PIPELINE.awaitFailure()).contains("[order.item.events]", "on.violation=quarantine");
 
-      ROAD.reconfigure(ROAD.packagedConnector().with(POLICY, "quarantine"));
+      PIPELINE.reconfigure(PIPELINE.packagedConnector().with(POLICY, "quarantine"));
       faults.append("older.type", "a", 3, 3, 10);
       faults.append("order.item", "a", 4, 4, 10);
 
@@ -45,19 +45,19 @@ class CollidingTopicsIT {
   @Test
   void should_get_past_the_second_spelling_by_the_hint_when_the_task_cannot_list_topics()
       throws Exception {
-    TopicFaults faults = new TopicFaults(ROAD);
-    ConnectorFile connector = ROAD.packagedConnector("outbox-cdc-no-overrides.json");
-    ROAD.create(connector);
+    TopicFaults faults = new TopicFaults(PIPELINE);
+    ConnectorFile connector = PIPELINE.packagedConnector("outbox-cdc-no-overrides.json");
+    PIPELINE.create(connector);
     faults.append("line.item", "a", 11, 11, 10);
     faults.append("line_item", "a", 12, 12, 10);
     faults.append("line.item", "a", 13, 13, 10);
-    assertThat(ROAD.awaitFailure()).contains("aggregate.types", "on.violation=quarantine");
+    assertThat(PIPELINE.awaitFailure()).contains("aggregate.types", "on.violation=quarantine");
 
-    ROAD.reconfigure(
+    PIPELINE.reconfigure(
         connector.with(POLICY, "quarantine").with("transforms.guard.aggregate.types", "line.item"));
 
-    try (TopicReader events = ROAD.reader("line.item.events");
-        TopicReader quarantine = ROAD.reader("outbox.quarantine")) {
+    try (TopicReader events = PIPELINE.reader("line.item.events");
+        TopicReader quarantine = PIPELINE.reader("outbox.quarantine")) {
       assertThat(TopicFaults.numbers(events, 13)).containsExactly(11, 13);
       assertThat(TopicFaults.numbers(quarantine, 12)).contains(12);
     }
@@ -65,25 +65,25 @@ class CollidingTopicsIT {
 
   @Test
   void should_park_the_second_spelling_until_the_other_topic_is_deleted() throws Exception {
-    TopicFaults faults = new TopicFaults(ROAD);
-    ROAD.stack().broker().createTopic("order.item.polled", 1);
+    TopicFaults faults = new TopicFaults(PIPELINE);
+    PIPELINE.stack().broker().createTopic("order.item.polled", 1);
     faults.append("order_item", "a", 1, 1, 10);
     faults.append("other", "a", 2, 2, 10);
-    ROAD.rest().create(faults.polling());
+    PIPELINE.rest().create(faults.polling());
 
     try (var admin = faults.admin();
-        TopicReader other = ROAD.reader("other.polled");
-        TopicReader second = ROAD.reader("order_item.polled")) {
+        TopicReader other = PIPELINE.reader("other.polled");
+        TopicReader second = PIPELINE.reader("order_item.polled")) {
       other.await(1);
-      assertThat(ROAD.texts("SELECT reason FROM outbox_parked")).containsExactly("topic-name");
+      assertThat(PIPELINE.texts("SELECT reason FROM outbox_parked")).containsExactly("topic-name");
 
       admin.deleteTopics(List.of("order.item.polled")).all().get();
       Wait.require(
           "the released event to be published",
-          CdcRoad.GENEROUS,
+          CdcPipeline.GENEROUS,
           () -> {
-            ROAD.run("SELECT outbox_release()");
-            return ROAD.texts("SELECT reason FROM outbox_parked").isEmpty();
+            PIPELINE.run("SELECT outbox_release()");
+            return PIPELINE.texts("SELECT reason FROM outbox_parked").isEmpty();
           });
       assertThat(TopicFaults.numbers(second, 1)).containsExactly(1);
     }

@@ -23,9 +23,9 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class DatabaseTlsIT {
 
-  private static final String OF_THE_RELAY = " WHERE usename = '" + CdcRoad.RELAY + "'";
+  private static final String OF_THE_RELAY = " WHERE usename = '" + CdcPipeline.RELAY + "'";
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @TempDir Path folder;
 
@@ -33,10 +33,10 @@ class DatabaseTlsIT {
   void should_deliver_over_tls_alone_and_refuse_a_server_that_it_can_not_trust() throws Exception {
     ServerCertificate other = ServerCertificate.of("dns:other.example", folder);
     install(other);
-    assertThat(ROAD.texts("SELECT DISTINCT auth_method FROM pg_hba_file_rules"))
+    assertThat(PIPELINE.texts("SELECT DISTINCT auth_method FROM pg_hba_file_rules"))
         .containsExactly("scram-sha-256");
     assertThat(
-            ROAD.texts("SELECT rolpassword FROM pg_authid WHERE rolname = '" + CdcRoad.RELAY + "'"))
+            PIPELINE.texts("SELECT rolpassword FROM pg_authid WHERE rolname = '" + CdcPipeline.RELAY + "'"))
         .singleElement()
         .asString()
         .startsWith("SCRAM-SHA-256$");
@@ -46,38 +46,38 @@ class DatabaseTlsIT {
     ServerCertificate right = ServerCertificate.of("ip:127.0.0.1", folder);
     install(right);
     assertThat(errors(trusting(other))).isPositive();
-    ROAD.create(trusting(right));
-    ROAD.write(List.of(OutboxEvent.of("Secret", "1", "Happened", "{}")));
+    PIPELINE.create(trusting(right));
+    PIPELINE.write(List.of(OutboxEvent.of("Secret", "1", "Happened", "{}")));
 
-    try (TopicReader reader = ROAD.reader("Secret.events")) {
+    try (TopicReader reader = PIPELINE.reader("Secret.events")) {
       assertThat(reader.await(1)).hasSize(1);
     }
     assertThat(
-            ROAD.texts(
+            PIPELINE.texts(
                 "SELECT ssl || ' ' || version FROM pg_stat_ssl JOIN pg_stat_activity USING (pid)"
                     + OF_THE_RELAY))
         .isNotEmpty()
         .allMatch(line -> line.matches("true TLSv1\\.[23]"));
-    assertThat(ROAD.texts("SELECT pid FROM pg_stat_replication" + OF_THE_RELAY)).hasSize(1);
+    assertThat(PIPELINE.texts("SELECT pid FROM pg_stat_replication" + OF_THE_RELAY)).hasSize(1);
 
     pollWhenWoken();
   }
 
   /** A relay that listens has sockets of its own below TLS. */
   private static void pollWhenWoken() throws Exception {
-    ROAD.removeRelay();
-    ROAD.run("GRANT outbox_poller TO " + CdcRoad.RELAY, "SELECT outbox_notify(true)");
-    ROAD.create(
-        ROAD.packagedConnector("outbox-polling.json")
+    PIPELINE.removeRelay();
+    PIPELINE.run("GRANT outbox_poller TO " + CdcPipeline.RELAY, "SELECT outbox_notify(true)");
+    PIPELINE.create(
+        PIPELINE.packagedConnector("outbox-polling.json")
             .with("database.sslmode", "require")
             .with("notify.enabled", "true")
             .with("poll.interval.ms", "60000"));
-    try (TopicReader reader = ROAD.reader("Woken.events")) {
+    try (TopicReader reader = PIPELINE.reader("Woken.events")) {
       assertTimeout(
-          CdcRoad.GENEROUS, // without a wake-up each would take a minute
+          CdcPipeline.GENEROUS, // without a wake-up each would take a minute
           () -> {
             for (int i = 1; i <= 5; i++) {
-              ROAD.write(List.of(OutboxEvent.of("Woken", "1", "Happened", "{}")));
+              PIPELINE.write(List.of(OutboxEvent.of("Woken", "1", "Happened", "{}")));
               assertThat(reader.await(i)).hasSize(i);
             }
           });
@@ -85,19 +85,19 @@ class DatabaseTlsIT {
   }
 
   private static void install(ServerCertificate certificate) throws Exception {
-    certificate.installInto(ROAD.stack().workFolder().path().resolve("postgres-1/data"));
-    ROAD.stack().postgres().set("ssl", "on");
+    certificate.installInto(PIPELINE.stack().workFolder().path().resolve("postgres-1/data"));
+    PIPELINE.stack().postgres().set("ssl", "on");
   }
 
   private static int errors(ConnectorFile connector) {
-    return ROAD.rest().validate(connector).path("error_count").asInt();
+    return PIPELINE.rest().validate(connector).path("error_count").asInt();
   }
 
   /** With the keys of security.md, and the certificate in place of its path. */
   private ConnectorFile trusting(ServerCertificate server) throws IOException {
     Path root = Files.createTempFile(folder, "root", ".pem");
     Files.writeString(root, server.certificate());
-    String readme = Files.readString(CdcRoad.root().resolve("docs/guides/security.md"));
+    String readme = Files.readString(CdcPipeline.root().resolve("docs/guides/security.md"));
     String chapter = readme.substring(readme.indexOf("\n## TLS to PostgreSQL\n") + 1);
     List<MatchResult> rows =
         Pattern.compile("^\\| `(database[^`]+)` \\| `([^`]+)` \\|", Pattern.MULTILINE)
@@ -105,7 +105,7 @@ class DatabaseTlsIT {
             .results()
             .toList();
     assertThat(rows).hasSize(2);
-    ConnectorFile connector = ROAD.packagedConnector();
+    ConnectorFile connector = PIPELINE.packagedConnector();
     for (MatchResult row : rows) {
       String value = row.group(2).startsWith("/etc/outbox/") ? root.toString() : row.group(2);
       connector = connector.with(row.group(1), value);

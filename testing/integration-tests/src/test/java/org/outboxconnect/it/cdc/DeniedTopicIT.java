@@ -30,8 +30,8 @@ class DeniedTopicIT {
   private static final String ANONYMOUS = "User:ANONYMOUS";
 
   @RegisterExtension
-  static final CdcRoad ROAD =
-      new CdcRoad(
+  static final CdcPipeline PIPELINE =
+      new CdcPipeline(
           builder ->
               builder
                   .brokerSetting(
@@ -42,23 +42,23 @@ class DeniedTopicIT {
   @Test
   void should_name_the_topic_when_an_acl_denies_it_and_lose_nothing_once_it_is_allowed()
       throws Exception {
-    TopicFaults faults = new TopicFaults(ROAD);
-    ROAD.stack().broker().createTopic("Denied.events", 1);
+    TopicFaults faults = new TopicFaults(PIPELINE);
+    PIPELINE.stack().broker().createTopic("Denied.events", 1);
     try (Admin admin = faults.admin();
-        TopicReader good = ROAD.reader("Good.events");
-        TopicReader denied = ROAD.reader("Denied.events")) {
+        TopicReader good = PIPELINE.reader("Good.events");
+        TopicReader denied = PIPELINE.reader("Denied.events")) {
       deny(admin, "Denied.events", AclOperation.WRITE);
-      ROAD.createConnector();
+      PIPELINE.createConnector();
       write("Good", "before");
       good.await(1);
 
       write("Denied", "one");
       write("Good", "after");
-      assertThat(ROAD.awaitFailure()).contains("TopicAuthorizationException", "Denied.events");
-      ROAD.awaitStatus("publish_errors = 1 AND last_publish_error ~ 'rejected.*Denied.events'");
+      assertThat(PIPELINE.awaitFailure()).contains("TopicAuthorizationException", "Denied.events");
+      PIPELINE.awaitStatus("publish_errors = 1 AND last_publish_error ~ 'rejected.*Denied.events'");
 
       admin.deleteAcls(List.of(AclBindingFilter.ANY)).all().get();
-      ROAD.rest().restartTask(CdcRoad.CONNECTOR, 0);
+      PIPELINE.rest().restartTask(CdcPipeline.CONNECTOR, 0);
       denied.awaitKey("one");
       good.awaitKey("after");
     }
@@ -66,24 +66,24 @@ class DeniedTopicIT {
 
   @Test
   void should_skip_and_report_a_test_event_that_would_block_either_relay() throws Exception {
-    TopicFaults faults = new TopicFaults(ROAD);
-    ROAD.stack().broker().createTopic("outboxctl-test.events", 1);
+    TopicFaults faults = new TopicFaults(PIPELINE);
+    PIPELINE.stack().broker().createTopic("outboxctl-test.events", 1);
     try (Admin admin = faults.admin();
-        TopicReader streamed = ROAD.reader("Tested.events");
-        TopicReader polled = ROAD.reader("Tested.polled")) {
+        TopicReader streamed = PIPELINE.reader("Tested.events");
+        TopicReader polled = PIPELINE.reader("Tested.polled")) {
       deny(admin, "outboxctl-test.events", AclOperation.WRITE);
       deny(admin, "outboxctl-test.polled", AclOperation.ALL);
-      ROAD.createConnector();
+      PIPELINE.createConnector();
       write("outboxctl-test", "install");
       write("Tested", "after");
       streamed.awaitKey("after");
-      ROAD.awaitStatus("last_publish_error ~ 'skipped.*outboxctl-test.events'");
+      PIPELINE.awaitStatus("last_publish_error ~ 'skipped.*outboxctl-test.events'");
 
-      ROAD.create(faults.polling());
+      PIPELINE.create(faults.polling());
       faults.append("outboxctl-test", "install", 1, 1, 10);
       faults.append("Tested", "after", 1, 1, 10);
       polled.awaitKey("after");
-      ROAD.awaitStatus("last_publish_error ~ 'skipped.*outboxctl-test.polled'");
+      PIPELINE.awaitStatus("last_publish_error ~ 'skipped.*outboxctl-test.polled'");
     }
   }
 
@@ -91,15 +91,15 @@ class DeniedTopicIT {
   @Test
   void should_park_nothing_and_resume_polling_in_order_when_topics_are_denied_for_a_while()
       throws Exception {
-    TopicFaults faults = new TopicFaults(ROAD);
+    TopicFaults faults = new TopicFaults(PIPELINE);
     for (String type : List.of("Revoked", "Hidden", "Open")) {
-      ROAD.stack().broker().createTopic(type + ".polled", 1);
+      PIPELINE.stack().broker().createTopic(type + ".polled", 1);
     }
-    ROAD.create(TopicFaults.withoutTopicCreation(faults.polling()).with("park.attempts", "1"));
+    PIPELINE.create(TopicFaults.withoutTopicCreation(faults.polling()).with("park.attempts", "1"));
     try (Admin admin = faults.admin();
-        TopicReader revoked = ROAD.reader("Revoked.polled");
-        TopicReader hidden = ROAD.reader("Hidden.polled");
-        TopicReader open = ROAD.reader("Open.polled")) {
+        TopicReader revoked = PIPELINE.reader("Revoked.polled");
+        TopicReader hidden = PIPELINE.reader("Hidden.polled");
+        TopicReader open = PIPELINE.reader("Open.polled")) {
       faults.append("Revoked", "a", 1, 1, 10);
       revoked.await(1);
       deny(admin, "Revoked.polled", AclOperation.WRITE);
@@ -109,38 +109,38 @@ class DeniedTopicIT {
       faults.append("Revoked", "a", 21, 30, 10);
       faults.append("Hidden", "a", 1, 10, 10);
 
-      ROAD.awaitStatus("publish_errors >= 6");
+      PIPELINE.awaitStatus("publish_errors >= 6");
       faults.append("Open", "a", 1, 1, 10);
       open.await(1);
-      assertThat(ROAD.texts("SELECT state FROM outbox_parked")).isEmpty();
-      ROAD.awaitStatus("last_publish_error ~ 'TopicAuthorizationException'");
+      assertThat(PIPELINE.texts("SELECT state FROM outbox_parked")).isEmpty();
+      PIPELINE.awaitStatus("last_publish_error ~ 'TopicAuthorizationException'");
 
       admin.deleteAcls(List.of(AclBindingFilter.ANY)).all().get();
       assertThat(TopicFaults.numbers(revoked, 30)).hasSize(30).isSorted();
       assertThat(TopicFaults.numbers(hidden, 10)).hasSize(10).isSorted();
-      assertThat(ROAD.texts("SELECT state FROM outbox_parked")).isEmpty();
+      assertThat(PIPELINE.texts("SELECT state FROM outbox_parked")).isEmpty();
     }
   }
 
   @Test
   void should_park_nothing_and_restart_polling_when_the_denial_aborts_its_transaction()
       throws Exception {
-    TopicFaults faults = new TopicFaults(ROAD);
-    ROAD.stack().broker().createTopic("Aborted.polled", 1);
+    TopicFaults faults = new TopicFaults(PIPELINE);
+    PIPELINE.stack().broker().createTopic("Aborted.polled", 1);
     faults.append("Aborted", "a", 1, 1, 51_000);
     faults.append("Aborted", "a", 2, 3, 10);
     try (Admin admin = faults.admin();
         FurtherWorker worker =
-            new FurtherWorker(ROAD, "aborted", Map.of("exactly.once.source.support", "enabled"));
+            new FurtherWorker(PIPELINE, "aborted", Map.of("exactly.once.source.support", "enabled"));
         ConnectCluster exactlyOnce = worker.start();
-        TopicReader reader = ROAD.reader("Aborted.polled")) {
+        TopicReader reader = PIPELINE.reader("Aborted.polled")) {
       deny(admin, "Aborted.polled", AclOperation.WRITE);
-      exactlyOnce.rest().create(faults.polling().with("database.password", CdcRoad.PASSWORD));
-      ROAD.awaitStatus("publish_errors >= 2");
+      exactlyOnce.rest().create(faults.polling().with("database.password", CdcPipeline.PASSWORD));
+      PIPELINE.awaitStatus("publish_errors >= 2");
 
       admin.deleteAcls(List.of(AclBindingFilter.ANY)).all().get();
       assertThat(TopicFaults.numbers(reader, 3)).containsExactly(1, 2, 3);
-      assertThat(ROAD.texts("SELECT state FROM outbox_parked")).isEmpty();
+      assertThat(PIPELINE.texts("SELECT state FROM outbox_parked")).isEmpty();
     }
   }
 
@@ -153,7 +153,7 @@ class DeniedTopicIT {
     admin.createAcls(acls).all().get();
     Wait.require(
         "the ACLs",
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () -> admin.describeAcls(AclBindingFilter.ANY).values().get().containsAll(acls));
   }
 
@@ -165,6 +165,6 @@ class DeniedTopicIT {
   }
 
   private static void write(String type, String key) throws Exception {
-    ROAD.write(List.of(OutboxEvent.of(type, key, "Happened", "{}")));
+    PIPELINE.write(List.of(OutboxEvent.of(type, key, "Happened", "{}")));
   }
 }

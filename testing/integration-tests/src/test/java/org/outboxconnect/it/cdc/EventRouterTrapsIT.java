@@ -22,30 +22,30 @@ import org.outboxconnect.stack.process.Wait;
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class EventRouterTrapsIT {
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @BeforeEach
   void stop() {
-    if (!ROAD.rest().get("/connectors").isEmpty()) {
-      ROAD.stopConnector();
+    if (!PIPELINE.rest().get("/connectors").isEmpty()) {
+      PIPELINE.stopConnector();
     }
   }
 
   @Test
   void should_stop_without_the_guard_and_warn_once_with_it_when_truncates_are_captured()
       throws Exception {
-    ConnectorFile captured = ROAD.debeziumConnector().with("skipped.operations", "none");
-    ROAD.run("ALTER PUBLICATION outbox SET (publish = 'insert, truncate')");
+    ConnectorFile captured = PIPELINE.debeziumConnector().with("skipped.operations", "none");
+    PIPELINE.run("ALTER PUBLICATION outbox SET (publish = 'insert, truncate')");
     // The control: EventRouter alone.
-    ROAD.reconfigure(captured.with("transforms", "outbox").without("transforms.outbox.predicate"));
+    PIPELINE.reconfigure(captured.with("transforms", "outbox").without("transforms.outbox.predicate"));
 
-    ROAD.run(
+    PIPELINE.run(
         "TRUNCATE outbox", "TRUNCATE outbox", "ALTER PUBLICATION outbox SET (publish = 'insert')");
     write("Truncated");
-    assertThat(ROAD.awaitFailure()).contains("io.debezium.transforms.outbox.EventRouter");
+    assertThat(PIPELINE.awaitFailure()).contains("io.debezium.transforms.outbox.EventRouter");
 
-    ROAD.reconfigure(captured);
-    try (TopicReader events = ROAD.reader("Truncated.events")) {
+    PIPELINE.reconfigure(captured);
+    try (TopicReader events = PIPELINE.reader("Truncated.events")) {
       assertThat(events.await(1)).hasSize(1); // it stands behind both in the WAL
     }
     assertThat(logLines("Dropped change [t] of table [sales.outbox]")).hasSize(1);
@@ -55,19 +55,19 @@ class EventRouterTrapsIT {
   void should_name_event_and_topic_when_a_type_is_not_listed_whose_topic_nobody_made()
       throws Exception {
     ConnectorFile listed = topicsByHand().with("transforms.guard.aggregate.types", "Listed");
-    ROAD.stack().broker().createTopic("Listed.events", 1);
-    ROAD.reconfigure(listed);
+    PIPELINE.stack().broker().createTopic("Listed.events", 1);
+    PIPELINE.reconfigure(listed);
     write("Listed");
     OutboxEvent unlisted = write("Unlisted");
     write("Listed");
 
-    try (TopicReader made = ROAD.reader("Listed.events");
-        TopicReader missing = ROAD.reader("Unlisted.events")) {
-      assertThat(ROAD.awaitFailure())
+    try (TopicReader made = PIPELINE.reader("Listed.events");
+        TopicReader missing = PIPELINE.reader("Unlisted.events")) {
+      assertThat(PIPELINE.awaitFailure())
           .contains("event [%s]".formatted(unlisted.id()), "[Unlisted.events]");
 
-      ROAD.stack().broker().createTopic("Unlisted.events", 1);
-      ROAD.reconfigure(listed.with("transforms.guard.aggregate.types", "Listed,Unlisted"));
+      PIPELINE.stack().broker().createTopic("Unlisted.events", 1);
+      PIPELINE.reconfigure(listed.with("transforms.guard.aggregate.types", "Listed,Unlisted"));
 
       made.await(2);
       missing.await(1);
@@ -78,22 +78,22 @@ class EventRouterTrapsIT {
   @Test
   void should_wait_with_a_running_task_when_a_topic_is_missing_and_no_type_is_listed()
       throws Exception {
-    ROAD.stack().broker().createTopic("Made.events", 1);
-    ROAD.reconfigure(topicsByHand());
+    PIPELINE.stack().broker().createTopic("Made.events", 1);
+    PIPELINE.reconfigure(topicsByHand());
     write("Made");
     write("Missing");
     write("Made");
 
-    try (TopicReader made = ROAD.reader("Made.events");
-        TopicReader missing = ROAD.reader("Missing.events")) {
+    try (TopicReader made = PIPELINE.reader("Made.events");
+        TopicReader missing = PIPELINE.reader("Missing.events")) {
       Wait.require(
           "the producer's complaint",
-          CdcRoad.GENEROUS,
+          CdcPipeline.GENEROUS,
           () -> !logLines("{Missing.events=UNKNOWN_TOPIC_OR_PARTITION}").isEmpty());
-      assertThat(ROAD.rest().status(CdcRoad.CONNECTOR).running()).isTrue();
+      assertThat(PIPELINE.rest().status(CdcPipeline.CONNECTOR).running()).isTrue();
       assertThat(made.await(1)).hasSize(1);
 
-      ROAD.stack().broker().createTopic("Missing.events", 1);
+      PIPELINE.stack().broker().createTopic("Missing.events", 1);
 
       missing.await(1);
       made.await(2);
@@ -103,23 +103,23 @@ class EventRouterTrapsIT {
   /** Anybody who may connect can emit it. The control is the pattern that everybody writes. */
   @Test
   void should_keep_a_message_away_when_its_prefix_has_a_line_end() throws Exception {
-    String everything = ROAD.debeziumConnector().value("message.prefix.exclude.list");
+    String everything = PIPELINE.debeziumConnector().value("message.prefix.exclude.list");
     assertThat(everything).isEqualTo("(?s).*");
-    ROAD.reconfigure(ROAD.debeziumConnector().with("message.prefix.exclude.list", ".*"));
+    PIPELINE.reconfigure(PIPELINE.debeziumConnector().with("message.prefix.exclude.list", ".*"));
 
-    ROAD.run("SELECT pg_logical_emit_message(true, E'outbox.\\nx', 'hostile')");
+    PIPELINE.run("SELECT pg_logical_emit_message(true, E'outbox.\\nx', 'hostile')");
     write("Behind");
-    assertThat(ROAD.awaitFailure()).contains("message").doesNotContain("hostile");
+    assertThat(PIPELINE.awaitFailure()).contains("message").doesNotContain("hostile");
 
-    ROAD.reconfigure(ROAD.debeziumConnector());
-    try (TopicReader events = ROAD.reader("Behind.events")) {
+    PIPELINE.reconfigure(PIPELINE.debeziumConnector());
+    try (TopicReader events = PIPELINE.reader("Behind.events")) {
       assertThat(events.await(1)).hasSize(1); // it stands behind the message in the WAL
     }
   }
 
   /** Neither Connect nor the broker makes topics. */
   private static ConnectorFile topicsByHand() {
-    ConnectorFile connector = ROAD.debeziumConnector();
+    ConnectorFile connector = PIPELINE.debeziumConnector();
     for (String key : connector.keys()) {
       if (key.startsWith("topic.creation.") || key.startsWith("heartbeat.")) {
         connector = connector.without(key); // a heartbeat would wait for its topic first
@@ -129,14 +129,14 @@ class EventRouterTrapsIT {
   }
 
   private static List<String> logLines(String part) throws Exception {
-    return Files.readAllLines(ROAD.stack().connect().worker(0).logFile()).stream()
+    return Files.readAllLines(PIPELINE.stack().connect().worker(0).logFile()).stream()
         .filter(line -> line.contains(part))
         .toList();
   }
 
   private static OutboxEvent write(String aggregateType) throws SQLException {
     OutboxEvent event = OutboxEvent.of(aggregateType, "one", "Happened", "{}");
-    ROAD.write(List.of(event));
+    PIPELINE.write(List.of(event));
     return event;
   }
 }

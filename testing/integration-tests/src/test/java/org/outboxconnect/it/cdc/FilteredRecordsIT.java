@@ -23,24 +23,24 @@ class FilteredRecordsIT {
   private static final int FALLBACK_ROWS = 1_100;
 
   @RegisterExtension
-  static final CdcRoad ROAD =
-      new CdcRoad(stack -> stack.workerSetting("exactly.once.source.support", "enabled"));
+  static final CdcPipeline PIPELINE =
+      new CdcPipeline(stack -> stack.workerSetting("exactly.once.source.support", "enabled"));
 
   @Test
   void should_reconnect_when_the_last_events_and_all_heartbeats_are_filtered() throws Exception {
-    new TopicFaults(ROAD);
-    ROAD.create(filtering(ROAD.packagedConnector("outbox-cdc-exactly-once.json")));
-    try (TopicReader kept = ROAD.reader("Kept.events")) {
+    new TopicFaults(PIPELINE);
+    PIPELINE.create(filtering(PIPELINE.packagedConnector("outbox-cdc-exactly-once.json")));
+    try (TopicReader kept = PIPELINE.reader("Kept.events")) {
       write("Kept", "before", 1);
       kept.awaitKey("before");
       write("Skipped", "last", 1);
-      String written = ROAD.texts("SELECT now()").get(0);
-      ROAD.awaitStatus("now() - relay_delay > '%s'".formatted(written));
+      String written = PIPELINE.texts("SELECT now()").get(0);
+      PIPELINE.awaitStatus("now() - relay_delay > '%s'".formatted(written));
 
       assertThat(
-              ROAD.texts(
+              PIPELINE.texts(
                   "SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE usename = '%s'"
-                      .formatted(CdcRoad.RELAY)))
+                      .formatted(CdcPipeline.RELAY)))
           .contains("t");
       write("Kept", "after", 1);
 
@@ -52,35 +52,35 @@ class FilteredRecordsIT {
 
   @Test
   void should_get_past_fallback_rows_that_are_all_filtered() throws Exception {
-    new TopicFaults(ROAD).removeRelays();
+    new TopicFaults(PIPELINE).removeRelays();
     write("Skipped", "fallback", FALLBACK_ROWS);
     write("Later", "fallback", 1);
     write("Skipped", "fallback", 1);
-    assertThat(ROAD.texts("SELECT 1 FROM outbox_fallback")).hasSize(FALLBACK_ROWS + 2);
-    ROAD.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+    assertThat(PIPELINE.texts("SELECT 1 FROM outbox_fallback")).hasSize(FALLBACK_ROWS + 2);
+    PIPELINE.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
 
-    ROAD.create(filtering(ROAD.packagedConnector("outbox-cdc-exactly-once.json")));
+    PIPELINE.create(filtering(PIPELINE.packagedConnector("outbox-cdc-exactly-once.json")));
 
-    try (TopicReader later = ROAD.reader("Later.events")) {
+    try (TopicReader later = PIPELINE.reader("Later.events")) {
       later.await(1);
     }
     Wait.require(
         "the fallback rows to be deleted",
-        CdcRoad.GENEROUS,
-        () -> ROAD.texts("SELECT 1 FROM outbox_fallback").isEmpty());
+        CdcPipeline.GENEROUS,
+        () -> PIPELINE.texts("SELECT 1 FROM outbox_fallback").isEmpty());
   }
 
   @Test
   void should_park_a_polled_event_that_is_filtered() throws Exception {
-    TopicFaults faults = new TopicFaults(ROAD);
+    TopicFaults faults = new TopicFaults(PIPELINE);
     faults.append("Skipped", "a", 1, 1, 10);
 
-    ROAD.create(filtering(faults.polling()));
+    PIPELINE.create(filtering(faults.polling()));
 
     Wait.require(
         "the event to be parked",
-        CdcRoad.GENEROUS,
-        () -> ROAD.texts("SELECT state FROM outbox_parked").equals(List.of("parked")));
+        CdcPipeline.GENEROUS,
+        () -> PIPELINE.texts("SELECT state FROM outbox_parked").equals(List.of("parked")));
   }
 
   private static ConnectorFile filtering(ConnectorFile connector) {
@@ -99,7 +99,7 @@ class FilteredRecordsIT {
   }
 
   private static void write(String type, String key, int count) throws SQLException {
-    ROAD.write(
+    PIPELINE.write(
         IntStream.range(0, count).mapToObj(n -> OutboxEvent.of(type, key, "Made", "{}")).toList());
   }
 }

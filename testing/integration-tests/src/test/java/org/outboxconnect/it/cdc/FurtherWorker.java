@@ -9,14 +9,14 @@ import org.outboxconnect.stack.process.StackException;
 import org.outboxconnect.stack.process.WorkFolder;
 
 /**
- * One more worker on the servers of a road, alone in its group and with a folder of its own: what
+ * One more worker on the servers of a pipeline, alone in its group and with a folder of its own: what
  * it has stored and logged is nobody else's.
  */
 public final class FurtherWorker implements AutoCloseable {
 
   private final WorkFolder folder = WorkFolder.create();
   private final ConnectCluster.Builder builder = ConnectCluster.builder();
-  private final CdcRoad road;
+  private final CdcPipeline pipeline;
   private final String group;
 
   /**
@@ -24,18 +24,18 @@ public final class FurtherWorker implements AutoCloseable {
    *
    * @param lines beside the packaged ones
    */
-  public FurtherWorker(CdcRoad road, String group, Map<String, String> lines) {
-    this.road = road;
+  public FurtherWorker(CdcPipeline pipeline, String group, Map<String, String> lines) {
+    this.pipeline = pipeline;
     this.group = group;
-    PostgresServer postgres = road.stack().postgres();
+    PostgresServer postgres = pipeline.stack().postgres();
     builder
-        .pluginArchive(CdcRoad.archive())
-        .workerProperties(CdcRoad.workerLines())
+        .pluginArchive(CdcPipeline.archive())
+        .workerProperties(CdcPipeline.workerLines())
         .environment("OUTBOX_DB_HOST", postgres.host())
         .environment("OUTBOX_DB_PORT", Integer.toString(postgres.port()))
-        .environment("OUTBOX_DB_NAME", CdcRoad.DATABASE)
-        .environment("OUTBOX_DB_USER", CdcRoad.RELAY)
-        .secret("db-password", CdcRoad.PASSWORD)
+        .environment("OUTBOX_DB_NAME", CdcPipeline.DATABASE)
+        .environment("OUTBOX_DB_USER", CdcPipeline.RELAY)
+        .secret("db-password", CdcPipeline.PASSWORD)
         .heapMegabytes(2048) // as Connect's own script has it
         .workerSetting("group.id", group);
     for (String store : new String[] {"config", "offset", "status"}) {
@@ -60,7 +60,7 @@ public final class FurtherWorker implements AutoCloseable {
    * @throws StackException if it doesn't come up
    */
   public ConnectCluster start() {
-    return builder.start(folder, road.stack().workersBootstrapServers());
+    return builder.start(folder, pipeline.stack().workersBootstrapServers());
   }
 
   /** What it has logged, also if it didn't come up. */
@@ -68,10 +68,10 @@ public final class FurtherWorker implements AutoCloseable {
     return Files.readString(folder.log("worker-1"));
   }
 
-  /** Its log stays with those of the road. */
+  /** Its log stays with those of the pipeline. */
   @Override
   public void close() throws IOException {
-    Files.move(folder.log("worker-1"), road.stack().workFolder().log("worker-" + group));
+    Files.move(folder.log("worker-1"), pipeline.stack().workFolder().log("worker-" + group));
     folder.close();
   }
 }

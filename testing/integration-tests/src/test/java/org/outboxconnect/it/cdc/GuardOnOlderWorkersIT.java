@@ -18,58 +18,58 @@ class GuardOnOlderWorkersIT {
   @Nested
   class When_the_worker_is_4_1 {
 
-    @RegisterExtension static final CdcRoad ROAD = on("4.1");
+    @RegisterExtension static final CdcPipeline PIPELINE = on("4.1");
 
     @Test
     void should_take_a_bad_row_aside_and_count_it() throws Exception {
-      requireCountedQuarantine(ROAD);
+      requireCountedQuarantine(PIPELINE);
     }
   }
 
   @Nested
   class When_the_worker_is_4_2 {
 
-    @RegisterExtension static final CdcRoad ROAD = on("4.2");
+    @RegisterExtension static final CdcPipeline PIPELINE = on("4.2");
 
     @Test
     void should_take_a_bad_row_aside_and_count_it() throws Exception {
-      requireCountedQuarantine(ROAD);
+      requireCountedQuarantine(PIPELINE);
     }
   }
 
   @Nested
   class When_the_worker_is_4_3 {
 
-    @RegisterExtension static final CdcRoad ROAD = on("4.3");
+    @RegisterExtension static final CdcPipeline PIPELINE = on("4.3");
 
     @Test
     void should_take_a_bad_row_aside_and_count_it() throws Exception {
-      requireCountedQuarantine(ROAD);
+      requireCountedQuarantine(PIPELINE);
     }
   }
 
-  private static CdcRoad on(String version) {
-    return new CdcRoad(builder -> builder.connectVersion(version));
+  private static CdcPipeline on(String version) {
+    return new CdcPipeline(builder -> builder.connectVersion(version));
   }
 
-  private static void requireCountedQuarantine(CdcRoad road) throws Exception {
-    HostileRows rows = new HostileRows(road);
+  private static void requireCountedQuarantine(CdcPipeline pipeline) throws Exception {
+    HostileRows rows = new HostileRows(pipeline);
     rows.dropConstraints();
-    road.reconfigure(road.packagedConnector().with("transforms.guard.on.violation", "quarantine"));
+    pipeline.reconfigure(pipeline.packagedConnector().with("transforms.guard.on.violation", "quarantine"));
     String id = rows.insert("my order/v1", "{}");
     rows.insert("Good", "{}");
 
-    try (TopicReader events = road.reader("Good.events");
-        TopicReader quarantine = road.reader("outbox.quarantine");
-        WorkerMetrics worker = WorkerMetrics.of(road.stack().connect().worker(0))) {
+    try (TopicReader events = pipeline.reader("Good.events");
+        TopicReader quarantine = pipeline.reader("outbox.quarantine");
+        WorkerMetrics worker = WorkerMetrics.of(pipeline.stack().connect().worker(0))) {
       assertThat(events.await(1)).hasSize(1);
       assertThat(TopicReader.header(quarantine.await(1).get(0), "outbox.id")).isEqualTo(id);
-      assertThat(worker.of(CdcRoad.CONNECTOR, "guard", "rule"))
+      assertThat(worker.of(CdcPipeline.CONNECTOR, "guard", "rule"))
           .containsAllEntriesOf(
               Map.of(
                   "records-quarantined-total aggregate-type", 1L,
                   "records-quarantined-total payload", 0L));
-      assertThat(worker.of(CdcRoad.CONNECTOR, "headers", "part"))
+      assertThat(worker.of(CdcPipeline.CONNECTOR, "headers", "part"))
           .containsEntry("trace-contexts-dropped-total traceparent", 0L);
     }
   }

@@ -30,7 +30,7 @@ import org.outboxconnect.stack.process.Wait;
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class HeadersOnWorkerIT {
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   private static final String TRACEPARENT =
       "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
@@ -39,20 +39,20 @@ class HeadersOnWorkerIT {
   @BeforeAll
   static void createConnector() {
     ConnectorFile connector =
-        ROAD.packagedConnector()
+        PIPELINE.packagedConnector()
             .without("transforms.headers.predicate")
             .with("heartbeat.interval.ms", "500");
-    ROAD.rest().create(connector);
-    ROAD.rest().awaitRunning(connector.name());
+    PIPELINE.rest().create(connector);
+    PIPELINE.rest().awaitRunning(connector.name());
   }
 
   @Test
   void should_show_in_jmx_what_was_passed_expanded_and_left_out() throws Exception {
-    try (WorkerMetrics worker = WorkerMetrics.of(ROAD.stack().connect().worker(0));
-        TopicReader reader = ROAD.reader("Counted.events")) {
-      Map<String, Long> before = worker.of(CdcRoad.CONNECTOR, "headers", "part");
+    try (WorkerMetrics worker = WorkerMetrics.of(PIPELINE.stack().connect().worker(0));
+        TopicReader reader = PIPELINE.reader("Counted.events")) {
+      Map<String, Long> before = worker.of(CdcPipeline.CONNECTOR, "headers", "part");
 
-      ROAD.write(
+      PIPELINE.write(
           List.of(
               counted(TRACEPARENT, "a=1"),
               counted(TRACEPARENT, "A=1"),
@@ -62,7 +62,7 @@ class HeadersOnWorkerIT {
 
       Wait.require(
           "a heartbeat that is passed",
-          CdcRoad.GENEROUS,
+          CdcPipeline.GENEROUS,
           () -> more(worker, before).get("records-passed-total") > 0);
       assertThat(more(worker, before))
           .containsEntry("records-expanded-total", 4L)
@@ -85,7 +85,7 @@ class HeadersOnWorkerIT {
 
   private static Map<String, Long> more(WorkerMetrics worker, Map<String, Long> before)
       throws Exception {
-    Map<String, Long> more = new HashMap<>(worker.of(CdcRoad.CONNECTOR, "headers", "part"));
+    Map<String, Long> more = new HashMap<>(worker.of(CdcPipeline.CONNECTOR, "headers", "part"));
     more.replaceAll((name, count) -> count - before.get(name));
     return more;
   }
@@ -120,8 +120,8 @@ class HeadersOnWorkerIT {
             .payloadJson("{}")
             .header("baggage", baggage)
             .build();
-    try (TopicReader reader = ROAD.reader(type + ".events")) {
-      ROAD.write(List.of(event));
+    try (TopicReader reader = PIPELINE.reader(type + ".events")) {
+      PIPELINE.write(List.of(event));
       return TopicReader.header(reader.await(1).get(0), "baggage");
     }
   }
@@ -147,19 +147,19 @@ class HeadersOnWorkerIT {
   })
   void should_answer_400_with_the_key_when_the_value_of_one_key_is_bad(
       String prefix, String key, String value) {
-    ConnectorFile good = ROAD.packagedConnector().named("checked");
+    ConnectorFile good = PIPELINE.packagedConnector().named("checked");
     ConnectorFile bad = good.with(prefix + key, value);
 
     assertThat(errorsOf(good, prefix + key)).isEmpty();
     assertThat(errorsOf(bad, prefix + key)).singleElement().asString().contains(key);
-    assertThatThrownBy(() -> ROAD.rest().create(bad))
+    assertThatThrownBy(() -> PIPELINE.rest().create(bad))
         .isInstanceOfSatisfying(
             ConnectRestException.class, e -> assertThat(e.statusCode()).isEqualTo(400))
         .hasMessageContaining(key);
   }
 
   private static List<String> errorsOf(ConnectorFile connector, String key) {
-    JsonNode configs = ROAD.rest().validate(connector).path("configs");
+    JsonNode configs = PIPELINE.rest().validate(connector).path("configs");
     return StreamSupport.stream(configs.spliterator(), false)
         .map(config -> config.path("value"))
         .filter(config -> config.path("name").asText().equals(key))
@@ -176,14 +176,14 @@ class HeadersOnWorkerIT {
   })
   void should_fail_the_task_with_a_suggestion_when_a_key_is_unknown(String key, String hint) {
     // Connect shows unknown keys to no validator.
-    assertThat(failureOf(ROAD.packagedConnector().with(key, "x")))
+    assertThat(failureOf(PIPELINE.packagedConnector().with(key, "x")))
         .contains("ConfigException", "[Hint: " + hint + "]");
   }
 
   @Test
   void should_fail_the_task_with_a_suggestion_when_keys_of_the_guard_exclude_each_other() {
     ConnectorFile aside =
-        ROAD.packagedConnector().with("transforms.guard.quarantine.topic", "Order.events");
+        PIPELINE.packagedConnector().with("transforms.guard.quarantine.topic", "Order.events");
 
     // Connect validates each key by itself.
     assertThat(failureOf(aside.with("transforms.guard.aggregate.types", "Basket,Order")))
@@ -199,30 +199,30 @@ class HeadersOnWorkerIT {
   /** Connect leaves the metrics of the failed start behind, and its names are taken. */
   @Test
   void should_run_and_be_counted_when_a_setting_was_corrected() throws Exception {
-    ConnectorFile good = ROAD.idleConnector();
-    ROAD.rest().create(good.with("transforms.headers.headers.exclud", "x"));
+    ConnectorFile good = PIPELINE.idleConnector();
+    PIPELINE.rest().create(good.with("transforms.headers.headers.exclud", "x"));
     Wait.require(
-        "the end of its task", CdcRoad.GENEROUS, () -> ROAD.rest().status(good.name()).failed());
+        "the end of its task", CdcPipeline.GENEROUS, () -> PIPELINE.rest().status(good.name()).failed());
 
-    ROAD.rest().put(good);
+    PIPELINE.rest().put(good);
 
     Wait.require(
-        "the corrected task", CdcRoad.GENEROUS, () -> ROAD.rest().status(good.name()).running());
-    try (WorkerMetrics worker = WorkerMetrics.of(ROAD.stack().connect().worker(0))) {
+        "the corrected task", CdcPipeline.GENEROUS, () -> PIPELINE.rest().status(good.name()).running());
+    try (WorkerMetrics worker = WorkerMetrics.of(PIPELINE.stack().connect().worker(0))) {
       assertThat(worker.of(good.name(), "guard", "start"))
           .as("the control: what was left behind, and the names beside it")
           .containsKeys("records-passed-total", "records-passed-total 2");
     }
-    ROAD.rest().delete(good.name());
+    PIPELINE.rest().delete(good.name());
   }
 
   /** Why the task of a connector that the REST API has accepted fails. */
   private static String failureOf(ConnectorFile accepted) {
-    ROAD.rest().create(accepted.named("refused"));
+    PIPELINE.rest().create(accepted.named("refused"));
     Wait.require(
-        "the end of its task", CdcRoad.GENEROUS, () -> ROAD.rest().status("refused").failed());
-    ConnectorStatus status = ROAD.rest().status("refused");
-    ROAD.rest().delete("refused");
+        "the end of its task", CdcPipeline.GENEROUS, () -> PIPELINE.rest().status("refused").failed());
+    ConnectorStatus status = PIPELINE.rest().status("refused");
+    PIPELINE.rest().delete("refused");
     return status.traces();
   }
 }

@@ -25,14 +25,14 @@ final class HostileRows {
       $$
       """;
 
-  private final CdcRoad road;
+  private final CdcPipeline pipeline;
 
-  HostileRows(CdcRoad road) {
-    this.road = road;
+  HostileRows(CdcPipeline pipeline) {
+    this.pipeline = pipeline;
   }
 
   void dropConstraints() throws SQLException {
-    road.run(DROP_CONSTRAINTS);
+    pipeline.run(DROP_CONSTRAINTS);
   }
 
   /** Inserts a good row of this aggregate type. */
@@ -55,7 +55,7 @@ final class HostileRows {
   }
 
   private void insert(String id, Map<String, String> columns, String absent) throws SQLException {
-    try (Connection superuser = road.superuser();
+    try (Connection superuser = pipeline.superuser();
         PreparedStatement insert =
             superuser.prepareStatement(
                 "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, headers)"

@@ -38,19 +38,19 @@ class JavaAgentIT {
 
   /** Read by the agent when a worker starts, so that a restart can change it. */
   private static final Path SETTINGS =
-      CdcRoad.root().resolve("testing/integration-tests/target/java-agent.properties");
+      CdcPipeline.root().resolve("testing/integration-tests/target/java-agent.properties");
 
   @RegisterExtension
-  static final CdcRoad ROAD =
-      new CdcRoad(b -> b.environment("JAVA_TOOL_OPTIONS", agentWith(DEFAULTS)));
+  static final CdcPipeline PIPELINE =
+      new CdcPipeline(b -> b.environment("JAVA_TOOL_OPTIONS", agentWith(DEFAULTS)));
 
   @Test
   void should_deliver_the_traceparent_of_the_row_when_the_agent_is_told_to_leave_it()
       throws SQLException {
-    ROAD.createConnector();
-    ConnectWorker worker = ROAD.stack().connect().worker(0);
+    PIPELINE.createConnector();
+    ConnectWorker worker = PIPELINE.stack().connect().worker(0);
     assertThat(worker.logFile()).content(UTF_8).contains("opentelemetry-javaagent - version: ");
-    try (TopicReader reader = ROAD.reader("Traced.events")) {
+    try (TopicReader reader = PIPELINE.reader("Traced.events")) {
       // The control: by default the agent's own span takes the place of the row's.
       assertThat(traceparents(written("before", reader)))
           .singleElement()
@@ -68,7 +68,7 @@ class JavaAgentIT {
 
   private static ConsumerRecord<byte[], byte[]> written(String key, TopicReader reader)
       throws SQLException {
-    ROAD.write(
+    PIPELINE.write(
         List.of(
             OutboxEvent.builder()
                 .aggregateType("Traced")

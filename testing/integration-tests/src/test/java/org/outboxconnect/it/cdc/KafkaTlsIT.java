@@ -40,7 +40,7 @@ class KafkaTlsIT {
   private static final String PASSWORD = "TheBrokersOwnSecret4711";
   private static final ServerCertificate BROKER = certificate("broker");
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad(KafkaTlsIT::overTls);
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(KafkaTlsIT::overTls);
 
   private static EmbeddedStackBuilder overTls(EmbeddedStackBuilder stack) {
     try {
@@ -57,18 +57,18 @@ class KafkaTlsIT {
 
   @AfterEach
   void removeConnectors() {
-    remove(ROAD.stack().connect());
+    remove(PIPELINE.stack().connect());
   }
 
   @Test
   void should_deliver_by_scram_over_tls_alone_and_log_no_password() throws Exception {
-    create(ROAD.stack().connect(), connectorWithASlot("plain"));
-    ROAD.write(List.of(OutboxEvent.of("Secret", "1", "Happened", "{}")));
+    create(PIPELINE.stack().connect(), connectorWithASlot("plain"));
+    PIPELINE.write(List.of(OutboxEvent.of("Secret", "1", "Happened", "{}")));
 
     assertThat(awaitEvents("Secret")).isEqualTo(1);
-    String log = Files.readString(ROAD.stack().connect().worker(0).logFile());
+    String log = Files.readString(PIPELINE.stack().connect().worker(0).logFile());
     assertThat(all(log, "bootstrap\\.servers = (.*)"))
-        .containsOnly("[" + ROAD.stack().workersBootstrapServers() + "]");
+        .containsOnly("[" + PIPELINE.stack().workersBootstrapServers() + "]");
     assertThat(all(log, "security\\.protocol = (.*)")).containsOnly("SASL_SSL");
     assertThat(all(log, "sasl\\.jaas\\.config = (.*)")).containsOnly("[hidden]");
     assertThat(log).contains("connector-producer-plain-0").doesNotContain(PASSWORD);
@@ -83,7 +83,7 @@ class KafkaTlsIT {
     try (FurtherWorker worker = worker("once", lines, PASSWORD);
         ConnectCluster group = worker.start()) {
       create(group, connectorWithASlot("once").with("exactly.once.support", "required"));
-      ROAD.write(List.of(OutboxEvent.of("Once", "1", "Happened", "{}")));
+      PIPELINE.write(List.of(OutboxEvent.of("Once", "1", "Happened", "{}")));
 
       assertThat(awaitEvents("Once")).isEqualTo(1);
       assertThat(worker.log())
@@ -117,7 +117,7 @@ class KafkaTlsIT {
     try (FurtherWorker worker = worker("mute", without("producer.", lines(BROKER)), PASSWORD);
         ConnectCluster group = worker.start()) {
       // Before the first heartbeat, on which the producer would block.
-      ROAD.write(List.of(OutboxEvent.of("Mute", "1", "Happened", "{}")));
+      PIPELINE.write(List.of(OutboxEvent.of("Mute", "1", "Happened", "{}")));
       create(group, connector);
 
       Pattern disconnected =
@@ -125,16 +125,16 @@ class KafkaTlsIT {
       awaitTopic("Mute.events");
       Wait.require(
           "the producer to fail three times",
-          CdcRoad.GENEROUS,
+          CdcPipeline.GENEROUS,
           () -> disconnected.matcher(worker.log()).results().count() >= 3);
       assertThat(group.rest().status("mute").running()).isTrue(); // nobody is told
-      try (TopicReader reader = ROAD.reader("Mute.events")) {
+      try (TopicReader reader = PIPELINE.reader("Mute.events")) {
         assertThat(reader.end()).isZero();
       }
       remove(group);
     }
 
-    create(ROAD.stack().connect(), connector); // with all lines
+    create(PIPELINE.stack().connect(), connector); // with all lines
     assertThat(awaitEvents("Mute")).isEqualTo(1);
   }
 
@@ -155,7 +155,7 @@ class KafkaTlsIT {
                   .secretsFolder(group.secretsFolder()));
 
       Wait.require(
-          "the task to fail", CdcRoad.GENEROUS, () -> group.rest().status("deaf").failed());
+          "the task to fail", CdcPipeline.GENEROUS, () -> group.rest().status("deaf").failed());
       assertThat(group.rest().status("deaf").traces()).contains("TimeoutException");
       remove(group);
     }
@@ -163,7 +163,7 @@ class KafkaTlsIT {
 
   private static void assertRefused(
       FurtherWorker worker, String saidByTheWorker, String saidByTheBroker) throws Exception {
-    Path brokerLog = ROAD.stack().broker().logFile();
+    Path brokerLog = PIPELINE.stack().broker().logFile();
     long before = count(brokerLog, saidByTheBroker);
     try (worker) {
       assertThatThrownBy(worker::start)
@@ -181,14 +181,14 @@ class KafkaTlsIT {
   }
 
   private static FurtherWorker worker(String group, Map<String, String> lines, String password) {
-    return new FurtherWorker(ROAD, group, lines)
+    return new FurtherWorker(PIPELINE, group, lines)
         .environment("OUTBOX_KAFKA_USER", USER)
         .secret("kafka-password", password);
   }
 
   private static ConnectorFile connectorWithASlot(String name) throws Exception {
-    ROAD.run("SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(name));
-    return ConnectorFile.read(CdcRoad.root().resolve("connector-configs/outbox-cdc.json"))
+    PIPELINE.run("SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(name));
+    return ConnectorFile.read(CdcPipeline.root().resolve("connector-configs/outbox-cdc.json"))
         .named(name)
         .with("topic.prefix", name)
         .with("slot.name", name);
@@ -203,12 +203,12 @@ class KafkaTlsIT {
     group.rest().get("/connectors").forEach(name -> group.rest().delete(name.asText()));
     Wait.require(
         "the end of their walsenders",
-        CdcRoad.GENEROUS,
-        () -> ROAD.texts("SELECT 1 FROM pg_replication_slots WHERE active").isEmpty());
+        CdcPipeline.GENEROUS,
+        () -> PIPELINE.texts("SELECT 1 FROM pg_replication_slots WHERE active").isEmpty());
   }
 
   private static int awaitEvents(String aggregateType) {
-    try (TopicReader reader = ROAD.reader(aggregateType + ".events")) {
+    try (TopicReader reader = PIPELINE.reader(aggregateType + ".events")) {
       return reader.await(1).size();
     }
   }
@@ -216,10 +216,10 @@ class KafkaTlsIT {
   private static void awaitTopic(String topic) {
     try (Admin admin =
         Admin.create(
-            Map.of("bootstrap.servers", (Object) ROAD.stack().broker().bootstrapServers()))) {
+            Map.of("bootstrap.servers", (Object) PIPELINE.stack().broker().bootstrapServers()))) {
       Wait.require(
           "topic " + topic,
-          CdcRoad.GENEROUS,
+          CdcPipeline.GENEROUS,
           () -> admin.listTopics().names().get().contains(topic));
     }
   }
@@ -255,7 +255,7 @@ class KafkaTlsIT {
   private static Map<String, String> properties(String file) throws IOException {
     Properties properties = new Properties();
     try (Reader reader =
-        Files.newBufferedReader(CdcRoad.root().resolve("connector-configs/" + file))) {
+        Files.newBufferedReader(CdcPipeline.root().resolve("connector-configs/" + file))) {
       properties.load(reader);
     }
     Map<String, String> lines = new TreeMap<>();

@@ -26,8 +26,8 @@ class LargeEventOutageIT {
 
   /** After one heartbeat interval without a broker, the worker would stop the task. */
   @RegisterExtension
-  static final CdcRoad PIPELINE =
-      new CdcRoad(
+  static final CdcPipeline PIPELINE =
+      new CdcPipeline(
           settings ->
               settings
                   .workerSetting("heartbeat.interval.ms", "120000")

@@ -34,24 +34,24 @@ class OddNamesPathIT {
   private static final String SCHEMA = "My.Schema \"x\" $1?";
   private static final String OUTBOX = quoted(SCHEMA) + ".outbox";
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @BeforeEach
   void freeTheSlot() throws SQLException {
-    ROAD.removeRelay();
+    PIPELINE.removeRelay();
   }
 
   @Test
   void should_relay_consume_and_clean_up_when_names_are_odd() throws Exception {
     install(DATABASE);
-    ROAD.create(on(DATABASE));
+    PIPELINE.create(on(DATABASE));
     List<OutboxMode> modes = List.of(OutboxMode.values());
 
     for (OutboxMode mode : modes) {
       write(mode);
     }
 
-    try (TopicReader reader = ROAD.reader("Odd.events");
+    try (TopicReader reader = PIPELINE.reader("Odd.events");
         Connection consumer = connect(DATABASE)) {
       List<ConsumerRecord<byte[], byte[]>> records = reader.await(modes.size());
       assertThat(records)
@@ -78,7 +78,7 @@ class OddNamesPathIT {
   private static void write(OutboxMode mode) throws SQLException {
     try (Connection service =
         DriverManager.getConnection(
-            ROAD.stack().postgres().jdbcUrl(DATABASE), CdcRoad.SERVICE, CdcRoad.PASSWORD)) {
+            PIPELINE.stack().postgres().jdbcUrl(DATABASE), CdcPipeline.SERVICE, CdcPipeline.PASSWORD)) {
       service.setAutoCommit(false);
       OutboxWriter.builder()
           .table(OUTBOX)
@@ -90,11 +90,11 @@ class OddNamesPathIT {
   }
 
   private static ConnectorFile on(String database) {
-    return ROAD.packagedConnector("outbox-cdc-wal-message.json").with("database.dbname", database);
+    return PIPELINE.packagedConnector("outbox-cdc-wal-message.json").with("database.dbname", database);
   }
 
   private static void install(String database) throws SQLException {
-    ROAD.stack().postgres().createDatabase(database);
+    PIPELINE.stack().postgres().createDatabase(database);
     try (Connection superuser = connect(database);
         Statement statement = superuser.createStatement()) {
       statement.execute("CREATE SCHEMA " + quoted(SCHEMA));
@@ -106,7 +106,7 @@ class OddNamesPathIT {
   }
 
   private static Connection connect(String database) throws SQLException {
-    return ROAD.stack().postgres().dataSource(database).getConnection();
+    return PIPELINE.stack().postgres().dataSource(database).getConnection();
   }
 
   private static List<String> texts(String query) throws SQLException {

@@ -30,17 +30,17 @@ class OtherLanguagesIT {
   private static final String TRACEPARENT =
       "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @TempDir Path folder;
 
   @BeforeAll
   static void createShop() throws Exception {
-    ROAD.run(
+    PIPELINE.run(
         "CREATE TABLE orders (id varchar(40) PRIMARY KEY, version bigint NOT NULL)",
         "CREATE TABLE shipments (event_id varchar(36), order_id varchar(40) NOT NULL)",
-        "GRANT SELECT, INSERT ON orders, shipments, inbox TO " + CdcRoad.SERVICE);
-    ROAD.createConnector();
+        "GRANT SELECT, INSERT ON orders, shipments, inbox TO " + CdcPipeline.SERVICE);
+    PIPELINE.createConnector();
   }
 
   @Test
@@ -50,9 +50,9 @@ class OtherLanguagesIT {
     // Prisma's schema engine is a download that generating a client does not need.
     run(
         "npm install --ignore-scripts --no-audit --no-fund && CHECKPOINT_DISABLE=1 PRISMA_SCHEMA_ENGINE_BINARY=/bin/false npx prisma generate");
-    ROAD.run(
+    PIPELINE.run(
         "CREATE VIEW public.orders AS SELECT * FROM sales.orders",
-        "GRANT SELECT, INSERT ON public.orders TO " + CdcRoad.SERVICE); // Prisma names the schema
+        "GRANT SELECT, INSERT ON public.orders TO " + CdcPipeline.SERVICE); // Prisma names the schema
 
     run("node place-order.js pg 12.5 && node place-order-prisma.js prisma 12.5");
     // Its event is too large, so the order rolls back too.
@@ -75,14 +75,14 @@ class OtherLanguagesIT {
         """);
     run("node rollback.js");
 
-    try (TopicReader reader = ROAD.reader("rollback.events")) {
+    try (TopicReader reader = PIPELINE.reader("rollback.events")) {
       assertThat(reader.await(2))
           .as("only the transaction's own connection rolls back")
           .extracting(TopicReader::key)
           .containsExactlyInAnyOrder("pool", "last");
     }
     assertShippedOnce("node ship-orders.js", "pg", "prisma");
-    assertThat(ROAD.texts("SELECT id FROM orders")).doesNotContain("refused");
+    assertThat(PIPELINE.texts("SELECT id FROM orders")).doesNotContain("refused");
   }
 
   @Test
@@ -108,7 +108,7 @@ class OtherLanguagesIT {
     run(PYTHON + " typed.py");
 
     assertShippedOnce(PYTHON + " ship_orders.py", "psycopg");
-    try (TopicReader reader = ROAD.reader("typed.events")) {
+    try (TopicReader reader = PIPELINE.reader("typed.events")) {
       assertThat(reader.await(3))
           .extracting(TopicReader::key)
           .containsExactlyInAnyOrder("42", new UUID(0, 1).toString(), "list");
@@ -117,17 +117,17 @@ class OtherLanguagesIT {
 
   /** Each order's event is sent again with its ID, as after a relay's crash. */
   private void assertShippedOnce(String command, String... orders) throws Exception {
-    ROAD.run("TRUNCATE shipments");
+    PIPELINE.run("TRUNCATE shipments");
     Process consumer = start("exec " + command);
     try {
       for (String order : orders) {
         awaitOutput("Shipped %s %s".formatted(order, TRACEPARENT));
-        ROAD.run(
+        PIPELINE.run(
             "SELECT outbox_write('order', order_id, 'OrderPlaced', '{}', id => event_id::uuid) FROM shipments WHERE order_id = '%s'"
                 .formatted(order));
         awaitOutput("Duplicate " + order);
       }
-      assertThat(ROAD.texts("SELECT order_id FROM shipments"))
+      assertThat(PIPELINE.texts("SELECT order_id FROM shipments"))
           .contains(orders)
           .doesNotHaveDuplicates();
     } finally {
@@ -136,12 +136,12 @@ class OtherLanguagesIT {
   }
 
   private void awaitOutput(String line) throws IOException {
-    Wait.until(CdcRoad.GENEROUS, () -> output().contains(line));
+    Wait.until(CdcPipeline.GENEROUS, () -> output().contains(line));
     assertThat(output()).contains(line);
   }
 
   private void copy(String example) throws Exception {
-    run("cp -r '%s'/. .".formatted(CdcRoad.root().resolve("examples").resolve(example)));
+    run("cp -r '%s'/. .".formatted(CdcPipeline.root().resolve("examples").resolve(example)));
   }
 
   private void run(String command) throws Exception {
@@ -150,7 +150,7 @@ class OtherLanguagesIT {
   }
 
   private Process start(String command) throws IOException {
-    PostgresServer server = ROAD.stack().postgres();
+    PostgresServer server = PIPELINE.stack().postgres();
     ProcessBuilder builder =
         new ProcessBuilder("bash", "-c", command)
             .directory(folder.toFile())
@@ -163,12 +163,12 @@ class OtherLanguagesIT {
                 "DATABASE_URL",
                     "postgres://%s:%s@%s:%d/%s"
                         .formatted(
-                            CdcRoad.SERVICE,
-                            CdcRoad.PASSWORD,
+                            CdcPipeline.SERVICE,
+                            CdcPipeline.PASSWORD,
                             server.host(),
                             server.port(),
-                            CdcRoad.DATABASE),
-                "BOOTSTRAP_SERVERS", ROAD.stack().broker().bootstrapServers(),
+                            CdcPipeline.DATABASE),
+                "BOOTSTRAP_SERVERS", PIPELINE.stack().broker().bootstrapServers(),
                 "TRACEPARENT", TRACEPARENT));
     return builder.start();
   }

@@ -21,14 +21,14 @@ class OutboxGuardFailIT {
   private static final String MARK = "DE00MARKED";
   private static final String POLICY = "transforms.guard.on.violation";
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
-  private static final HostileRows ROWS = new HostileRows(ROAD);
+  private static final HostileRows ROWS = new HostileRows(PIPELINE);
 
   @BeforeAll
   static void prepareTables() throws SQLException {
     // Before the constraints go: outbox_create takes them from this outbox.
-    ROAD.run(
+    PIPELINE.run(
         "CREATE SCHEMA shop",
         "SELECT outbox_create('shop', 'outbox')",
         "SELECT outbox_create('sales', 'messages')");
@@ -37,8 +37,8 @@ class OutboxGuardFailIT {
 
   @BeforeEach
   void stop() {
-    if (!ROAD.rest().get("/connectors").isEmpty()) {
-      ROAD.stopConnector();
+    if (!PIPELINE.rest().get("/connectors").isEmpty()) {
+      PIPELINE.stopConnector();
     }
   }
 
@@ -59,26 +59,26 @@ class OutboxGuardFailIT {
     ROWS.insert("Next", "{}");
 
     // The control: without the guard it fails, too, and nobody learns which event it is.
-    ROAD.reconfigure(
+    PIPELINE.reconfigure(
         packaged
             .with("transforms", "headers,outbox")
             .without("transforms.guard.type")
             .without(POLICY));
-    assertThat(ROAD.awaitFailure()).containsIgnoringCase("topic").doesNotContain(id);
+    assertThat(PIPELINE.awaitFailure()).containsIgnoringCase("topic").doesNotContain(id);
 
-    ROAD.reconfigure(packaged);
-    assertThat(ROAD.awaitFailure())
+    PIPELINE.reconfigure(packaged);
+    assertThat(PIPELINE.awaitFailure())
         .contains("Cannot send event [" + id + "] of table [sales.outbox] on topic [outbox.sales")
         .contains("rule [aggregate-type]", "[Hint: ")
         .doesNotContain(MARK);
 
-    ROAD.reconfigure(packaged.with(POLICY, "quarantine"));
-    try (TopicReader quarantine = ROAD.reader("outbox.quarantine");
-        TopicReader events = ROAD.reader("Next.events")) {
+    PIPELINE.reconfigure(packaged.with(POLICY, "quarantine"));
+    try (TopicReader quarantine = PIPELINE.reader("outbox.quarantine");
+        TopicReader events = PIPELINE.reader("Next.events")) {
       assertThat(TopicReader.key(quarantine.awaitHeader("outbox.id", id))).isEqualTo(MARK);
       assertThat(events.await(1)).hasSize(1);
     }
-    assertThat(ROAD.reconfigure(packaged).running()).isTrue();
+    assertThat(PIPELINE.reconfigure(packaged).running()).isTrue();
   }
 
   @Test
@@ -86,14 +86,14 @@ class OutboxGuardFailIT {
     ConnectorFile packaged = packaged();
     String id = ROWS.insert("Unlisted", "{\"n\": 1}");
 
-    ROAD.reconfigure(packaged.with("transforms.guard.aggregate.types", "Good,Next"));
-    assertThat(ROAD.awaitFailure())
+    PIPELINE.reconfigure(packaged.with("transforms.guard.aggregate.types", "Good,Next"));
+    assertThat(PIPELINE.awaitFailure())
         .contains("Cannot send event [" + id + "] of table [sales.outbox]")
         .contains("rule [aggregate-type-not-listed], Aggregate type [Unlisted] is not listed")
         .contains("its topic would be [Unlisted.events]");
 
-    ROAD.reconfigure(packaged.with("transforms.guard.aggregate.types", "Good,Next,Unlisted"));
-    try (TopicReader events = ROAD.reader("Unlisted.events")) {
+    PIPELINE.reconfigure(packaged.with("transforms.guard.aggregate.types", "Good,Next,Unlisted"));
+    try (TopicReader events = PIPELINE.reader("Unlisted.events")) {
       assertThat(events.await(1)).extracting(TopicReader::value).containsExactly("{\"n\": 1}");
     }
   }
@@ -101,60 +101,60 @@ class OutboxGuardFailIT {
   @Test
   void should_fail_with_the_tables_name_when_another_table_is_captured() throws Exception {
     ConnectorFile packaged = packaged();
-    ROAD.run(
+    PIPELINE.run(
         "CREATE TABLE orders (id int PRIMARY KEY, iban text)",
         "GRANT SELECT ON orders TO outbox_relay",
         "ALTER PUBLICATION outbox ADD TABLE orders",
         "INSERT INTO orders VALUES (1, '%s')".formatted(MARK));
     ROWS.insert("AfterOrders", "{}");
 
-    ROAD.reconfigure(
+    PIPELINE.reconfigure(
         packaged
             .with("table.include.list", "sales\\.(outbox|orders)")
             .with("guardrail.collections.max", "2")
             .with(POLICY, "quarantine"));
-    assertThat(ROAD.awaitFailure())
+    assertThat(PIPELINE.awaitFailure())
         .contains("Table [sales.orders] is not an outbox table (operation [c], LSN [")
         .contains("found columns [id, iban]")
         .doesNotContain(MARK);
 
-    ROAD.reconfigure(packaged);
-    try (TopicReader events = ROAD.reader("AfterOrders.events")) {
+    PIPELINE.reconfigure(packaged);
+    try (TopicReader events = PIPELINE.reader("AfterOrders.events")) {
       assertThat(events.await(1)).hasSize(1);
     }
-    ROAD.run("ALTER PUBLICATION outbox DROP TABLE orders", "DROP TABLE orders");
+    PIPELINE.run("ALTER PUBLICATION outbox DROP TABLE orders", "DROP TABLE orders");
   }
 
   @Test
   void should_take_the_second_of_two_colliding_topics_aside_where_the_broker_stops_the_task()
       throws Exception {
     ConnectorFile packaged = packaged();
-    ROAD.reconfigure(packaged.with(POLICY, "quarantine"));
+    PIPELINE.reconfigure(packaged.with(POLICY, "quarantine"));
     ROWS.insert("line.item", "{}");
     String taken = ROWS.insert("line_item", "{}");
-    try (TopicReader quarantine = ROAD.reader("outbox.quarantine")) {
+    try (TopicReader quarantine = PIPELINE.reader("outbox.quarantine")) {
       assertThat(TopicReader.header(quarantine.awaitHeader("outbox.id", taken), "outbox.rule"))
           .isEqualTo("topic-name");
     }
-    assertThat(ROAD.rest().status(CdcRoad.CONNECTOR).running()).isTrue();
+    assertThat(PIPELINE.rest().status(CdcPipeline.CONNECTOR).running()).isTrue();
 
     // The control: the same without the guard.
-    ROAD.reconfigure(
+    PIPELINE.reconfigure(
         packaged
             .with("transforms", "headers,outbox")
             .without("transforms.guard.type")
             .without(POLICY));
     ROWS.insert("order.item", "{}");
     ROWS.insert("order_item", "{}");
-    assertThat(ROAD.awaitFailure()).contains("order_item.events", "collides with");
+    assertThat(PIPELINE.awaitFailure()).contains("order_item.events", "collides with");
 
     // Leaves the slot behind them.
-    ROAD.reconfigure(
+    PIPELINE.reconfigure(
         packaged
             .with(POLICY, "quarantine")
             .with("transforms.guard.aggregate.types", "AfterCollision,order.item"));
     ROWS.insert("AfterCollision", "{}");
-    try (TopicReader events = ROAD.reader("AfterCollision.events")) {
+    try (TopicReader events = PIPELINE.reader("AfterCollision.events")) {
       assertThat(events.await(1)).hasSize(1);
     }
   }
@@ -162,8 +162,8 @@ class OutboxGuardFailIT {
   /** Each time one key differs from the packaged file, none of them one of the chain's. */
   @Test
   void should_need_one_key_when_prefix_schema_or_table_is_renamed() throws Exception {
-    ConnectorFile packaged = ROAD.debeziumConnector().without("table.exclude.list");
-    ROAD.run(
+    ConnectorFile packaged = PIPELINE.debeziumConnector().without("table.exclude.list");
+    PIPELINE.run(
         "ALTER PUBLICATION outbox ADD TABLE shop.outbox, sales.messages",
         "GRANT USAGE ON SCHEMA shop TO outbox_relay",
         "GRANT SELECT ON shop.outbox, sales.messages TO outbox_relay");
@@ -179,19 +179,19 @@ class OutboxGuardFailIT {
 
   /** There is a second table of this name, so the packaged pattern for all schemas fits two. */
   private static ConnectorFile packaged() {
-    return ROAD.debeziumConnector()
+    return PIPELINE.debeziumConnector()
         .without("table.exclude.list")
         .with("table.include.list", "sales\\.outbox");
   }
 
   private static void requireDelivery(ConnectorFile connector, String table, String aggregateType)
       throws SQLException {
-    ROAD.reconfigure(connector);
-    ROAD.run(
+    PIPELINE.reconfigure(connector);
+    PIPELINE.run(
         ("INSERT INTO %s (id, aggregate_type, aggregate_id, event_type, payload)"
                 + " VALUES (gen_random_uuid(), '%s', 'one', 'Happened', '{}')")
             .formatted(table, aggregateType));
-    try (TopicReader events = ROAD.reader(aggregateType + ".events")) {
+    try (TopicReader events = PIPELINE.reader(aggregateType + ".events")) {
       assertThat(events.await(1)).hasSize(1);
     }
   }

@@ -31,19 +31,19 @@ class OutboxGuardIT {
   private static final int LIMIT = 20_000;
   private static final String QUARANTINED = "records-quarantined-total ";
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
-  private static final HostileRows ROWS = new HostileRows(ROAD);
+  private static final HostileRows ROWS = new HostileRows(PIPELINE);
 
   @BeforeAll
   static void start() throws SQLException {
     ROWS.dropConstraints();
     ConnectorFile connector =
-        ROAD.debeziumConnector()
+        PIPELINE.debeziumConnector()
             .with("transforms.guard.on.violation", "quarantine")
             .with("transforms.guard.payload.max.bytes", Integer.toString(LIMIT))
             .with("skipped.operations", "none");
-    assertThat(ROAD.reconfigure(connector).running()).isTrue();
+    assertThat(PIPELINE.reconfigure(connector).running()).isTrue();
   }
 
   @Test
@@ -57,8 +57,8 @@ class OutboxGuardIT {
     }
     ROWS.insert("Good", "{\"n\": %d}".formatted(good++));
 
-    try (TopicReader events = ROAD.reader("Good.events");
-        TopicReader quarantine = ROAD.reader("outbox.quarantine")) {
+    try (TopicReader events = PIPELINE.reader("Good.events");
+        TopicReader quarantine = PIPELINE.reader("outbox.quarantine")) {
       assertThat(events.await(good))
           .extracting(TopicReader::value)
           .containsExactlyElementsOf(
@@ -69,7 +69,7 @@ class OutboxGuardIT {
       }
       assertThat(found).containsAllEntriesOf(ruleById);
     }
-    assertThat(ROAD.rest().status(CdcRoad.CONNECTOR).running()).isTrue();
+    assertThat(PIPELINE.rest().status(CdcPipeline.CONNECTOR).running()).isTrue();
     Map<String, Long> more = counts("rule");
     more.replaceAll((name, count) -> count - before.get(name));
     Map<String, Long> byRule = new TreeMap<>();
@@ -79,8 +79,8 @@ class OutboxGuardIT {
 
   /** What the guard has counted, as the worker's JMX shows it. */
   private static Map<String, Long> counts(String tag) throws Exception {
-    try (WorkerMetrics worker = WorkerMetrics.of(ROAD.stack().connect().worker(0))) {
-      return worker.of(CdcRoad.CONNECTOR, "guard", tag);
+    try (WorkerMetrics worker = WorkerMetrics.of(PIPELINE.stack().connect().worker(0))) {
+      return worker.of(CdcPipeline.CONNECTOR, "guard", tag);
     }
   }
 
@@ -116,12 +116,12 @@ class OutboxGuardIT {
     assertThat(TopicReader.key(record)).isEqualTo("one");
     assertThat(text(record, "outbox.payload.length") + " " + text(record, "outbox.payload.sha256"))
         .isEqualTo(
-            ROAD.texts(
+            PIPELINE.texts(
                     "SELECT octet_length(payload::text) || ' '"
                         + " || encode(sha256(convert_to(payload::text, 'UTF8')), 'hex')"
                         + " FROM outbox WHERE id = '%s'".formatted(id))
                 .get(0));
-    try (TopicReader events = ROAD.reader("Huge.events")) {
+    try (TopicReader events = PIPELINE.reader("Huge.events")) {
       assertThat(events.await(1))
           .extracting(TopicReader::value)
           .containsExactly("{\"text\": \"small\"}");
@@ -140,8 +140,8 @@ class OutboxGuardIT {
     ConsumerRecord<byte[], byte[]> record = quarantined(id);
     assertThat(text(record, "outbox.aggregate_type")).isEqualTo("my basket");
 
-    ROAD.run("DELETE FROM outbox WHERE id = '%s'".formatted(text(record, "outbox.id")));
-    try (Connection service = ROAD.service();
+    PIPELINE.run("DELETE FROM outbox WHERE id = '%s'".formatted(text(record, "outbox.id")));
+    try (Connection service = PIPELINE.service();
         PreparedStatement write =
             service.prepareStatement(
                 "SELECT outbox_write('basket', ?, ?, ?::jsonb, ?::jsonb, ?::uuid)")) {
@@ -154,7 +154,7 @@ class OutboxGuardIT {
       service.commit();
     }
 
-    try (TopicReader events = ROAD.reader("basket.events")) {
+    try (TopicReader events = PIPELINE.reader("basket.events")) {
       assertThat(events.await(1))
           .singleElement()
           .satisfies(
@@ -169,11 +169,11 @@ class OutboxGuardIT {
 
   @Test
   void should_count_the_bytes_that_the_record_has_on_the_topic() throws Exception {
-    try (TopicReader events = ROAD.reader("Sized.events")) {
-      ROAD.write(List.of(sized("")));
+    try (TopicReader events = PIPELINE.reader("Sized.events")) {
+      PIPELINE.write(List.of(sized("")));
       long bare = bytes(events.await(1).get(0));
       OutboxEvent tooLarge = sized("p".repeat((int) (LIMIT - bare + 1)));
-      ROAD.write(List.of(tooLarge, sized("p".repeat((int) (LIMIT - bare)))));
+      PIPELINE.write(List.of(tooLarge, sized("p".repeat((int) (LIMIT - bare)))));
 
       assertThat(bytes(events.await(2).get(1))).isEqualTo(LIMIT);
       assertThat(text(quarantined(tooLarge.id().toString()), "outbox.reason"))
@@ -221,26 +221,26 @@ class OutboxGuardIT {
 
   @Test
   void should_warn_and_go_on_when_the_outbox_is_truncated() throws Exception {
-    ROAD.run(
+    PIPELINE.run(
         "ALTER PUBLICATION outbox SET (publish = 'insert, truncate')",
         "TRUNCATE outbox",
         "ALTER PUBLICATION outbox SET (publish = 'insert')");
     ROWS.insert("AfterTruncate", "{}");
 
-    try (TopicReader events = ROAD.reader("AfterTruncate.events")) {
+    try (TopicReader events = PIPELINE.reader("AfterTruncate.events")) {
       assertThat(events.await(1)).hasSize(1);
     }
-    String log = Files.readString(ROAD.stack().connect().ownerOfTask(CdcRoad.CONNECTOR).logFile());
+    String log = Files.readString(PIPELINE.stack().connect().ownerOfTask(CdcPipeline.CONNECTOR).logFile());
     assertThat(log).contains("Dropped change [t] of table [sales.outbox]");
     assertThat(counts("op"))
         .containsEntry("changes-dropped-total t", 1L)
         .containsEntry("changes-dropped-total d", 0L)
         .containsEntry("changes-dropped-total u", 0L);
-    assertThat(ROAD.rest().status(CdcRoad.CONNECTOR).running()).isTrue();
+    assertThat(PIPELINE.rest().status(CdcPipeline.CONNECTOR).running()).isTrue();
   }
 
   private static ConsumerRecord<byte[], byte[]> quarantined(String id) {
-    try (TopicReader reader = ROAD.reader("outbox.quarantine")) {
+    try (TopicReader reader = PIPELINE.reader("outbox.quarantine")) {
       return reader.awaitHeader("outbox.id", id);
     }
   }

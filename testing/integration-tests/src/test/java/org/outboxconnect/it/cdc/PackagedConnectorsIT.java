@@ -35,17 +35,17 @@ class PackagedConnectorsIT {
 
   private static final int TRANSACTIONS = 20;
   private static final int EVENTS = 501;
-  private static final Path FOLDER = CdcRoad.root().resolve("connector-configs");
+  private static final Path FOLDER = CdcPipeline.root().resolve("connector-configs");
   private static final String ID = "0199f000-0000-7000-8000-000000000001";
 
   @Nested
   class On_the_packaged_worker_lines {
 
-    @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+    @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
     @BeforeAll
     static void createTheOutboxOfDays() throws Exception {
-      try (Connection owner = ROAD.superuser();
+      try (Connection owner = PIPELINE.superuser();
           Statement statement = owner.createStatement()) {
         statement.execute("SELECT outbox_create_partitioned('sales', 'outbox_daily')");
         statement.execute("SET outbox.table_name = 'outbox_daily'");
@@ -67,12 +67,12 @@ class PackagedConnectorsIT {
     @ParameterizedTest
     @MethodSource("files")
     void should_have_no_error_when_the_worker_validates_it(String file) {
-      assertThat(errors(ROAD, file)).isEmpty();
+      assertThat(errors(PIPELINE, file)).isEmpty();
     }
 
     @Test
     void should_be_refused_when_it_is_exactly_once_and_the_worker_is_not() {
-      assertThat(errors(ROAD, "outbox-cdc-exactly-once.json"))
+      assertThat(errors(PIPELINE, "outbox-cdc-exactly-once.json"))
           .singleElement()
           .asString()
           .startsWith("exactly.once.support: ");
@@ -92,13 +92,13 @@ class PackagedConnectorsIT {
     })
     void should_deliver_order_and_bytes_when_it_is_posted(
         String file, String function, String aggregateType) throws Exception {
-      assertThat(ROAD.reconfigure(ROAD.packagedConnector(file)).running()).isTrue();
+      assertThat(PIPELINE.reconfigure(PIPELINE.packagedConnector(file)).running()).isTrue();
 
-      List<ConsumerRecord<byte[], byte[]>> records = written(ROAD, function, aggregateType);
+      List<ConsumerRecord<byte[], byte[]>> records = written(PIPELINE, function, aggregateType);
 
       assertDelivered(records);
       assertThat(records.get(EVENTS - 1).offset()).isEqualTo(EVENTS - 1); // no transaction
-      assertThat(ROAD.texts("SELECT id FROM outbox")).isEmpty();
+      assertThat(PIPELINE.texts("SELECT id FROM outbox")).isEmpty();
     }
   }
 
@@ -108,14 +108,14 @@ class PackagedConnectorsIT {
     private static final String FILE = "outbox-cdc-exactly-once.json";
 
     @RegisterExtension
-    static final CdcRoad ROAD = new CdcRoad(PackagedConnectorsIT::withExactlyOnceLines);
+    static final CdcPipeline PIPELINE = new CdcPipeline(PackagedConnectorsIT::withExactlyOnceLines);
 
     @Test
     void should_deliver_order_and_bytes_in_transactions() throws Exception {
-      assertThat(errors(ROAD, FILE)).isEmpty();
-      ROAD.create(ROAD.packagedConnector(FILE));
+      assertThat(errors(PIPELINE, FILE)).isEmpty();
+      PIPELINE.create(PIPELINE.packagedConnector(FILE));
 
-      List<ConsumerRecord<byte[], byte[]>> records = written(ROAD, "outbox_write", "Once");
+      List<ConsumerRecord<byte[], byte[]>> records = written(PIPELINE, "outbox_write", "Once");
 
       assertDelivered(records);
       assertThat(records.get(EVENTS - 1).offset()) // the ends of transactions have offsets, too
@@ -127,8 +127,8 @@ class PackagedConnectorsIT {
     return stack.furtherWorkerProperties(FOLDER.resolve("worker-exactly-once.properties"));
   }
 
-  private static List<String> errors(CdcRoad road, String file) {
-    JsonNode answer = road.rest().validate(road.packagedConnector(file));
+  private static List<String> errors(CdcPipeline pipeline, String file) {
+    JsonNode answer = pipeline.rest().validate(pipeline.packagedConnector(file));
     List<String> errors =
         answer.findParents("errors").stream()
             .filter(value -> !value.path("errors").isEmpty())
@@ -140,8 +140,8 @@ class PackagedConnectorsIT {
 
   /** Writes numbered events of one aggregate and one with odd text, and reads what arrives. */
   private static List<ConsumerRecord<byte[], byte[]>> written(
-      CdcRoad road, String function, String aggregateType) throws Exception {
-    WalMessages writer = new WalMessages(road);
+      CdcPipeline pipeline, String function, String aggregateType) throws Exception {
+    WalMessages writer = new WalMessages(pipeline);
     int perTransaction = (EVENTS - 1) / TRANSACTIONS;
     for (int t = 0; t < TRANSACTIONS; t++) {
       int first = t * perTransaction;
@@ -161,7 +161,7 @@ class PackagedConnectorsIT {
                 "ä \"1\"",
                 "{\"t\":\"ä€😀 \\\"q\\\"\",\"total\":1.10,\"a\":[],\"n\":null}",
                 "{\"schemaVersion\":\"007\",\"größe\":\"€\"}")));
-    try (TopicReader reader = road.reader(aggregateType + ".events")) {
+    try (TopicReader reader = pipeline.reader(aggregateType + ".events")) {
       return reader.await(EVENTS);
     }
   }

@@ -33,15 +33,15 @@ class PartitionedPathIT {
   private static final String OLD_PARTITION =
       "SELECT partition FROM outbox_partitions('outbox_daily') WHERE ends < now()";
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   private final OutboxWriter writer =
       OutboxWriter.builder().mode(OutboxMode.RETAINED).table("outbox_daily").build();
 
   @Test
   void should_deliver_the_events_of_all_days_and_then_drop_the_old_one() throws Exception {
-    try (Connection owner = ROAD.superuser();
-        TopicReader reader = ROAD.reader("Parted.events")) {
+    try (Connection owner = PIPELINE.superuser();
+        TopicReader reader = PIPELINE.reader("Parted.events")) {
       run(
           owner,
           "SELECT outbox_create_partitioned('sales', 'outbox_daily', 1)",
@@ -49,7 +49,7 @@ class PartitionedPathIT {
           "SET outbox.table_name = 'outbox_daily'");
       SchemaScripts.ADMIN.apply(owner);
       run(owner, MARK); // events from here on are marked
-      ROAD.create(CdcRoad.confirmingOften(ROAD.packagedConnector("outbox-cdc-partitioned.json")));
+      PIPELINE.create(CdcPipeline.confirmingOften(PIPELINE.packagedConnector("outbox-cdc-partitioned.json")));
 
       append("{\"day\": \"today\"}");
       run(owner, EVENT_OF_AN_OLD_DAY);
@@ -81,7 +81,7 @@ class PartitionedPathIT {
   }
 
   private void append(String payload) throws SQLException {
-    try (Connection service = ROAD.service()) {
+    try (Connection service = PIPELINE.service()) {
       writer.append(service, OutboxEvent.of("Parted", "1", "Happened", payload));
       service.commit();
     }

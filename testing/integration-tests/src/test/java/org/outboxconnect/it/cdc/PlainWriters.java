@@ -21,15 +21,15 @@ final class PlainWriters implements AutoCloseable {
   private static final int WRITERS = 3;
   private static final int LAST = 999_999_999;
 
-  private final CdcRoad road;
+  private final CdcPipeline pipeline;
   private final ExecutorService threads = Executors.newFixedThreadPool(WRITERS);
   private final List<Future<List<Integer>>> writers = new ArrayList<>();
   private final AtomicInteger committed = new AtomicInteger();
   private volatile boolean finishing;
 
   /** The SQL of a transaction is a format for the aggregate's number and the event's number. */
-  PlainWriters(CdcRoad road, String transaction) {
-    this.road = road;
+  PlainWriters(CdcPipeline pipeline, String transaction) {
+    this.pipeline = pipeline;
     for (int i = 0; i < WRITERS; i++) {
       int aggregate = i;
       writers.add(threads.submit(() -> write(transaction, aggregate)));
@@ -38,7 +38,7 @@ final class PlainWriters implements AutoCloseable {
 
   private List<Integer> write(String transaction, int aggregate) throws Exception {
     List<Integer> numbers = new ArrayList<>();
-    try (Connection connection = road.superuser();
+    try (Connection connection = pipeline.superuser();
         Statement statement = connection.createStatement()) {
       for (int number = 0; number != LAST; ) {
         number = finishing ? LAST : number + 1;
@@ -58,7 +58,7 @@ final class PlainWriters implements AutoCloseable {
     int wanted = committed() + 600;
     Wait.require(
         "more events",
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () -> committed() >= wanted || writers.stream().anyMatch(Future::isDone));
   }
 
@@ -70,7 +70,7 @@ final class PlainWriters implements AutoCloseable {
     for (Future<List<Integer>> writer : writers) {
       written.add(writer.get());
     }
-    try (TopicReader reader = road.reader(topic)) {
+    try (TopicReader reader = pipeline.reader(topic)) {
       List<ConsumerRecord<byte[], byte[]>> records = reader.await(committed());
       while (records.stream().filter(record -> number(record) == LAST).count() < WRITERS) {
         records = reader.await(records.size() + 1);

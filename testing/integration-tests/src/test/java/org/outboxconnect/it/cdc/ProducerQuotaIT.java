@@ -22,26 +22,26 @@ import org.outboxconnect.stack.process.Wait;
 class ProducerQuotaIT {
 
   private static final int EVENTS = 1_100;
-  private static final List<String> CONNECTORS = List.of(CdcRoad.CONNECTOR, TopicFaults.POLLING);
+  private static final List<String> CONNECTORS = List.of(CdcPipeline.CONNECTOR, TopicFaults.POLLING);
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @Test
   void should_deliver_without_a_restart_or_a_publish_error_when_the_broker_throttles()
       throws Exception {
-    TopicFaults faults = new TopicFaults(ROAD);
-    ROAD.stack().broker().createTopic("Slow.events", 1);
-    ROAD.stack().broker().createTopic("Slow.polled", 1);
+    TopicFaults faults = new TopicFaults(PIPELINE);
+    PIPELINE.stack().broker().createTopic("Slow.events", 1);
+    PIPELINE.stack().broker().createTopic("Slow.polled", 1);
     faults.append("Slow", "a", 1, EVENTS, 800);
     try (Admin admin = faults.admin();
         FurtherWorker worker =
-            new FurtherWorker(ROAD, "quota", Map.of("exactly.once.source.support", "enabled"));
+            new FurtherWorker(PIPELINE, "quota", Map.of("exactly.once.source.support", "enabled"));
         ConnectCluster exactlyOnce = worker.start();
-        TopicReader captured = ROAD.reader("Slow.events");
-        TopicReader polled = ROAD.reader("Slow.polled")) {
+        TopicReader captured = PIPELINE.reader("Slow.events");
+        TopicReader polled = PIPELINE.reader("Slow.polled")) {
       setQuotas(admin, 20_000.0);
       // One request of this size is followed by a pause that is longer than a stall.
-      ROAD.rest()
+      PIPELINE.rest()
           .create(
               faults
                   .polling()
@@ -50,8 +50,8 @@ class ProducerQuotaIT {
       exactlyOnce
           .rest()
           .create(
-              ROAD.packagedConnector("outbox-cdc-exactly-once.json")
-                  .with("database.password", CdcRoad.PASSWORD));
+              PIPELINE.packagedConnector("outbox-cdc-exactly-once.json")
+                  .with("database.password", CdcPipeline.PASSWORD));
 
       assertThat(TopicFaults.numbers(polled, EVENTS)).hasSize(EVENTS).isSorted();
       assertThat(TopicFaults.numbers(captured, EVENTS)).hasSize(EVENTS).isSorted();
@@ -61,7 +61,7 @@ class ProducerQuotaIT {
         assertThat(log.lines().filter(line -> line.contains("Restarting the task"))).isEmpty();
         assertThat(log.lines().filter(line -> line.contains("Kafka is throttling"))).hasSize(1);
       }
-      assertThat(ROAD.texts("SELECT publish_errors FROM outbox_status")).containsExactly("0");
+      assertThat(PIPELINE.texts("SELECT publish_errors FROM outbox_status")).containsExactly("0");
     }
   }
 
@@ -78,7 +78,7 @@ class ProducerQuotaIT {
     }
     Wait.require(
         "the broker to apply the quotas",
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () ->
             admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get().size()
                 == (bytesPerSecond == null ? 0 : CONNECTORS.size()));

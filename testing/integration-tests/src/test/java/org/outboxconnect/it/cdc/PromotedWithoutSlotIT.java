@@ -20,24 +20,24 @@ import org.outboxconnect.stack.process.Wait;
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class PromotedWithoutSlotIT {
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad(builder -> builder.postgres(14));
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(builder -> builder.postgres(14));
 
   @Test
   void should_deliver_events_that_were_written_after_the_promotion() throws Exception {
-    ROAD.createConnector();
-    PostgresServer standby = ROAD.stack().postgres().startStandby();
-    try (TopicReader reader = ROAD.reader("Order.events")) {
+    PIPELINE.createConnector();
+    PostgresServer standby = PIPELINE.stack().postgres().startStandby();
+    try (TopicReader reader = PIPELINE.reader("Order.events")) {
       OutboxEvent before = event("1");
-      ROAD.write(List.of(before));
+      PIPELINE.write(List.of(before));
       reader.await(1);
       failOverTo(standby);
-      assertThat(ROAD.texts(standby, "SELECT slot_name FROM pg_replication_slots")).isEmpty();
+      assertThat(PIPELINE.texts(standby, "SELECT slot_name FROM pg_replication_slots")).isEmpty();
 
       List<OutboxEvent> kept = List.of(event("2"), event("3"));
       for (OutboxEvent event : kept) {
         write(standby, event);
       }
-      assertThat(ROAD.texts(standby, "SELECT id FROM outbox ORDER BY position"))
+      assertThat(PIPELINE.texts(standby, "SELECT id FROM outbox ORDER BY position"))
           .containsExactly(kept.get(0).id().toString(), kept.get(1).id().toString());
 
       recoverOn(standby);
@@ -49,34 +49,34 @@ class PromotedWithoutSlotIT {
   }
 
   private static void failOverTo(PostgresServer standby) throws SQLException {
-    String written = ROAD.texts("SELECT pg_current_wal_lsn()").get(0);
+    String written = PIPELINE.texts("SELECT pg_current_wal_lsn()").get(0);
     Wait.require(
         "the standby to follow",
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () ->
-            ROAD.texts(standby, "SELECT pg_last_wal_replay_lsn() >= '%s'".formatted(written))
+            PIPELINE.texts(standby, "SELECT pg_last_wal_replay_lsn() >= '%s'".formatted(written))
                 .contains("t"));
-    ROAD.stack().postgres().kill();
+    PIPELINE.stack().postgres().kill();
     standby.promote();
   }
 
   private static void write(PostgresServer server, OutboxEvent event) throws SQLException {
-    try (Connection service = ROAD.service(server)) {
-      ROAD.writer().append(service, event);
+    try (Connection service = PIPELINE.service(server)) {
+      PIPELINE.writer().append(service, event);
       service.commit();
     }
   }
 
   private static void recoverOn(PostgresServer standby) throws SQLException {
-    try (Connection superuser = ROAD.superuser(standby)) {
+    try (Connection superuser = PIPELINE.superuser(standby)) {
       SchemaScripts.ADMIN.apply(superuser);
     }
-    ROAD.rest()
-        .put(ROAD.packagedConnector().with("database.port", Integer.toString(standby.port())));
+    PIPELINE.rest()
+        .put(PIPELINE.packagedConnector().with("database.port", Integer.toString(standby.port())));
     Wait.require(
         "the fallback rows to be published",
-        CdcRoad.GENEROUS,
-        () -> ROAD.texts(standby, "SELECT id FROM outbox").isEmpty());
+        CdcPipeline.GENEROUS,
+        () -> PIPELINE.texts(standby, "SELECT id FROM outbox").isEmpty());
   }
 
   private static OutboxEvent event(String payload) {

@@ -21,30 +21,30 @@ public final class ReadmeCommands {
 
   /** The shell blocks under a heading of a page in docs/operations, in their order. */
   public static List<String> of(String page, String heading) throws IOException {
-    String text = Files.readString(CdcRoad.root().resolve("docs/operations").resolve(page));
+    String text = Files.readString(CdcPipeline.root().resolve("docs/operations").resolve(page));
     String section = text.substring(text.indexOf("\n" + heading + "\n")).split("\n##", -1)[1];
     return SHELL_BLOCK.matcher(section).results().map(block -> block.group(1)).toList();
   }
 
   /** Runs {@code outboxctl recover} for the connector, deleting the rows that it resends. */
-  public static void recoverSlot(CdcRoad road) throws Exception {
+  public static void recoverSlot(CdcPipeline pipeline) throws Exception {
     run(
-        road,
+        pipeline,
         "'%s/bin/java' -jar operations/target/outboxctl.jar recover --yes --delete-resent --connect %s --connector %s"
             .formatted(
                 System.getProperty("java.home"),
-                road.stack().connect().worker(0).restUrl(),
-                CdcRoad.CONNECTOR));
+                pipeline.stack().connect().worker(0).restUrl(),
+                CdcPipeline.CONNECTOR));
   }
 
   /** Runs a command at the root of the repository, for the database of the shop. */
-  public static void run(CdcRoad road, String command) throws Exception {
-    PostgresServer server = road.stack().postgres();
+  public static void run(CdcPipeline pipeline, String command) throws Exception {
+    PostgresServer server = pipeline.stack().postgres();
     Path output = Files.createTempFile("psql", ".out");
     try {
       ProcessBuilder builder =
           new ProcessBuilder("bash", "-c", command)
-              .directory(CdcRoad.root().toFile())
+              .directory(CdcPipeline.root().toFile())
               .redirectErrorStream(true)
               .redirectOutput(output.toFile());
       builder
@@ -53,7 +53,7 @@ public final class ReadmeCommands {
               Map.of(
                   "PGHOST", server.host(),
                   "PGPORT", Integer.toString(server.port()),
-                  "PGDATABASE", CdcRoad.DATABASE,
+                  "PGDATABASE", CdcPipeline.DATABASE,
                   "PGUSER", server.user(),
                   "PGPASSWORD", server.password(),
                   "PSQLRC", "none"));

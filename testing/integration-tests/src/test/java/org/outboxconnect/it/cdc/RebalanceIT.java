@@ -27,35 +27,35 @@ class RebalanceIT {
   /** The promise with the packaged worker properties; Connect's defaults take five minutes. */
   private static final Duration TAKEOVER = Duration.ofSeconds(30);
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @Test
   void should_start_the_task_on_the_leader_in_time_when_its_worker_is_killed() throws Exception {
-    ROAD.runIdleConnector();
-    ConnectCluster connect = ROAD.stack().connect();
+    PIPELINE.runIdleConnector();
+    ConnectCluster connect = PIPELINE.stack().connect();
     connect.addWorker();
-    ROAD.createConnector();
-    ConnectWorker owner = connect.ownerOfTask(CdcRoad.CONNECTOR);
+    PIPELINE.createConnector();
+    ConnectWorker owner = connect.ownerOfTask(CdcPipeline.CONNECTOR);
     ConnectWorker leader = connect.leader();
     assertThat(leader).isNotSameAs(owner);
     assertThat(owner.logFile()).content().contains("scheduled.rebalance.max.delay.ms = 15000");
 
-    try (TopicReader reader = ROAD.reader("order.events")) {
-      ROAD.write(List.of(OutboxEvent.of("order", "before", "OrderPlaced", "{}")));
+    try (TopicReader reader = PIPELINE.reader("order.events")) {
+      PIPELINE.write(List.of(OutboxEvent.of("order", "before", "OrderPlaced", "{}")));
       reader.await(1);
-      String creation = "Creating task %s-0".formatted(CdcRoad.CONNECTOR);
+      String creation = "Creating task %s-0".formatted(CdcPipeline.CONNECTOR);
       assertThat(leader.logFile()).content().doesNotContain(creation);
 
       owner.kill();
       assertThat(owner.alive()).isFalse();
-      ROAD.write(List.of(OutboxEvent.of("order", "after", "OrderPlaced", "{}")));
+      PIPELINE.write(List.of(OutboxEvent.of("order", "after", "OrderPlaced", "{}")));
 
       // The timers decide when the task is created. What follows depends on the machine's load.
       Wait.require(
           "the takeover", TAKEOVER, () -> Files.readString(leader.logFile()).contains(creation));
       reader.awaitKey("after");
-      assertThat(connect.ownerOfTask(CdcRoad.CONNECTOR)).isSameAs(leader);
-      ROAD.awaitStatus("publish_errors = 0");
+      assertThat(connect.ownerOfTask(CdcPipeline.CONNECTOR)).isSameAs(leader);
+      PIPELINE.awaitStatus("publish_errors = 0");
     }
   }
 }

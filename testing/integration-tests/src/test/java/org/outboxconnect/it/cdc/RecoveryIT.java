@@ -29,12 +29,12 @@ class RecoveryIT {
   private static final String KEPT =
       "SELECT id FROM outbox WHERE published_at IS NULL ORDER BY position";
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @BeforeEach
   void startAnew() throws SQLException {
-    ROAD.removeRelay();
-    ROAD.run("SELECT outbox_set_relay('unknown')");
+    PIPELINE.removeRelay();
+    PIPELINE.run("SELECT outbox_set_relay('unknown')");
   }
 
   @Test
@@ -42,28 +42,28 @@ class RecoveryIT {
     List<String> retire = ReadmeCommands.of("slot-recovery.md", "## Retiring a slot");
     List<String> events = write("Retired", "before the first slot");
     makeSlot();
-    ROAD.run("SELECT outbox_clear_gap()");
-    ROAD.createConnector();
-    try (TopicReader reader = ROAD.reader("Retired.events")) {
+    PIPELINE.run("SELECT outbox_clear_gap()");
+    PIPELINE.createConnector();
+    try (TopicReader reader = PIPELINE.reader("Retired.events")) {
       assertThat(deliveredIds(reader, 1)).isEqualTo(events);
-      ROAD.stopConnector();
+      PIPELINE.stopConnector();
       events.addAll(write("Retired", "1", "2", "3"));
 
-      ReadmeCommands.run(ROAD, retire.get(0));
+      ReadmeCommands.run(PIPELINE, retire.get(0));
       events.addAll(write("Retired", "without a slot"));
-      ReadmeCommands.recoverSlot(ROAD);
+      ReadmeCommands.recoverSlot(PIPELINE);
       events.addAll(write("Retired", "in the new slot"));
 
-      Wait.require("an empty outbox", CdcRoad.GENEROUS, () -> ROAD.texts(KEPT).isEmpty());
+      Wait.require("an empty outbox", CdcPipeline.GENEROUS, () -> PIPELINE.texts(KEPT).isEmpty());
       reader.awaitText("in the new slot");
       assertThat(deliveredIds(reader, events.size()).stream().distinct()).isEqualTo(events);
-      assertThat(ROAD.texts("SELECT concat(problem, possible_gap) FROM outbox_status"))
+      assertThat(PIPELINE.texts("SELECT concat(problem, possible_gap) FROM outbox_status"))
           .containsExactly("");
     }
   }
 
   private static void makeSlot() throws SQLException {
-    try (Connection superuser = ROAD.superuser()) {
+    try (Connection superuser = PIPELINE.superuser()) {
       SchemaScripts.ADMIN.apply(superuser);
     }
   }
@@ -73,7 +73,7 @@ class RecoveryIT {
     List<String> ids = new ArrayList<>();
     for (String text : payloads) {
       OutboxEvent event = OutboxEvent.of(aggregateType, "one", "Happened", '"' + text + '"');
-      ROAD.write(List.of(event));
+      PIPELINE.write(List.of(event));
       ids.add(event.id().toString());
     }
     return ids;

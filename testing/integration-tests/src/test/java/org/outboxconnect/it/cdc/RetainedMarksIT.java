@@ -26,13 +26,13 @@ class RetainedMarksIT {
 
   private static final String MARK = "SELECT outbox_mark_published()";
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   private final OutboxWriter writer = OutboxWriter.builder().mode(OutboxMode.RETAINED).build();
 
   @BeforeAll
   static void createConnector() {
-    ROAD.create(CdcRoad.confirmingOften(ROAD.packagedConnector()));
+    PIPELINE.create(CdcPipeline.confirmingOften(PIPELINE.packagedConnector()));
   }
 
   @Test
@@ -42,10 +42,10 @@ class RetainedMarksIT {
 
     awaitAllMarked("Plain");
 
-    try (TopicReader reader = ROAD.reader("Plain.events")) {
+    try (TopicReader reader = PIPELINE.reader("Plain.events")) {
       assertThat(reader.await(events)).hasSize(events);
     }
-    assertThat(ROAD.texts("SELECT count(*) FROM outbox WHERE aggregate_type = 'Plain'"))
+    assertThat(PIPELINE.texts("SELECT count(*) FROM outbox WHERE aggregate_type = 'Plain'"))
         .containsExactly(Integer.toString(events));
   }
 
@@ -53,24 +53,24 @@ class RetainedMarksIT {
   void should_mark_no_row_when_the_relay_has_read_it_and_the_broker_is_down() throws Exception {
     write("Blocked", 1);
     awaitAllMarked("Blocked"); // so that the topic is there and the producer knows it
-    ROAD.stack().broker().kill();
+    PIPELINE.stack().broker().kill();
     write("Blocked", 1);
-    String end = ROAD.texts("SELECT pg_current_wal_insert_lsn()").get(0);
-    ROAD.run(MARK); // notes the row
+    String end = PIPELINE.texts("SELECT pg_current_wal_insert_lsn()").get(0);
+    PIPELINE.run(MARK); // notes the row
     awaitReplyAfterReading(end);
 
     for (int call = 0; call < 3; call++) {
-      assertThat(ROAD.texts(MARK)).containsExactly("0");
+      assertThat(PIPELINE.texts(MARK)).containsExactly("0");
     }
     assertThat(unmarked("Blocked")).hasSize(1);
     Wait.require(
         "a publish error",
-        CdcRoad.GENEROUS,
-        () -> !ROAD.texts("SELECT 1 FROM outbox_status WHERE publish_errors > 0").isEmpty());
+        CdcPipeline.GENEROUS,
+        () -> !PIPELINE.texts("SELECT 1 FROM outbox_status WHERE publish_errors > 0").isEmpty());
 
-    ROAD.stack().broker().start();
+    PIPELINE.stack().broker().start();
     awaitAllMarked("Blocked");
-    try (TopicReader reader = ROAD.reader("Blocked.events")) {
+    try (TopicReader reader = PIPELINE.reader("Blocked.events")) {
       assertThat(reader.await(2)).extracting(TopicReader::value).contains("0");
     }
   }
@@ -79,34 +79,34 @@ class RetainedMarksIT {
   private static void awaitReplyAfterReading(String end) throws SQLException {
     String reply = "SELECT reply_time FROM pg_stat_replication WHERE sent_lsn >= '%s'";
     Wait.require(
-        "the relay to read", CdcRoad.GENEROUS, () -> !ROAD.texts(reply.formatted(end)).isEmpty());
+        "the relay to read", CdcPipeline.GENEROUS, () -> !PIPELINE.texts(reply.formatted(end)).isEmpty());
     for (int answer = 0; answer < 2; answer++) {
-      String last = ROAD.texts(reply.formatted(end)).get(0);
+      String last = PIPELINE.texts(reply.formatted(end)).get(0);
       Wait.require(
           "the relay to answer",
-          CdcRoad.GENEROUS,
-          () -> !ROAD.texts(reply.formatted(end)).contains(last));
+          CdcPipeline.GENEROUS,
+          () -> !PIPELINE.texts(reply.formatted(end)).contains(last));
     }
   }
 
   private static void awaitAllMarked(String aggregateType) {
     Wait.require(
         "all rows to be marked",
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () -> {
-          ROAD.run(MARK);
+          PIPELINE.run(MARK);
           return unmarked(aggregateType).isEmpty();
         });
   }
 
   private static List<String> unmarked(String aggregateType) throws SQLException {
-    return ROAD.texts(
+    return PIPELINE.texts(
         "SELECT id FROM outbox WHERE aggregate_type = '%s' AND published_at IS NULL"
             .formatted(aggregateType));
   }
 
   private void write(String aggregateType, int events) throws SQLException {
-    try (Connection service = ROAD.service()) {
+    try (Connection service = PIPELINE.service()) {
       writer.appendAll(
           service,
           IntStream.range(0, events)

@@ -16,14 +16,14 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 /**
  * A service that shares worker and database with others, as docs/guides/connectors.md describes.
  *
- * @param road servers
+ * @param pipeline servers
  * @param name of the connector, and what the outbox is named after
  */
-record Service(CdcRoad road, String name) {
+record Service(CdcPipeline pipeline, String name) {
 
   /** Makes the outbox with slot and publication. */
   void createOutbox() throws Exception {
-    try (Connection owner = road.superuser();
+    try (Connection owner = pipeline.superuser();
         Statement statement = owner.createStatement()) {
       statement.execute(
           "SELECT outbox_create('sales', '%1$s_outbox', '%1$s', '%1$s')".formatted(name));
@@ -47,7 +47,7 @@ record Service(CdcRoad road, String name) {
   }
 
   private ConnectorFile with(Map<String, String> keys) {
-    ConnectorFile connector = road.packagedConnector();
+    ConnectorFile connector = pipeline.packagedConnector();
     for (Map.Entry<String, String> key : keys.entrySet()) {
       connector =
           key.getKey().equals("name")
@@ -59,7 +59,7 @@ record Service(CdcRoad road, String name) {
 
   /** The third column of the table by its first, for another service than the one it shows. */
   Map<String, String> keys() throws IOException {
-    String page = Files.readString(CdcRoad.root().resolve("docs/guides/connectors.md"));
+    String page = Files.readString(CdcPipeline.root().resolve("docs/guides/connectors.md"));
     String chapter = page.substring(page.indexOf("\n## Several services\n") + 1);
     Map<String, String> keys = new LinkedHashMap<>();
     Pattern.compile("^\\| `([^`]+)`[^|]*\\| `[^`]+` \\| `([^`]+)` \\|", Pattern.MULTILINE)
@@ -72,7 +72,7 @@ record Service(CdcRoad road, String name) {
   /** Writes an event whose value is a number. */
   void write(String aggregateType, int number) throws Exception {
     OutboxWriter writer = OutboxWriter.builder().table(name + "_outbox").build();
-    try (Connection connection = road.service()) {
+    try (Connection connection = pipeline.service()) {
       writer.append(connection, OutboxEvent.of(aggregateType, "1", "Happened", "" + number));
       connection.commit();
     }

@@ -32,21 +32,21 @@ final class ShardLoad implements AutoCloseable {
   private static final int WRITERS = 4;
   private static final int AGGREGATES_OF_EACH = 6;
 
-  private final CdcRoad road;
+  private final CdcPipeline pipeline;
   private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(WRITERS);
   private final List<Future<?>> running = new ArrayList<>();
   private final List<Connection> sessions = new ArrayList<>();
   private final Map<String, Integer> committed = new ConcurrentHashMap<>();
   private final AtomicLong longest = new AtomicLong();
 
-  private ShardLoad(CdcRoad road) {
-    this.road = road;
+  private ShardLoad(CdcPipeline pipeline) {
+    this.pipeline = pipeline;
   }
 
-  static ShardLoad start(CdcRoad road) throws Exception {
-    ShardLoad load = new ShardLoad(road);
+  static ShardLoad start(CdcPipeline pipeline) throws Exception {
+    ShardLoad load = new ShardLoad(pipeline);
     for (int writer = 0; writer < WRITERS; writer++) {
-      Connection session = road.service();
+      Connection session = pipeline.service();
       load.sessions.add(session);
       List<String> aggregates = aggregates(writer);
       load.running.add(
@@ -68,7 +68,7 @@ final class ShardLoad implements AutoCloseable {
               .filter(aggregate -> (aggregate.hashCode() + began / 1000) % 2 == 0)
               .map(aggregate -> event(aggregate, committed.getOrDefault(aggregate, 0)))
               .toList();
-      road.writer().appendAll(session, events);
+      pipeline.writer().appendAll(session, events);
       session.commit();
       events.forEach(event -> committed.merge(event.aggregateId(), 1, Integer::sum));
     } catch (Exception e) {
@@ -94,7 +94,7 @@ final class ShardLoad implements AutoCloseable {
   /** Ends the writers; fails if one has failed. Returns the number of events of each aggregate. */
   Map<String, Integer> stop() throws Exception {
     threads.shutdown();
-    Wait.require("the end of the writers", CdcRoad.GENEROUS, threads::isTerminated);
+    Wait.require("the end of the writers", CdcPipeline.GENEROUS, threads::isTerminated);
     for (Future<?> writer : running) {
       if (writer.isDone() && !writer.isCancelled()) {
         try {
@@ -131,7 +131,7 @@ final class ShardLoad implements AutoCloseable {
   @Override
   public void close() throws SQLException {
     threads.shutdownNow();
-    Wait.require("the end of the writers", CdcRoad.GENEROUS, threads::isTerminated);
+    Wait.require("the end of the writers", CdcPipeline.GENEROUS, threads::isTerminated);
     for (Connection session : sessions) {
       session.close();
     }

@@ -6,12 +6,12 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.connect.ConnectorStatus;
 import org.outboxconnect.stack.process.Wait;
 
-/** The connectors that share the outbox of a road, and the commands of sharding.md for them. */
-record ShardSet(CdcRoad road, int number) {
+/** The connectors that share the outbox of a pipeline, and the commands of sharding.md for them. */
+record ShardSet(CdcPipeline pipeline, int number) {
 
-  /** Puts the set in the place of the one relay that the road has prepared; none has run yet. */
+  /** Puts the set in the place of the one relay that the pipeline has prepared; none has run yet. */
   void replaceTheOnlyRelay() throws Exception {
-    road.run("SELECT pg_drop_replication_slot('outbox')", "DROP PUBLICATION outbox");
+    pipeline.run("SELECT pg_drop_replication_slot('outbox')", "DROP PUBLICATION outbox");
     for (String command : ReadmeCommands.of("sharding.md", "## Setting up shards")) {
       run(
           command
@@ -22,7 +22,7 @@ record ShardSet(CdcRoad road, int number) {
 
   /** Runs a command of the README at the root of the repository. */
   void run(String command) throws Exception {
-    ReadmeCommands.run(road, command);
+    ReadmeCommands.run(pipeline, command);
   }
 
   List<String> names() {
@@ -34,36 +34,36 @@ record ShardSet(CdcRoad road, int number) {
   }
 
   void createConnectors() {
-    names().forEach(name -> road.rest().create(connector(name)));
-    names().forEach(name -> road.rest().awaitRunning(name));
+    names().forEach(name -> pipeline.rest().create(connector(name)));
+    names().forEach(name -> pipeline.rest().awaitRunning(name));
   }
 
   /** The packaged file of shard 0 of 2, with another suffix as the README says. */
   private ConnectorFile connector(String name) {
-    ConnectorFile packaged = road.packagedConnector("outbox-cdc-sharded.json");
+    ConnectorFile packaged = pipeline.packagedConnector("outbox-cdc-sharded.json");
     return ConnectorFile.parse(packaged.json().replace("outbox_2_0", name));
   }
 
   /** Returns when all tasks have ended and nobody reads the slots. */
   void stopConnectors() {
-    names().forEach(road.rest()::stop);
+    names().forEach(pipeline.rest()::stop);
     names().forEach(this::awaitEnd);
   }
 
   void stopConnector(String name) {
-    road.rest().stop(name);
+    pipeline.rest().stop(name);
     awaitEnd(name);
   }
 
   private void awaitEnd(String name) {
     Wait.require(
         "the end of " + name,
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () -> {
-          ConnectorStatus status = road.rest().status(name);
+          ConnectorStatus status = pipeline.rest().status(name);
           return status.state().equals("STOPPED")
               && status.tasks().isEmpty()
-              && road.texts(
+              && pipeline.texts(
                       "SELECT 1 FROM pg_replication_slots WHERE active AND slot_name = '%s'"
                           .formatted(name))
                   .isEmpty();
@@ -72,8 +72,8 @@ record ShardSet(CdcRoad road, int number) {
 
   void deleteConnectors() {
     for (String name : names()) {
-      road.rest().deleteOffsets(name);
-      road.rest().delete(name);
+      pipeline.rest().deleteOffsets(name);
+      pipeline.rest().delete(name);
     }
   }
 
@@ -83,6 +83,6 @@ record ShardSet(CdcRoad road, int number) {
         ReadmeCommands.of("sharding.md", "## Changing the number of shards")
             .get(0)
             .replace("outbox.shards=3", "outbox.shards=" + number));
-    road.run("SELECT outbox_create('sales', 'outbox', shards => %d)".formatted(number));
+    pipeline.run("SELECT outbox_create('sales', 'outbox', shards => %d)".formatted(number));
   }
 }

@@ -27,13 +27,13 @@ class ShardedPathIT {
 
   private static final int AGGREGATES = 30;
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   private static ShardSet shards;
 
   @BeforeAll
   static void createShards() throws Exception {
-    shards = new ShardSet(ROAD, 2);
+    shards = new ShardSet(PIPELINE, 2);
     shards.replaceTheOnlyRelay();
     shards.createConnectors();
   }
@@ -44,12 +44,12 @@ class ShardedPathIT {
     for (int round = 0; round < rounds; round++) {
       write("Once", round);
     }
-    ROAD.write(List.of(OutboxEvent.of("Once", "last", "Happened", "0")));
+    PIPELINE.write(List.of(OutboxEvent.of("Once", "last", "Happened", "0")));
 
-    try (TopicReader reader = ROAD.reader("Once.events")) {
+    try (TopicReader reader = PIPELINE.reader("Once.events")) {
       reader.await(rounds * AGGREGATES + 1);
       stopAndStart(); // what has not been confirmed by now would come again
-      ROAD.write(List.of(OutboxEvent.of("Once", "very last", "Happened", "0")));
+      PIPELINE.write(List.of(OutboxEvent.of("Once", "very last", "Happened", "0")));
       List<ConsumerRecord<byte[], byte[]>> records = reader.awaitKey("very last");
 
       assertThat(records).hasSize(rounds * AGGREGATES + 2);
@@ -67,46 +67,46 @@ class ShardedPathIT {
     write("Half", 0);
     Set<String> ofShard0 =
         Set.copyOf(
-            ROAD.texts(
+            PIPELINE.texts(
                 ("SELECT id FROM (SELECT 'a' || n AS id FROM generate_series(1, %d) AS n) AS given"
                         + " WHERE mod(hashtextextended(id, 0) & 9223372036854775807, 2) = 0")
                     .formatted(AGGREGATES)));
     assertThat(ofShard0).hasSizeBetween(1, AGGREGATES - 1);
 
-    try (TopicReader reader = ROAD.reader("Half.events")) {
+    try (TopicReader reader = PIPELINE.reader("Half.events")) {
       assertThat(keys(reader.await(ofShard0.size()))).isEqualTo(ofShard0);
-      ROAD.rest().resume(shards.name(1));
+      PIPELINE.rest().resume(shards.name(1));
       assertThat(keys(reader.await(AGGREGATES))).hasSize(AGGREGATES);
     }
   }
 
   @Test
   void should_deliver_every_event_in_order_when_the_worker_is_killed_under_load() throws Exception {
-    try (ShardLoad load = ShardLoad.start(ROAD);
-        TopicReader reader = ROAD.reader(ShardLoad.TOPIC)) {
+    try (ShardLoad load = ShardLoad.start(PIPELINE);
+        TopicReader reader = PIPELINE.reader(ShardLoad.TOPIC)) {
       reader.await(500);
-      ConnectWorker worker = ROAD.stack().connect().worker(0);
+      ConnectWorker worker = PIPELINE.stack().connect().worker(0);
       worker.kill();
       int atKill = load.events();
       assertThat(worker.alive()).isFalse();
-      Wait.require("further events", CdcRoad.GENEROUS, () -> load.events() > atKill + 500);
+      Wait.require("further events", CdcPipeline.GENEROUS, () -> load.events() > atKill + 500);
       worker.start();
       Map<String, List<Integer>> expected = ShardLoad.expected(load.stop());
 
       assertThat(ShardLoad.firsts(reader.awaitFirsts(expected))).isEqualTo(expected);
     }
-    assertThat(ROAD.texts("SELECT id FROM outbox")).isEmpty();
+    assertThat(PIPELINE.texts("SELECT id FROM outbox")).isEmpty();
   }
 
   private static void stopAndStart() {
     shards.stopConnectors();
-    shards.names().forEach(ROAD.rest()::resume);
-    shards.names().forEach(ROAD.rest()::awaitRunning);
+    shards.names().forEach(PIPELINE.rest()::resume);
+    shards.names().forEach(PIPELINE.rest()::awaitRunning);
   }
 
   /** One event of each aggregate, in one transaction. */
   private static void write(String aggregateType, int number) throws Exception {
-    ROAD.write(
+    PIPELINE.write(
         IntStream.rangeClosed(1, AGGREGATES)
             .mapToObj(n -> OutboxEvent.of(aggregateType, "a" + n, "Happened", "" + number))
             .toList());

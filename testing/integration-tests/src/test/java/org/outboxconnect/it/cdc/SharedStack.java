@@ -64,7 +64,7 @@ final class SharedStack {
         deleteOffsets();
         deleteTopics();
         cleanPostgres();
-        Files.writeString(stack.secretsFolder().resolve("db-password"), CdcRoad.PASSWORD);
+        Files.writeString(stack.secretsFolder().resolve("db-password"), CdcPipeline.PASSWORD);
         Files.writeString(stack.connect().worker(0).logFile(), "");
         idle = this;
       }
@@ -92,7 +92,7 @@ final class SharedStack {
     for (String name : names) {
       Wait.require(
           "connector [%s] to stop".formatted(name),
-          CdcRoad.GENEROUS,
+          CdcPipeline.GENEROUS,
           () -> rest.status(name).state().equals("STOPPED") && rest.status(name).tasks().isEmpty());
       rest.delete(name);
     }
@@ -125,7 +125,7 @@ final class SharedStack {
       admin.deleteTopics(topics).all().get();
       Wait.require(
           "the topics to be deleted",
-          CdcRoad.GENEROUS,
+          CdcPipeline.GENEROUS,
           () -> admin.listTopics().names().get().stream().noneMatch(topics::contains));
     }
   }
@@ -133,7 +133,7 @@ final class SharedStack {
   private void cleanPostgres() throws SQLException {
     Wait.require(
         "the slots to be dropped",
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () ->
             query("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots")
                 .isEmpty());

@@ -25,28 +25,28 @@ public final class TopicFaults {
   private static final String LIMIT = "max.message.bytes";
   private static final List<String> SUFFIXES = List.of(".events", ".polled");
 
-  private final CdcRoad road;
+  private final CdcPipeline pipeline;
 
   /** Removes the connectors and events of an earlier test. */
-  public TopicFaults(CdcRoad road) throws SQLException {
-    this.road = road;
+  public TopicFaults(CdcPipeline pipeline) throws SQLException {
+    this.pipeline = pipeline;
     removeRelays();
-    road.run(
+    pipeline.run(
         "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')",
-        "GRANT outbox_poller TO " + CdcRoad.RELAY);
+        "GRANT outbox_poller TO " + CdcPipeline.RELAY);
   }
 
   /** Leaves no connector, slot or event. */
   public void removeRelays() throws SQLException {
-    if (road.rest().get("/connectors").toString().contains(POLLING)) {
-      road.rest().delete(POLLING);
+    if (pipeline.rest().get("/connectors").toString().contains(POLLING)) {
+      pipeline.rest().delete(POLLING);
     }
-    road.removeRelay();
-    road.run("TRUNCATE outbox_parked");
+    pipeline.removeRelay();
+    pipeline.run("TRUNCATE outbox_parked");
   }
 
   ConnectorFile polling() {
-    return road.packagedConnector("outbox-polling.json")
+    return pipeline.packagedConnector("outbox-polling.json")
         .with("topic.pattern", "${aggregate_type}.polled")
         .with("park.attempts", "2");
   }
@@ -58,25 +58,25 @@ public final class TopicFaults {
     append("Large", "a", 2, 2, 51_000);
     append("Large", "a", 3, 3, 10);
     append("Large", "b", 4, 4, 10);
-    String id = road.texts("SELECT id FROM outbox WHERE payload::text LIKE '\"2 %'").get(0);
-    road.rest().create(cdc);
-    road.rest().create(polling());
+    String id = pipeline.texts("SELECT id FROM outbox WHERE payload::text LIKE '\"2 %'").get(0);
+    pipeline.rest().create(cdc);
+    pipeline.rest().create(polling());
 
-    try (TopicReader captured = road.reader("Large.events");
-        TopicReader polled = road.reader("Large.polled")) {
-      assertThat(road.awaitFailure()).contains("[" + id + "]", "[Large.events]");
+    try (TopicReader captured = pipeline.reader("Large.events");
+        TopicReader polled = pipeline.reader("Large.polled")) {
+      assertThat(pipeline.awaitFailure()).contains("[" + id + "]", "[Large.events]");
       Wait.require(
           "the event to be parked",
-          CdcRoad.GENEROUS,
+          CdcPipeline.GENEROUS,
           () ->
-              road.texts("SELECT event_id FROM outbox_parked WHERE state = 'parked'").contains(id));
+              pipeline.texts("SELECT event_id FROM outbox_parked WHERE state = 'parked'").contains(id));
       assertThat(numbers(polled, 4)).containsExactly(1, 4);
       assertThat(numbers(captured, 1)).containsExactly(1);
       assertThat(log()).containsPattern("Parked event \\[" + id + ".*\\[Large.polled]");
 
       liftLimits("Large");
-      road.rest().restartTask(CdcRoad.CONNECTOR, 0);
-      road.run("SELECT outbox_release()");
+      pipeline.rest().restartTask(CdcPipeline.CONNECTOR, 0);
+      pipeline.run("SELECT outbox_release()");
       assertThat(numbers(captured, 4)).containsExactly(1, 2, 3, 4);
       assertThat(numbers(polled, 3)).containsExactly(1, 4, 2, 3);
     }
@@ -87,11 +87,11 @@ public final class TopicFaults {
     createLimitedTopics("Batch");
     append("Batch", "a", 1, 200, 1_000);
     // Otherwise the producer may send the records as fast as a busy worker hands them over.
-    road.rest().create(cdc.with("producer.override.linger.ms", "400"));
-    road.rest().create(polling().with("producer.override.linger.ms", "400"));
+    pipeline.rest().create(cdc.with("producer.override.linger.ms", "400"));
+    pipeline.rest().create(polling().with("producer.override.linger.ms", "400"));
 
     for (String suffix : SUFFIXES) {
-      try (TopicReader reader = road.reader("Batch" + suffix)) {
+      try (TopicReader reader = pipeline.reader("Batch" + suffix)) {
         assertThat(numbers(reader, 200)).isEqualTo(IntStream.rangeClosed(1, 200).boxed().toList());
       }
       assertThat(log()).containsPattern("Batch" + suffix + "-0, splitting and retrying");
@@ -100,15 +100,15 @@ public final class TopicFaults {
 
   /** Connect creates the topic again, and the events of another topic arrive too. */
   void requireRecoveryFromDeletedTopic(ConnectorFile cdc) throws Exception {
-    road.rest().create(cdc);
-    road.rest().create(polling());
+    pipeline.rest().create(cdc);
+    pipeline.rest().create(polling());
     deleteAfterFirstEvent("Deleted");
     append("Deleted", "a", 2, 3, 10);
     append("Other", "a", 4, 4, 10);
 
     for (String suffix : SUFFIXES) {
-      try (TopicReader deleted = road.reader("Deleted" + suffix);
-          TopicReader other = road.reader("Other" + suffix)) {
+      try (TopicReader deleted = pipeline.reader("Deleted" + suffix);
+          TopicReader other = pipeline.reader("Other" + suffix)) {
         assertThat(numbers(deleted, 3)).endsWith(2, 3);
         assertThat(numbers(other, 4)).containsExactly(4);
       }
@@ -118,21 +118,21 @@ public final class TopicFaults {
   /** If nothing creates the topic, the task fails with its name, and a restart loses nothing. */
   void requireFailureThatNamesMissingTopic(ConnectorFile cdc) throws Exception {
     createLimitedTopics("Missing");
-    road.stack().broker().createTopic("__debezium-heartbeat.missing", 1);
-    road.rest().create(withoutTopicCreation(cdc.with("topic.prefix", "missing")));
-    road.rest().create(withoutTopicCreation(polling()));
+    pipeline.stack().broker().createTopic("__debezium-heartbeat.missing", 1);
+    pipeline.rest().create(withoutTopicCreation(cdc.with("topic.prefix", "missing")));
+    pipeline.rest().create(withoutTopicCreation(polling()));
     deleteAfterFirstEvent("Missing");
     append("Missing", "a", 2, 3, 10);
 
-    assertThat(road.awaitFailure()).contains("Missing.events", "does not exist");
-    Wait.require("polling to fail", CdcRoad.GENEROUS, () -> road.rest().status(POLLING).failed());
-    assertThat(road.rest().status(POLLING).traces()).contains("Missing.polled", "does not exist");
+    assertThat(pipeline.awaitFailure()).contains("Missing.events", "does not exist");
+    Wait.require("polling to fail", CdcPipeline.GENEROUS, () -> pipeline.rest().status(POLLING).failed());
+    assertThat(pipeline.rest().status(POLLING).traces()).contains("Missing.polled", "does not exist");
 
     createLimitedTopics("Missing");
-    road.rest().restart(CdcRoad.CONNECTOR);
-    road.rest().restart(POLLING);
+    pipeline.rest().restart(CdcPipeline.CONNECTOR);
+    pipeline.rest().restart(POLLING);
     for (String suffix : SUFFIXES) {
-      try (TopicReader reader = road.reader("Missing" + suffix)) {
+      try (TopicReader reader = pipeline.reader("Missing" + suffix)) {
         assertThat(numbers(reader, 3)).endsWith(2, 3);
       }
     }
@@ -150,7 +150,7 @@ public final class TopicFaults {
     append(type, "a", 1, 1, 10);
     List<String> topics = SUFFIXES.stream().map(suffix -> type + suffix).toList();
     for (String topic : topics) {
-      try (TopicReader reader = road.reader(topic)) {
+      try (TopicReader reader = pipeline.reader(topic)) {
         reader.await(1);
       }
     }
@@ -158,14 +158,14 @@ public final class TopicFaults {
       admin.deleteTopics(topics).all().get();
       Wait.require(
           "the topics to be deleted",
-          CdcRoad.GENEROUS,
+          CdcPipeline.GENEROUS,
           () -> admin.listTopics().names().get().stream().noneMatch(topics::contains));
     }
   }
 
   private void createLimitedTopics(String type) {
     SUFFIXES.forEach(
-        suffix -> road.stack().broker().createTopic(type + suffix, 1, Map.of(LIMIT, "20000")));
+        suffix -> pipeline.stack().broker().createTopic(type + suffix, 1, Map.of(LIMIT, "20000")));
   }
 
   private void liftLimits(String type) throws Exception {
@@ -176,7 +176,7 @@ public final class TopicFaults {
         admin.incrementalAlterConfigs(Map.of(topic, List.of(lift))).all().get();
         Wait.require(
             "the broker to apply the limit",
-            CdcRoad.GENEROUS,
+            CdcPipeline.GENEROUS,
             () ->
                 admin
                     .describeConfigs(List.of(topic))
@@ -191,7 +191,7 @@ public final class TopicFaults {
 
   /** Each payload starts with its number. */
   void append(String type, String aggregate, int first, int last, int bytes) throws SQLException {
-    road.run(
+    pipeline.run(
         """
         SELECT outbox_append(ARRAY[NULL::uuid], '{%s}', '{%s}', '{Made}',
           ARRAY[to_jsonb(n || ' ' || repeat('x', %d))::text], '{NULL}')
@@ -210,10 +210,10 @@ public final class TopicFaults {
 
   String log() throws Exception {
     return Files.readString(
-        road.stack().connect().worker(0).logFile(), StandardCharsets.ISO_8859_1);
+        pipeline.stack().connect().worker(0).logFile(), StandardCharsets.ISO_8859_1);
   }
 
   Admin admin() {
-    return Admin.create(Map.of("bootstrap.servers", road.stack().broker().bootstrapServers()));
+    return Admin.create(Map.of("bootstrap.servers", pipeline.stack().broker().bootstrapServers()));
   }
 }

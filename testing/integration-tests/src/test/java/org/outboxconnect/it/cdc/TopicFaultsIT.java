@@ -16,24 +16,24 @@ class TopicFaultsIT {
 
   abstract static class OnWorker {
 
-    abstract CdcRoad road();
+    abstract CdcPipeline pipeline();
 
     @Test
     void should_keep_the_order_and_name_event_and_topic_when_an_event_is_too_large()
         throws Exception {
-      new TopicFaults(road()).requireOrderAroundOversizedEvent(road().packagedConnector());
-      road().awaitStatus("publish_errors = 3"); // CDC once, and both attempts of polling
+      new TopicFaults(pipeline()).requireOrderAroundOversizedEvent(pipeline().packagedConnector());
+      pipeline().awaitStatus("publish_errors = 3"); // CDC once, and both attempts of polling
     }
 
     @Test
     void should_deliver_when_the_limit_of_the_topic_is_below_the_batch_size() throws Exception {
-      new TopicFaults(road()).requireDeliveryOfOversizedBatches(road().packagedConnector());
+      new TopicFaults(pipeline()).requireDeliveryOfOversizedBatches(pipeline().packagedConnector());
     }
 
     @Test
     void should_recover_when_a_topic_is_deleted() throws Exception {
-      new TopicFaults(road()).requireRecoveryFromDeletedTopic(road().packagedConnector());
-      road().awaitStatus("publish_errors >= 2 AND last_publish_error ~ 'not acknowledged'");
+      new TopicFaults(pipeline()).requireRecoveryFromDeletedTopic(pipeline().packagedConnector());
+      pipeline().awaitStatus("publish_errors >= 2 AND last_publish_error ~ 'not acknowledged'");
     }
   }
 
@@ -42,11 +42,11 @@ class TopicFaultsIT {
   class On_3_7 extends OnWorker {
 
     @RegisterExtension
-    static final CdcRoad ROAD = new CdcRoad(stack -> stack.connectVersion("3.7"));
+    static final CdcPipeline PIPELINE = new CdcPipeline(stack -> stack.connectVersion("3.7"));
 
     @Override
-    CdcRoad road() {
-      return ROAD;
+    CdcPipeline pipeline() {
+      return PIPELINE;
     }
   }
 
@@ -54,11 +54,11 @@ class TopicFaultsIT {
   class On_4_1 extends OnWorker {
 
     @RegisterExtension
-    static final CdcRoad ROAD = new CdcRoad(stack -> stack.connectVersion("4.1"));
+    static final CdcPipeline PIPELINE = new CdcPipeline(stack -> stack.connectVersion("4.1"));
 
     @Override
-    CdcRoad road() {
-      return ROAD;
+    CdcPipeline pipeline() {
+      return PIPELINE;
     }
   }
 
@@ -66,22 +66,22 @@ class TopicFaultsIT {
   @Tag("soak")
   class On_4_4 extends OnWorker {
 
-    @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+    @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
     @Override
-    CdcRoad road() {
-      return ROAD;
+    CdcPipeline pipeline() {
+      return PIPELINE;
     }
   }
 
   @Nested
   class Without_topic_creation {
 
-    @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+    @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
     @Test
     void should_fail_with_the_name_of_a_deleted_topic() throws Exception {
-      new TopicFaults(ROAD).requireFailureThatNamesMissingTopic(ROAD.packagedConnector());
+      new TopicFaults(PIPELINE).requireFailureThatNamesMissingTopic(PIPELINE.packagedConnector());
     }
   }
 }

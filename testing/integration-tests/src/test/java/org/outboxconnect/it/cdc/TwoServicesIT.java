@@ -32,20 +32,20 @@ class TwoServicesIT {
 
   private static final int EVENTS = 20;
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @AfterEach
   void removeConnectors() {
-    ROAD.rest().get("/connectors").forEach(name -> remove(name.asText()));
+    PIPELINE.rest().get("/connectors").forEach(name -> remove(name.asText()));
   }
 
   @Test
   void should_relay_each_outbox_to_its_own_topics_when_only_the_keys_of_the_readme_differ()
       throws Exception {
-    List<Service> services = List.of(new Service(ROAD, "orders"), new Service(ROAD, "billing"));
+    List<Service> services = List.of(new Service(PIPELINE, "orders"), new Service(PIPELINE, "billing"));
     for (Service service : services) {
       service.createOutbox();
-      ROAD.create(service.connector());
+      PIPELINE.create(service.connector());
     }
     for (int n = 0; n < EVENTS; n++) {
       for (Service service : services) {
@@ -57,8 +57,8 @@ class TwoServicesIT {
       assertThat(awaitValues(service.name(), EVENTS))
           .containsExactlyElementsOf(
               IntStream.range(0, EVENTS).mapToObj(Integer::toString).toList());
-      assertThat(ROAD.rest().status(service.name()).running()).isTrue();
-      assertThat(ROAD.texts("SELECT id FROM " + service.name() + "_outbox")).isEmpty();
+      assertThat(PIPELINE.rest().status(service.name()).running()).isTrue();
+      assertThat(PIPELINE.texts("SELECT id FROM " + service.name() + "_outbox")).isEmpty();
     }
   }
 
@@ -66,7 +66,7 @@ class TwoServicesIT {
   @Test
   void should_be_the_keys_that_name_something_of_the_outbox_when_the_table_is_read()
       throws IOException {
-    assertThat(new Service(ROAD, "orders").keys())
+    assertThat(new Service(PIPELINE, "orders").keys())
         .containsOnlyKeys("name", "topic.prefix", "publication.name", "slot.name")
         .allSatisfy((key, value) -> assertThat(value).contains("orders"));
   }
@@ -75,7 +75,7 @@ class TwoServicesIT {
   void should_be_refused_when_the_second_service_has_the_name_of_the_first() throws Exception {
     Service service = beside("first");
 
-    assertThatThrownBy(() -> ROAD.rest().create(service.connectorWithout("name")))
+    assertThatThrownBy(() -> PIPELINE.rest().create(service.connectorWithout("name")))
         .isInstanceOf(ConnectRestException.class)
         .hasMessageContainingAll("409", "outbox already exists");
   }
@@ -84,10 +84,10 @@ class TwoServicesIT {
   @ValueSource(strings = {"publication.name", "slot.name"})
   void should_be_refused_when_the_second_service_has_a_name_of_the_first(String key)
       throws Exception {
-    Service service = new Service(ROAD, "other_" + key.substring(0, 4));
+    Service service = new Service(PIPELINE, "other_" + key.substring(0, 4));
     service.createOutbox();
 
-    assertThatThrownBy(() -> ROAD.rest().create(service.connectorWithout(key)))
+    assertThatThrownBy(() -> PIPELINE.rest().create(service.connectorWithout(key)))
         .isInstanceOf(ConnectRestException.class)
         .hasMessageContainingAll("400", "rely on slot");
   }
@@ -98,11 +98,11 @@ class TwoServicesIT {
     String taken = "type=connector-metrics,context=snapshot,server=outbox' exists, retrying";
     Service service = beside("fifth");
     long before = logged(taken);
-    ROAD.create(quick(service.connectorWithout("topic.prefix")));
+    PIPELINE.create(quick(service.connectorWithout("topic.prefix")));
     service.write("fifth", 1);
 
     awaitLogged(taken, before + 1);
-    assertThat(ROAD.rest().status("fifth").running()).isTrue();
+    assertThat(PIPELINE.rest().status("fifth").running()).isTrue();
     assertThat(topics()).doesNotContain("fifth.events");
     remove("outbox"); // and with it the metrics of this name
     assertThat(awaitValues("fifth", 1)).containsExactly("1");
@@ -114,9 +114,9 @@ class TwoServicesIT {
 
   /** A service whose outbox is there, beside the packaged connector as it is. */
   private static Service beside(String name) throws Exception {
-    Service service = new Service(ROAD, name);
+    Service service = new Service(PIPELINE, name);
     service.createOutbox();
-    ROAD.create(quick(ROAD.packagedConnector()));
+    PIPELINE.create(quick(PIPELINE.packagedConnector()));
     return service;
   }
 
@@ -127,12 +127,12 @@ class TwoServicesIT {
 
   /** Waits until a slot has confirmed all that is written now. */
   private static void awaitMoved(String slot) throws Exception {
-    String written = ROAD.texts("SELECT pg_current_wal_insert_lsn()").get(0);
+    String written = PIPELINE.texts("SELECT pg_current_wal_insert_lsn()").get(0);
     Wait.require(
         "slot [%s] to pass %s".formatted(slot, written),
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () ->
-            ROAD.texts(
+            PIPELINE.texts(
                     "SELECT confirmed_flush_lsn > '%s' FROM pg_replication_slots WHERE slot_name = '%s'"
                         .formatted(written, slot))
                 .equals(List.of("t")));
@@ -140,18 +140,18 @@ class TwoServicesIT {
 
   private static void awaitLogged(String text, long before) {
     Wait.require(
-        "[%s] in the worker's log".formatted(text), CdcRoad.GENEROUS, () -> logged(text) > before);
+        "[%s] in the worker's log".formatted(text), CdcPipeline.GENEROUS, () -> logged(text) > before);
   }
 
   private static long logged(String text) throws IOException {
-    return Files.readString(ROAD.stack().connect().worker(0).logFile())
+    return Files.readString(PIPELINE.stack().connect().worker(0).logFile())
         .lines()
         .filter(line -> line.contains(text))
         .count();
   }
 
   private static List<String> awaitValues(String aggregateType, int count) {
-    try (TopicReader reader = ROAD.reader(aggregateType + ".events")) {
+    try (TopicReader reader = PIPELINE.reader(aggregateType + ".events")) {
       return reader.await(count).stream().map(TopicReader::value).toList();
     }
   }
@@ -160,21 +160,21 @@ class TwoServicesIT {
     try (Admin admin =
         Admin.create(
             Map.<String, Object>of(
-                "bootstrap.servers", ROAD.stack().broker().bootstrapServers()))) {
+                "bootstrap.servers", PIPELINE.stack().broker().bootstrapServers()))) {
       return admin.listTopics().names().get();
     }
   }
 
   /** With its offsets: they are those of another slot, or of another prefix. */
   private static void remove(String connector) {
-    ROAD.rest().stop(connector);
+    PIPELINE.rest().stop(connector);
     Wait.require(
         "the end of connector " + connector,
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () -> {
-          ROAD.rest().deleteOffsets(connector); // refused while a task runs
+          PIPELINE.rest().deleteOffsets(connector); // refused while a task runs
           return true;
         });
-    ROAD.rest().delete(connector);
+    PIPELINE.rest().delete(connector);
   }
 }

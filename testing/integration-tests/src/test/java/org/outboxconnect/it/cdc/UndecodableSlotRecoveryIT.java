@@ -22,37 +22,37 @@ import org.outboxconnect.testing.RequiredTool;
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class UndecodableSlotRecoveryIT {
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad(stack -> stack.postgres(17));
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(stack -> stack.postgres(17));
 
   @Test
   void should_deliver_every_event_in_order_after_the_publication_was_recreated() throws Exception {
-    ROAD.create(CdcRoad.confirmingOften(ROAD.quickConnector()));
-    try (TopicReader reader = ROAD.reader("order.events");
-        Connection superuser = ROAD.superuser()) {
+    PIPELINE.create(CdcPipeline.confirmingOften(PIPELINE.quickConnector()));
+    try (TopicReader reader = PIPELINE.reader("order.events");
+        Connection superuser = PIPELINE.superuser()) {
       write(0, 1);
       reader.await(1);
-      ROAD.run("DROP PUBLICATION outbox");
+      PIPELINE.run("DROP PUBLICATION outbox");
       write(1, 6);
       SchemaScripts.ADMIN.apply(superuser);
       write(6, 11);
       Wait.require(
           "the task to fail on the undecodable slot",
-          CdcRoad.GENEROUS,
-          () -> ROAD.rest().status(CdcRoad.CONNECTOR).traces().contains("undecodable"));
+          CdcPipeline.GENEROUS,
+          () -> PIPELINE.rest().status(CdcPipeline.CONNECTOR).traces().contains("undecodable"));
 
-      ReadmeCommands.recoverSlot(ROAD);
+      ReadmeCommands.recoverSlot(PIPELINE);
       write(11, 12);
 
       assertThat(reader.awaitText("11").stream().map(TopicReader::value).distinct())
           .isEqualTo(IntStream.range(0, 12).mapToObj(Integer::toString).toList());
-      assertThat(ROAD.texts("SELECT possible_gap IS NOT NULL FROM outbox_status"))
+      assertThat(PIPELINE.texts("SELECT possible_gap IS NOT NULL FROM outbox_status"))
           .containsExactly("t");
     }
   }
 
   private static void write(int from, int to) throws SQLException {
     for (int number = from; number < to; number++) {
-      ROAD.write(List.of(OutboxEvent.of("order", "one", "Happened", Integer.toString(number))));
+      PIPELINE.write(List.of(OutboxEvent.of("order", "one", "Happened", Integer.toString(number))));
     }
   }
 }

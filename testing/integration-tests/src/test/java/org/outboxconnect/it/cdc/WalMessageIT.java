@@ -61,9 +61,9 @@ class WalMessageIT {
           "{\"items\":[{\"price\":10},{\"price\":10.5}]}",
           "[".repeat(100_000));
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad(WalMessages::inAsciiLocale);
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(WalMessages::inAsciiLocale);
 
-  private static final WalMessages MESSAGES = new WalMessages(ROAD);
+  private static final WalMessages MESSAGES = new WalMessages(PIPELINE);
 
   @BeforeAll
   static void writeTheSameEventsInEachWay() throws Exception {
@@ -77,7 +77,7 @@ class WalMessageIT {
     MESSAGES.write("outbox_write", "Written", EVENTS);
     MESSAGES.write("outbox_append", "Appended", EVENTS);
     MESSAGES.write("outbox_emit", "Emitted", EVENTS);
-    assertThat(ROAD.texts("SELECT DISTINCT aggregate_type FROM outbox")).containsOnly("Appended");
+    assertThat(PIPELINE.texts("SELECT DISTINCT aggregate_type FROM outbox")).containsOnly("Appended");
   }
 
   @Test
@@ -94,7 +94,7 @@ class WalMessageIT {
   }
 
   private static Map<String, String> bytesOn(String topic) {
-    try (TopicReader reader = ROAD.reader(topic)) {
+    try (TopicReader reader = PIPELINE.reader(topic)) {
       return WalMessages.bytesById(reader.await(EVENTS.size()));
     }
   }
@@ -110,8 +110,8 @@ class WalMessageIT {
 
     MESSAGES.emit("outbox.sales.naive", anEvent("Naive"));
 
-    try (TopicReader ours = ROAD.reader("wal-Naive.events");
-        TopicReader naive = ROAD.reader("naive-Naive.events")) {
+    try (TopicReader ours = PIPELINE.reader("wal-Naive.events");
+        TopicReader naive = PIPELINE.reader("naive-Naive.events")) {
       assertThat(ours.await(1)).extracting(TopicReader::key).containsExactly("ä€");
       assertThat(naive.await(1)).extracting(TopicReader::key).containsExactly("\ufffd".repeat(5));
     }
@@ -130,7 +130,7 @@ class WalMessageIT {
       throws Exception {
     Set<String> schemas = new HashSet<>();
     Set<String> columns = new HashSet<>();
-    try (TopicReader reader = ROAD.reader("json.sales.outbox")) {
+    try (TopicReader reader = PIPELINE.reader("json.sales.outbox")) {
       for (ConsumerRecord<byte[], byte[]> record : reader.await(3 * EVENTS.size())) {
         JsonNode value = new ObjectMapper().readTree(record.value());
         JsonNode key = new ObjectMapper().readTree(record.key());
@@ -164,8 +164,8 @@ class WalMessageIT {
     MESSAGES.emit("outbox.sales.large", new byte[3_000_000]);
     MESSAGES.write("outbox_emit", "After", EVENTS.subList(0, 1));
 
-    try (TopicReader events = ROAD.reader("wal-After.events");
-        TopicReader quarantine = ROAD.reader("outbox.quarantine")) {
+    try (TopicReader events = PIPELINE.reader("wal-After.events");
+        TopicReader quarantine = PIPELINE.reader("outbox.quarantine")) {
       events.await(1);
       List<ConsumerRecord<byte[], byte[]>> aside = quarantine.await(HOSTILE.size() + 4);
 
@@ -182,7 +182,7 @@ class WalMessageIT {
               "outbox.payload.sha256=35bce4eae54ec8e6cc2868baa8d157914d6ae2858811b4cc0c078c94460fa26f");
       assertThat(withPrefix("OUTBOX.sales.outbox", aside)).contains("outbox.topic=wal.message");
     }
-    try (WorkerMetrics worker = WorkerMetrics.of(ROAD.stack().connect().worker(0))) {
+    try (WorkerMetrics worker = WorkerMetrics.of(PIPELINE.stack().connect().worker(0))) {
       assertThat(worker.of("wal", "guard", "rule"))
           .containsEntry("records-quarantined-total message", HOSTILE.size() + 4L);
     }
@@ -214,8 +214,8 @@ class WalMessageIT {
 
     MESSAGES.emit("outbox.sales.strict", "DE00MARKED".getBytes(UTF_8));
 
-    Wait.require("the task to fail", CdcRoad.GENEROUS, () -> ROAD.rest().status("strict").failed());
-    String traces = ROAD.rest().status("strict").traces();
+    Wait.require("the task to fail", CdcPipeline.GENEROUS, () -> PIPELINE.rest().status("strict").failed());
+    String traces = PIPELINE.rest().status("strict").traces();
     assertThat(traces)
         .containsPattern(
             "message with prefix \\[outbox.sales.strict] on topic \\[strict.message] at LSN \\[[0-9]+]")
@@ -228,8 +228,8 @@ class WalMessageIT {
       throws Exception {
     MESSAGES.emit("app.audit", "x".getBytes(UTF_8));
 
-    try (TopicReader messages = ROAD.reader("json.message");
-        TopicReader heartbeats = ROAD.reader("__debezium-heartbeat.json")) {
+    try (TopicReader messages = PIPELINE.reader("json.message");
+        TopicReader heartbeats = PIPELINE.reader("__debezium-heartbeat.json")) {
       List<ConsumerRecord<byte[], byte[]>> records =
           messages.awaitText("\"prefix\":\"app.audit\",\"content\":\"eA==\"");
       assertThat(heartbeats.await(1)).isNotEmpty();
@@ -243,8 +243,8 @@ class WalMessageIT {
   void should_be_refused_by_jsonb_when_a_text_is_nested_as_deep_as_no_message_may_be() {
     String deep = "SELECT (repeat('[', %1$d) || repeat(']', %1$d))::jsonb";
 
-    assertThatCode(() -> ROAD.run(deep.formatted(1_000))).doesNotThrowAnyException();
-    assertThatThrownBy(() -> ROAD.run(deep.formatted(80_000)))
+    assertThatCode(() -> PIPELINE.run(deep.formatted(1_000))).doesNotThrowAnyException();
+    assertThatThrownBy(() -> PIPELINE.run(deep.formatted(80_000)))
         .hasMessageContaining("stack depth limit exceeded");
   }
 }

@@ -22,10 +22,10 @@ final class WalMessages {
 
   private static final String GUEST = "guest";
 
-  private final CdcRoad road;
+  private final CdcPipeline pipeline;
 
-  WalMessages(CdcRoad road) {
-    this.road = road;
+  WalMessages(CdcPipeline pipeline) {
+    this.pipeline = pipeline;
   }
 
   /**
@@ -41,8 +41,8 @@ final class WalMessages {
 
   /** The packaged connector with a new slot and topics of its own, for messages. */
   ConnectorFile connector(String name) throws SQLException {
-    road.run("SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(name));
-    return road.packagedConnector("outbox-cdc-wal-message.json")
+    pipeline.run("SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(name));
+    return pipeline.packagedConnector("outbox-cdc-wal-message.json")
         .named(name)
         .with("topic.prefix", name)
         .with("slot.name", name)
@@ -84,13 +84,13 @@ final class WalMessages {
   }
 
   void create(ConnectorFile connector) {
-    road.rest().create(connector);
-    road.rest().awaitRunning(connector.name());
+    pipeline.rest().create(connector);
+    pipeline.rest().awaitRunning(connector.name());
   }
 
   /** Calls one of the write functions with all events at once, as a service may. */
   void write(String function, String aggregateType, List<Event> events) throws SQLException {
-    try (Connection service = road.service();
+    try (Connection service = pipeline.service();
         PreparedStatement call =
             service.prepareStatement("SELECT " + function + "(?::uuid[], ?, ?, ?, ?, ?)")) {
       List<List<String>> columns =
@@ -114,7 +114,7 @@ final class WalMessages {
 
   /** Makes a login that has no rights at all. */
   void createGuest() throws SQLException {
-    road.run("CREATE ROLE " + GUEST + " LOGIN PASSWORD 'guest'");
+    pipeline.run("CREATE ROLE " + GUEST + " LOGIN PASSWORD 'guest'");
   }
 
   /** Emits bytes as that login. */
@@ -123,7 +123,7 @@ final class WalMessages {
   }
 
   void emit(boolean transactional, String prefix, byte[] content) throws SQLException {
-    String url = road.stack().postgres().jdbcUrl("shop");
+    String url = pipeline.stack().postgres().jdbcUrl("shop");
     try (Connection guest = DriverManager.getConnection(url, GUEST, "guest");
         PreparedStatement call =
             guest.prepareStatement("SELECT pg_logical_emit_message(?, ?, ?)")) {

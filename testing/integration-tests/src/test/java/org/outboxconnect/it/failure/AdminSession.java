@@ -6,23 +6,23 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 
 /** A superuser session for frequent queries, because a new one compiles every function again. */
 final class AdminSession implements AutoCloseable {
 
-  private final CdcRoad road;
+  private final CdcPipeline pipeline;
   private Connection connection;
 
-  AdminSession(CdcRoad road) {
-    this.road = road;
+  AdminSession(CdcPipeline pipeline) {
+    this.pipeline = pipeline;
   }
 
   /** The first column of each row. Reconnects once if the connection has broken. */
   synchronized List<String> texts(String query) throws SQLException {
     if (connection == null || !connection.isValid(30)) {
       close();
-      connection = road.superuser();
+      connection = pipeline.superuser();
     }
     try (Statement statement = connection.createStatement();
         ResultSet rows = statement.executeQuery(query)) {

@@ -8,7 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 
 /**
  * Rows that no relay can send, each between good rows of one transaction. They are written around
@@ -40,8 +40,8 @@ final class BadRows implements Fault {
   private final Map<UUID, String> planned = new LinkedHashMap<>();
 
   /** Lets such rows into the table. */
-  static void dropChecks(CdcRoad road) throws SQLException {
-    road.run(DROP_CHECKS);
+  static void dropChecks(CdcPipeline pipeline) throws SQLException {
+    pipeline.run(DROP_CHECKS);
   }
 
   @Override

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxMode;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 
 /** Each of three brokers is killed in turn while four services write, and everything arrives. */
 @Tag("soak")
@@ -20,8 +20,8 @@ import org.outboxconnect.it.cdc.CdcRoad;
 class BrokerFailoverIT {
 
   @RegisterExtension
-  static final CdcRoad ROAD =
-      new CdcRoad(
+  static final CdcPipeline PIPELINE =
+      new CdcPipeline(
           builder ->
               builder
                   .brokers(3)
@@ -32,21 +32,21 @@ class BrokerFailoverIT {
 
   @BeforeAll
   static void prepare() throws Exception {
-    Scenario.prepare(ROAD);
+    Scenario.prepare(PIPELINE);
   }
 
   @Test
   void should_deliver_everything_in_order_with_cdc() throws Exception {
-    ROAD.removeRelay();
-    ROAD.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
-    ROAD.createConnector();
+    PIPELINE.removeRelay();
+    PIPELINE.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+    PIPELINE.createConnector();
     killEachBroker("cdc", List.of(OutboxMode.TRANSIENT, OutboxMode.RETAINED));
   }
 
   @Test
   void should_deliver_everything_in_order_with_polling() throws Exception {
-    ROAD.removeRelay();
-    PollingFaultsIT.createConnector(ROAD, 2);
+    PIPELINE.removeRelay();
+    PollingFaultsIT.createConnector(PIPELINE, 2);
     killEachBroker("polling", List.of(OutboxMode.RETAINED));
   }
 
@@ -55,6 +55,6 @@ class BrokerFailoverIT {
         Plan.of(
             Plan.seedOr(3), modes, new LeaderKilled(1), new LeaderKilled(2), new LeaderKilled(3));
 
-    assertThat(Scenario.run(ROAD, name, plan).rolledBack()).isPositive();
+    assertThat(Scenario.run(PIPELINE, name, plan).rolledBack()).isPositive();
   }
 }

@@ -1,10 +1,10 @@
 package org.outboxconnect.it.failure;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.outboxconnect.it.cdc.CdcRoad.CONNECTOR;
+import static org.outboxconnect.it.cdc.CdcPipeline.CONNECTOR;
 
 import java.time.Duration;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.connect.ConnectCluster;
 import org.outboxconnect.stack.connect.ConnectWorker;
 import org.outboxconnect.stack.process.Wait;
@@ -17,10 +17,10 @@ enum ClusterFault implements Fault {
   OWNER_KILLED("Worker killed that has the task, another one leads the group") {
     @Override
     public String strike(Scenario scenario) throws Exception {
-      WorkerGroup group = new WorkerGroup(scenario.road());
+      WorkerGroup group = new WorkerGroup(scenario.pipeline());
       group.apart();
       awaitFlow(scenario);
-      ConnectCluster connect = scenario.road().stack().connect();
+      ConnectCluster connect = scenario.pipeline().stack().connect();
       ConnectWorker owner = connect.ownerOfTask(CONNECTOR);
       ConnectWorker leader = connect.leader();
       assertThat(owner).isNotSameAs(leader);
@@ -34,10 +34,10 @@ enum ClusterFault implements Fault {
   LEADER_KILLED("Worker killed that leads the group, another one has the task") {
     @Override
     public String strike(Scenario scenario) throws Exception {
-      WorkerGroup group = new WorkerGroup(scenario.road());
+      WorkerGroup group = new WorkerGroup(scenario.pipeline());
       group.apart();
       awaitFlow(scenario);
-      ConnectCluster connect = scenario.road().stack().connect();
+      ConnectCluster connect = scenario.pipeline().stack().connect();
       ConnectWorker owner = connect.ownerOfTask(CONNECTOR);
       ConnectWorker leader = connect.leader();
       assertThat(leader).isNotSameAs(owner);
@@ -54,9 +54,9 @@ enum ClusterFault implements Fault {
   LEADING_OWNER_KILLED("Worker killed that leads the group and has the task") {
     @Override
     public String strike(Scenario scenario) throws Exception {
-      new WorkerGroup(scenario.road()).ownerLeads();
+      new WorkerGroup(scenario.pipeline()).ownerLeads();
       awaitFlow(scenario);
-      ConnectCluster connect = scenario.road().stack().connect();
+      ConnectCluster connect = scenario.pipeline().stack().connect();
       ConnectWorker owner = connect.ownerOfTask(CONNECTOR);
       assertThat(connect.leader()).isSameAs(owner);
       String proof = killAndAwaitTakeOver(scenario, owner);
@@ -68,7 +68,7 @@ enum ClusterFault implements Fault {
   WORKER_JOINED("Second worker joins") {
     @Override
     public String strike(Scenario scenario) throws Exception {
-      WorkerGroup group = new WorkerGroup(scenario.road());
+      WorkerGroup group = new WorkerGroup(scenario.pipeline());
       ConnectWorker first = group.alone();
       assertThat(group.alive()).containsExactly(first);
       ConnectWorker joined = group.join();
@@ -100,20 +100,20 @@ enum ClusterFault implements Fault {
 
   private static String killAndAwaitTakeOver(Scenario scenario, ConnectWorker owner)
       throws Exception {
-    CdcRoad road = scenario.road();
+    CdcPipeline pipeline = scenario.pipeline();
     kill(owner);
     long killed = System.nanoTime();
     Wait.require(
         "another worker to run the task",
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () ->
-            road.rest().status(CONNECTOR).running()
-                && road.stack().connect().ownerOfTask(CONNECTOR) != owner);
+            pipeline.rest().status(CONNECTOR).running()
+                && pipeline.stack().connect().ownerOfTask(CONNECTOR) != owner);
     Duration takeOver = Duration.ofNanos(System.nanoTime() - killed);
     scenario.awaitArrival();
     return "worker %d had the task and is gone; after %d ms worker %d had it"
         .formatted(
-            owner.pid(), takeOver.toMillis(), road.stack().connect().ownerOfTask(CONNECTOR).pid());
+            owner.pid(), takeOver.toMillis(), pipeline.stack().connect().ownerOfTask(CONNECTOR).pid());
   }
 
   private static void kill(ConnectWorker worker) {

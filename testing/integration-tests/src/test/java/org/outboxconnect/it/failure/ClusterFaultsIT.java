@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxMode;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.EmbeddedStackBuilder;
 
 /** Workers of a group die and come while four services write, and everything arrives. */
@@ -23,13 +23,13 @@ class ClusterFaultsIT {
   @Nested
   class With_cdc {
 
-    @RegisterExtension static final CdcRoad ROAD = new CdcRoad(ClusterFaultsIT::withShortTimers);
+    @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(ClusterFaultsIT::withShortTimers);
 
     @Test
     void should_deliver_everything_in_order_when_workers_die_and_come() throws Exception {
-      Scenario.prepare(ROAD);
-      ROAD.createConnector();
-      strike(ROAD, List.of(OutboxMode.TRANSIENT, OutboxMode.RETAINED));
+      Scenario.prepare(PIPELINE);
+      PIPELINE.createConnector();
+      strike(PIPELINE, List.of(OutboxMode.TRANSIENT, OutboxMode.RETAINED));
     }
   }
 
@@ -37,13 +37,13 @@ class ClusterFaultsIT {
   @Tag("soak")
   class With_polling {
 
-    @RegisterExtension static final CdcRoad ROAD = new CdcRoad(ClusterFaultsIT::withShortTimers);
+    @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(ClusterFaultsIT::withShortTimers);
 
     @Test
     void should_deliver_everything_in_order_when_workers_die_and_come() throws Exception {
-      Scenario.prepare(ROAD);
-      PollingFaultsIT.createConnector(ROAD, 1);
-      strike(ROAD, List.of(OutboxMode.RETAINED));
+      Scenario.prepare(PIPELINE);
+      PollingFaultsIT.createConnector(PIPELINE, 1);
+      strike(PIPELINE, List.of(OutboxMode.RETAINED));
     }
   }
 
@@ -55,10 +55,10 @@ class ClusterFaultsIT {
         .workerSetting("heartbeat.interval.ms", "1000");
   }
 
-  private static void strike(CdcRoad road, List<OutboxMode> modes) throws Exception {
+  private static void strike(CdcPipeline pipeline, List<OutboxMode> modes) throws Exception {
     Plan plan = Plan.of(Plan.seedOr(3), modes, ClusterFault.values());
 
-    Outcome outcome = Scenario.run(road, "cluster", plan);
+    Outcome outcome = Scenario.run(pipeline, "cluster", plan);
 
     assertThat(outcome.rolledBack()).isPositive();
   }

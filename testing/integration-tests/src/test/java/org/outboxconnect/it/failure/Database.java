@@ -4,7 +4,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 
@@ -16,12 +16,12 @@ final class Database {
 
   private static final Duration BACK = Duration.ofMinutes(2);
 
-  private final CdcRoad road;
+  private final CdcPipeline pipeline;
   private volatile PostgresServer primary;
 
-  Database(CdcRoad road) {
-    this.road = road;
-    this.primary = road.stack().postgres();
+  Database(CdcPipeline pipeline) {
+    this.pipeline = pipeline;
+    this.primary = pipeline.stack().postgres();
   }
 
   /** From now on this server is the one that takes writes. */
@@ -35,14 +35,14 @@ final class Database {
 
   /** A connection of the service, auto-commit off; waits while the server is away. */
   Connection service() {
-    return await(() -> road.service(primary));
+    return await(() -> pipeline.service(primary));
   }
 
   /** A connection of the superuser, auto-commit off; waits while the server is away. */
   Connection superuser() {
     return await(
         () -> {
-          Connection connection = road.superuser(primary);
+          Connection connection = pipeline.superuser(primary);
           connection.setAutoCommit(false);
           return connection;
         });

@@ -9,19 +9,19 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxMode;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 
 /** The main kinds of {@link MixedSoak}, once each, with the direct reader. */
 @Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class DirectReaderFaultsIT {
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad(Operator::stack).withDirectReader();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(Operator::stack).withDirectReader();
 
   @Test
   void should_lose_no_event_silently() throws Exception {
-    Scenario.prepare(ROAD);
-    ROAD.create(Operator.connector(ROAD, "outbox-cdc-direct.json"));
+    Scenario.prepare(PIPELINE);
+    PIPELINE.create(Operator.connector(PIPELINE, "outbox-cdc-direct.json"));
     Plan plan =
         Plan.of(
             Plan.seedOr(7),
@@ -34,6 +34,6 @@ class DirectReaderFaultsIT {
             OperatorAction.SLOT_DROPPED,
             new Rewind(Rewind.Source.COPY_WITH_SLOT, Rewind.Reconnect.WAL_AHEAD));
 
-    assertThat(Scenario.run(ROAD, "direct", plan).rolledBack()).isPositive();
+    assertThat(Scenario.run(PIPELINE, "direct", plan).rolledBack()).isPositive();
   }
 }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.it.cdc.ReadmeCommands;
 import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.stack.process.Wait;
@@ -29,7 +29,7 @@ import org.outboxconnect.testing.RequiredTool;
 class DumpRestoreIT {
 
   @RegisterExtension
-  static final CdcRoad ROAD = new CdcRoad(stack -> Operator.stack(stack).postgres(14));
+  static final CdcPipeline PIPELINE = new CdcPipeline(stack -> Operator.stack(stack).postgres(14));
 
   /** A newer pg_dump writes two options that PostgreSQL 14 does not know. */
   private static final String DUMP_AND_RESTORE =
@@ -44,24 +44,24 @@ class DumpRestoreIT {
   @Test
   @RequiredTool("pg_dump")
   void should_deliver_dumped_rows_and_new_events(@TempDir Path folder) throws Exception {
-    ROAD.create(Operator.connector(ROAD, Operator.DEFAULT_PRESET));
-    try (TopicReader reader = ROAD.reader("Order.events")) {
+    PIPELINE.create(Operator.connector(PIPELINE, Operator.DEFAULT_PRESET));
+    try (TopicReader reader = PIPELINE.reader("Order.events")) {
       write(OutboxMode.TRANSIENT, 5);
       reader.await(5);
-      ROAD.stack().databaseProxy().cut();
+      PIPELINE.stack().databaseProxy().cut();
       await("SELECT 1 FROM pg_replication_slots WHERE NOT active");
       write(OutboxMode.RETAINED, 5);
 
-      ReadmeCommands.run(ROAD, DUMP_AND_RESTORE.formatted(folder.resolve("dump.sql")));
-      assertThat(ROAD.texts("SELECT 1 FROM pg_replication_slots")).isEmpty();
-      ROAD.stack().databaseProxy().restore();
+      ReadmeCommands.run(PIPELINE, DUMP_AND_RESTORE.formatted(folder.resolve("dump.sql")));
+      assertThat(PIPELINE.texts("SELECT 1 FROM pg_replication_slots")).isEmpty();
+      PIPELINE.stack().databaseProxy().restore();
       write(OutboxMode.TRANSIENT, 25);
       ReadmeCommands.run(
-          ROAD,
+          PIPELINE,
           "psql -v ON_ERROR_STOP=1 -f schema/recovery/repair_slot.sql"
               + " -f schema/admin/2_publication.sql -f schema/admin/3_slot.sql");
       await("SELECT 1 FROM outbox_status WHERE fallback_rows = 0 AND problem ~ 'Resend'");
-      ReadmeCommands.run(ROAD, "psql -v ON_ERROR_STOP=1 -f schema/recovery/resend.sql");
+      ReadmeCommands.run(PIPELINE, "psql -v ON_ERROR_STOP=1 -f schema/recovery/resend.sql");
 
       assertThat(reader.await(written.size()))
           .extracting(record -> TopicReader.header(record, "eventId"))
@@ -75,7 +75,7 @@ class DumpRestoreIT {
         IntStream.range(0, count)
             .mapToObj(n -> OutboxEvent.of("Order", "one", "Happened", "{}"))
             .toList();
-    try (Connection service = ROAD.service()) {
+    try (Connection service = PIPELINE.service()) {
       OutboxWriter.builder().mode(mode).build().appendAll(service, events);
       service.commit();
     }
@@ -83,6 +83,6 @@ class DumpRestoreIT {
   }
 
   private static void await(String query) {
-    Wait.require(query, CdcRoad.GENEROUS, () -> !ROAD.texts(query).isEmpty());
+    Wait.require(query, CdcPipeline.GENEROUS, () -> !PIPELINE.texts(query).isEmpty());
   }
 }

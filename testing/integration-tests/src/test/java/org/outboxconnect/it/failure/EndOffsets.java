@@ -5,7 +5,7 @@ import java.util.Map;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 
 /**
  * How many records the broker has of one scenario, whether or not its consumer got that far. For
@@ -26,10 +26,10 @@ final class EndOffsets implements AutoCloseable {
   }
 
   /** Of topics that exist. */
-  static EndOffsets of(CdcRoad road, List<String> topics) {
+  static EndOffsets of(CdcPipeline pipeline, List<String> topics) {
     return new EndOffsets(
         new KafkaConsumer<>(
-            Map.of("bootstrap.servers", road.stack().broker().bootstrapServers()),
+            Map.of("bootstrap.servers", pipeline.stack().broker().bootstrapServers()),
             new ByteArrayDeserializer(),
             new ByteArrayDeserializer()),
         topics);

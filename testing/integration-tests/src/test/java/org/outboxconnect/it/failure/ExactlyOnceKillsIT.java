@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.it.cdc.TopicFaults;
 import org.outboxconnect.stack.connect.ConnectWorker;
 import org.outboxconnect.stack.process.Wait;
@@ -32,11 +32,11 @@ class ExactlyOnceKillsIT {
   private static final int BETWEEN_KILLS = 1_000; // events
 
   @RegisterExtension
-  static final CdcRoad ROAD =
-      new CdcRoad(
+  static final CdcPipeline PIPELINE =
+      new CdcPipeline(
           builder ->
               builder.furtherWorkerProperties(
-                  CdcRoad.root().resolve("connector-configs/worker-exactly-once.properties")));
+                  CdcPipeline.root().resolve("connector-configs/worker-exactly-once.properties")));
 
   @Test
   @Tag("ci")
@@ -49,11 +49,11 @@ class ExactlyOnceKillsIT {
   @Test
   @Tag("ci")
   void should_park_an_oversized_event_when_polling_and_name_it_with_cdc() throws Exception {
-    TopicFaults faults = new TopicFaults(ROAD);
+    TopicFaults faults = new TopicFaults(PIPELINE);
     try {
       faults.requireOrderAroundOversizedEvent(
-          ROAD.packagedConnector("outbox-cdc-exactly-once.json"));
-      ROAD.awaitStatus(
+          PIPELINE.packagedConnector("outbox-cdc-exactly-once.json"));
+      PIPELINE.awaitStatus(
           "publish_errors = 2 AND (SELECT max(acknowledged) FROM outbox_heartbeat) > last_publish_error_at");
     } finally {
       faults.removeRelays();
@@ -73,15 +73,15 @@ class ExactlyOnceKillsIT {
    */
   private static void killAndRead(String type, int least, int most, int hitsNeeded)
       throws Exception {
-    ROAD.removeRelay();
-    ROAD.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+    PIPELINE.removeRelay();
+    PIPELINE.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
     String topic = type + ".events";
-    ROAD.stack().broker().createTopic(topic, 1);
-    ROAD.create(ROAD.packagedConnector("outbox-cdc-exactly-once.json"));
-    String servers = ROAD.stack().broker().bootstrapServers();
+    PIPELINE.stack().broker().createTopic(topic, 1);
+    PIPELINE.create(PIPELINE.packagedConnector("outbox-cdc-exactly-once.json"));
+    String servers = PIPELINE.stack().broker().bootstrapServers();
     try (IsolatedReader uncommitted = IsolatedReader.start(servers, topic, "read_uncommitted");
         IsolatedReader committed = IsolatedReader.start(servers, topic, "read_committed");
-        SteadyWriter writer = SteadyWriter.start(ROAD.service(), type, PER_SECOND)) {
+        SteadyWriter writer = SteadyWriter.start(PIPELINE.service(), type, PER_SECOND)) {
       int hits = 0;
       int kills = 0;
       while (kills < least || (hits < hitsNeeded && kills < most)) {
@@ -110,13 +110,13 @@ class ExactlyOnceKillsIT {
     long start = committed.position();
     Wait.require(
         "an open transaction",
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () ->
             committed.healthy()
                 && uncommitted.healthy()
                 && committed.count() >= before + BETWEEN_KILLS
                 && uncommitted.position() > committed.position());
-    ConnectWorker worker = ROAD.stack().connect().worker(0);
+    ConnectWorker worker = PIPELINE.stack().connect().worker(0);
     worker.kill();
     assertThat(worker.alive()).isFalse();
     long end = uncommitted.position();
@@ -135,7 +135,7 @@ class ExactlyOnceKillsIT {
   private static void awaitAll(IsolatedReader committed, List<UUID> written) {
     Wait.require(
         "%d events".formatted(written.size()),
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () -> committed.count() >= written.size());
   }
 

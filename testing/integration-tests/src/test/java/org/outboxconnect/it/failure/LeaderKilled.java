@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.TopicPartitionInfo;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.process.Wait;
 
@@ -24,18 +24,18 @@ record LeaderKilled(int node) implements Fault {
 
   @Override
   public String strike(Scenario scenario) throws Exception {
-    KafkaBroker broker = scenario.road().stack().broker().cluster().get(node - 1);
+    KafkaBroker broker = scenario.pipeline().stack().broker().cluster().get(node - 1);
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrapServers()))) {
       Wait.require(
           "three replicas in sync, and a leader on the broker",
-          CdcRoad.GENEROUS,
+          CdcPipeline.GENEROUS,
           () ->
               partitions(admin, scenario).stream().allMatch(each -> each.isr().size() == 3)
                   && led(admin, scenario) > 0);
       long led = led(admin, scenario);
       scenario.awaitCommits(100);
       broker.kill();
-      Wait.require("new leaders", CdcRoad.GENEROUS, () -> led(admin, scenario) == 0);
+      Wait.require("new leaders", CdcPipeline.GENEROUS, () -> led(admin, scenario) == 0);
       scenario.awaitArrival();
       assertThat(broker.alive()).isFalse();
       broker.start();

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.outboxconnect.client.OutboxMode;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 
 /**
  * Operator actions and crashes in shuffled rounds, while services write in all modes. {@code
@@ -39,19 +39,19 @@ final class MixedSoak {
   }
 
   /** Runs the even or the odd rounds. */
-  static void run(CdcRoad road, int half) throws Exception {
+  static void run(CdcPipeline pipeline, int half) throws Exception {
     int faults = (FAULTS + half) / 2;
-    Scenario.prepare(road);
-    road.create(Operator.connector(road, Operator.DEFAULT_PRESET));
+    Scenario.prepare(pipeline);
+    pipeline.create(Operator.connector(pipeline, Operator.DEFAULT_PRESET));
     long begin = System.nanoTime();
     Map<String, Integer> struck = new TreeMap<>();
     Map<Excuse.Reason, Long> losses = new TreeMap<>();
     long events = 0;
     int left = faults;
     for (long seed = Plan.seedOr(1000) + half; left > 0; seed += 2) {
-      road.run("TRUNCATE transactions");
-      Plan plan = Plan.shuffled(seed, MODES, round(road.stack().postgres().major()), left);
-      Outcome outcome = Scenario.run(road, "soak-" + seed, plan);
+      pipeline.run("TRUNCATE transactions");
+      Plan plan = Plan.shuffled(seed, MODES, round(pipeline.stack().postgres().major()), left);
+      Outcome outcome = Scenario.run(pipeline, "soak-" + seed, plan);
       assertThat(outcome.rolledBack()).isPositive();
       plan.strikes().forEach(strike -> struck.merge(strike.fault().title(), 1, Integer::sum));
       outcome.losses().forEach((reason, count) -> losses.merge(reason, count, Long::sum));
@@ -60,7 +60,7 @@ final class MixedSoak {
     }
     System.out.printf(
         "[failure] soak on %d: %d faults in %d s, %d events, reported losses %s, faults %s%n",
-        road.stack().postgres().major(),
+        pipeline.stack().postgres().major(),
         faults,
         Duration.ofNanos(System.nanoTime() - begin).toSeconds(),
         events,

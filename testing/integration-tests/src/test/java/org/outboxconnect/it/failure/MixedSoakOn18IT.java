@@ -5,7 +5,7 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 
 /** Half of {@link MixedSoak}. */
 @Tag("soak")
@@ -13,10 +13,10 @@ import org.outboxconnect.it.cdc.CdcRoad;
 class MixedSoakOn18IT {
 
   @RegisterExtension
-  static final CdcRoad ROAD = new CdcRoad(stack -> Operator.stack(stack).postgres(18));
+  static final CdcPipeline PIPELINE = new CdcPipeline(stack -> Operator.stack(stack).postgres(18));
 
   @Test
   void should_lose_no_event_silently() throws Exception {
-    MixedSoak.run(ROAD, 0);
+    MixedSoak.run(PIPELINE, 0);
   }
 }

@@ -1,8 +1,8 @@
 package org.outboxconnect.it.failure;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.outboxconnect.it.cdc.CdcRoad.CONNECTOR;
-import static org.outboxconnect.it.cdc.CdcRoad.GENEROUS;
+import static org.outboxconnect.it.cdc.CdcPipeline.CONNECTOR;
+import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
 
 import java.sql.SQLException;
 import java.time.Duration;
@@ -15,7 +15,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.outboxconnect.client.OutboxMode;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.it.cdc.ReadmeCommands;
 import org.outboxconnect.stack.EmbeddedStackBuilder;
 import org.outboxconnect.stack.connect.ConnectorFile;
@@ -38,7 +38,7 @@ final class Operator implements AutoCloseable {
       EXCEPT SELECT id FROM outbox_fallback
       """;
 
-  private final CdcRoad road;
+  private final CdcPipeline pipeline;
   private final Ledger ledger;
   private final Load load;
   private final Consumption consumption;
@@ -47,13 +47,13 @@ final class Operator implements AutoCloseable {
   private final AdminSession housekeeper;
   private Future<?> housekeeping;
 
-  Operator(CdcRoad road, Ledger ledger, Load load, Consumption consumption) {
-    this.road = road;
+  Operator(CdcPipeline pipeline, Ledger ledger, Load load, Consumption consumption) {
+    this.pipeline = pipeline;
     this.ledger = ledger;
     this.load = load;
     this.consumption = consumption;
-    this.session = new AdminSession(road);
-    this.housekeeper = new AdminSession(road);
+    this.session = new AdminSession(pipeline);
+    this.housekeeper = new AdminSession(pipeline);
   }
 
   /** Short timers, and little WAL to copy. Killing a process needs no {@code fsync}. */
@@ -70,8 +70,8 @@ final class Operator implements AutoCloseable {
   }
 
   /** A preset with short timers. */
-  static ConnectorFile connector(CdcRoad road, String preset) {
-    return road.packagedConnector(preset)
+  static ConnectorFile connector(CdcPipeline pipeline, String preset) {
+    return pipeline.packagedConnector(preset)
         .with("heartbeat.interval.ms", "250")
         .with("status.update.interval.ms", "100")
         .with("retriable.restart.connector.wait.ms", "250");
@@ -113,14 +113,14 @@ final class Operator implements AutoCloseable {
 
   /** Waits until the task has failed with this cause. */
   void awaitFailure(String part) {
-    Wait.require("the task to fail", GENEROUS, () -> road.rest().status(CONNECTOR).failed());
-    assertThat(road.rest().status(CONNECTOR).traces()).contains(part, "slot-recovery.md");
+    Wait.require("the task to fail", GENEROUS, () -> pipeline.rest().status(CONNECTOR).failed());
+    assertThat(pipeline.rest().status(CONNECTOR).traces()).contains(part, "slot-recovery.md");
   }
 
   /** Runs files of {@code schema}, with settings like {@code -c outbox.table_name=other}. */
   void psql(String settings, String... files) throws Exception {
     ReadmeCommands.run(
-        road,
+        pipeline,
         "PGOPTIONS='%s' psql -v ON_ERROR_STOP=1 -f schema/%s"
             .formatted(settings, String.join(" -f schema/", files)));
   }
@@ -243,7 +243,7 @@ final class Operator implements AutoCloseable {
                   pending.size(),
                   ledger.describe(pending),
                   status("outbox_status"),
-                  road.rest().status(CONNECTOR)));
+                  pipeline.rest().status(CONNECTOR)));
     }
   }
 

@@ -1,8 +1,8 @@
 package org.outboxconnect.it.failure;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.outboxconnect.it.cdc.CdcRoad.CONNECTOR;
-import static org.outboxconnect.it.cdc.CdcRoad.GENEROUS;
+import static org.outboxconnect.it.cdc.CdcPipeline.CONNECTOR;
+import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
 
 import java.sql.SQLException;
 import java.time.Instant;
@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import org.outboxconnect.client.OutboxMode;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.it.failure.Excuse.Reason;
 import org.outboxconnect.stack.process.Wait;
 
@@ -19,14 +19,14 @@ import org.outboxconnect.stack.process.Wait;
 enum OperatorAction implements Fault {
   SLOT_DROPPED("Slot dropped, recreated by 3_slot.sql") {
     @Override
-    String act(Scenario scenario, CdcRoad road, Operator operator, Instant begin) throws Exception {
+    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin) throws Exception {
       leaveBacklog(scenario);
-      road.run(DROP_SLOT);
+      pipeline.run(DROP_SLOT);
       Set<UUID> atRisk = operator.transientEvents(begin, Instant.now());
-      road.stack().databaseProxy().restore();
+      pipeline.stack().databaseProxy().restore();
       operator.awaitFailure("does not exist");
       operator.awaitProblem("does not exist");
-      assertThat(road.texts("SELECT slot_name FROM pg_replication_slots")).isEmpty();
+      assertThat(pipeline.texts("SELECT slot_name FROM pg_replication_slots")).isEmpty();
       assertThat(operator.status("fallback_rows")).isNotEqualTo("0");
       operator.psql("", "admin/3_slot.sql");
       return operator.recover(atRisk, Reason.SLOT_LOST);
@@ -35,35 +35,35 @@ enum OperatorAction implements Fault {
 
   SLOT_RECREATED_BY_HAND("Slot dropped, recreated by hand") {
     @Override
-    String act(Scenario scenario, CdcRoad road, Operator operator, Instant begin) throws Exception {
+    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin) throws Exception {
       leaveBacklog(scenario);
-      road.run(DROP_SLOT);
+      pipeline.run(DROP_SLOT);
       Instant dropped = Instant.now();
-      road.run(
+      pipeline.run(
           "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput'%s)"
-              .formatted(road.stack().postgres().major() < 17 ? "" : ", failover => true"));
+              .formatted(pipeline.stack().postgres().major() < 17 ? "" : ", failover => true"));
       scenario.awaitCommits(MEANWHILE);
       operator.requireMarkedRowsDelivered();
-      road.stack().databaseProxy().restore();
+      pipeline.stack().databaseProxy().restore();
       return operator.recover(operator.transientEvents(begin, dropped), Reason.SLOT_LOST);
     }
   },
 
   SLOT_INVALIDATED("Slot invalidated") {
     @Override
-    String act(Scenario scenario, CdcRoad road, Operator operator, Instant begin) throws Exception {
+    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin) throws Exception {
       leaveBacklog(scenario);
-      road.stack().postgres().set("max_slot_wal_keep_size", "1MB");
+      pipeline.stack().postgres().set("max_slot_wal_keep_size", "1MB");
       Wait.require(
           "the slot to be invalidated",
           GENEROUS,
           () -> {
-            road.run("SELECT pg_switch_wal()", "CHECKPOINT");
-            return road.texts("SELECT wal_status FROM pg_replication_slots").contains("lost");
+            pipeline.run("SELECT pg_switch_wal()", "CHECKPOINT");
+            return pipeline.texts("SELECT wal_status FROM pg_replication_slots").contains("lost");
           });
       Set<UUID> atRisk = operator.transientEvents(begin, Instant.now());
-      road.stack().postgres().set("max_slot_wal_keep_size", "-1");
-      road.stack().databaseProxy().restore();
+      pipeline.stack().postgres().set("max_slot_wal_keep_size", "-1");
+      pipeline.stack().databaseProxy().restore();
       operator.awaitFailure("invalidated");
       operator.awaitProblem("invalidated");
       operator.repairSlot();
@@ -73,7 +73,7 @@ enum OperatorAction implements Fault {
 
   PUBLICATION_DROPPED("Publication dropped") {
     @Override
-    String act(Scenario scenario, CdcRoad road, Operator operator, Instant begin) throws Exception {
+    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin) throws Exception {
       Set<UUID> atRisk = changePublication(scenario, "DROP PUBLICATION outbox");
       operator.awaitFailure("does not exist");
       operator.awaitProblem("outbox");
@@ -85,13 +85,13 @@ enum OperatorAction implements Fault {
   /** Up to PostgreSQL 17, the slot is undecodable afterwards, but its backlog must survive. */
   PUBLICATION_RECREATED("Publication dropped and recreated, with a backlog in the slot") {
     @Override
-    String act(Scenario scenario, CdcRoad road, Operator operator, Instant begin) throws Exception {
+    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin) throws Exception {
       leaveBacklog(scenario);
       Set<UUID> atRisk = changePublication(scenario, "DROP PUBLICATION outbox");
       operator.psql("", "admin/2_publication.sql");
       scenario.awaitCommits(MEANWHILE);
-      road.stack().databaseProxy().restore();
-      if (road.stack().postgres().major() < 18) {
+      pipeline.stack().databaseProxy().restore();
+      if (pipeline.stack().postgres().major() < 18) {
         operator.awaitFailure("is undecodable");
         operator.awaitProblem("is undecodable");
         operator.repairSlot();
@@ -102,7 +102,7 @@ enum OperatorAction implements Fault {
 
   TABLE_UNPUBLISHED("Table removed from the publication and added back") {
     @Override
-    String act(Scenario scenario, CdcRoad road, Operator operator, Instant begin) throws Exception {
+    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin) throws Exception {
       Set<UUID> atRisk = changePublication(scenario, "ALTER PUBLICATION outbox DROP TABLE outbox");
       operator.awaitProblem("does not publish");
       operator.psql("", "admin/2_publication.sql");
@@ -113,10 +113,10 @@ enum OperatorAction implements Fault {
   /** It is dropped afterwards, so that the other actions have only one outbox to look after. */
   OUTBOX_ADDED("Outbox added") {
     @Override
-    String act(Scenario scenario, CdcRoad road, Operator operator, Instant begin) throws Exception {
+    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin) throws Exception {
       String table = "outbox_" + begin.toEpochMilli();
       String setting = "-c outbox.table_name=" + table;
-      road.run("SELECT outbox_create('sales', '%s')".formatted(table));
+      pipeline.run("SELECT outbox_create('sales', '%s')".formatted(table));
       operator.psql(setting, "admin/1_roles.sql");
       write(scenario, table, OutboxMode.TRANSIENT, OutboxMode.WAL_MESSAGE);
       assertThat(operator.status("problem", table)).contains("does not publish");
@@ -124,14 +124,14 @@ enum OperatorAction implements Fault {
       write(scenario, table, OutboxMode.values());
       operator.recover();
       assertThat(operator.status("relay", table)).isEqualTo("cdc");
-      road.run("DROP TABLE " + table);
+      pipeline.run("DROP TABLE " + table);
       return "the events of %s arrived without a connector change".formatted(table);
     }
   },
 
   MODE_CHANGED("Write mode changed") {
     @Override
-    String act(Scenario scenario, CdcRoad road, Operator operator, Instant begin) throws Exception {
+    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin) throws Exception {
       List<OutboxMode> modes = scenario.load().changeModes();
       Instant changed = Instant.now();
       scenario.awaitCommits(MEANWHILE);
@@ -152,12 +152,12 @@ enum OperatorAction implements Fault {
 
   PRESET_CHANGED("Preset changed between default and wal-message") {
     @Override
-    String act(Scenario scenario, CdcRoad road, Operator operator, Instant begin) throws Exception {
+    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin) throws Exception {
       String before = operator.status("messages");
       String preset = before.equals("t") ? Operator.DEFAULT_PRESET : "outbox-cdc-wal-message.json";
-      road.stopConnector();
+      pipeline.stopConnector();
       scenario.awaitCommits(MEANWHILE); // written for the old preset, read by the new one
-      road.reconfigure(Operator.connector(road, preset));
+      pipeline.reconfigure(Operator.connector(pipeline, preset));
       Wait.require("the registration", GENEROUS, () -> !operator.status("messages").equals(before));
       operator.recover();
       return "%s has registered, messages is %s".formatted(preset, operator.status("messages"));
@@ -167,32 +167,32 @@ enum OperatorAction implements Fault {
   /** The steps of {@code docs/operations/switching-relays.md}. */
   RELAY_CHANGED("Relay changed to polling and back") {
     @Override
-    String act(Scenario scenario, CdcRoad road, Operator operator, Instant begin) throws Exception {
-      road.stopConnector();
+    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin) throws Exception {
+      pipeline.stopConnector();
       scenario.awaitCommits(MEANWHILE);
       operator.psql("", "recovery/retire_slot.sql");
-      road.run(
+      pipeline.run(
           "SELECT outbox_set_relay('polling')",
           "DROP PUBLICATION outbox",
-          "GRANT outbox_poller TO " + CdcRoad.RELAY);
-      road.create(road.packagedConnector("outbox-polling.json"));
+          "GRANT outbox_poller TO " + CdcPipeline.RELAY);
+      pipeline.create(pipeline.packagedConnector("outbox-polling.json"));
       scenario.awaitCommits(MEANWHILE);
       scenario.awaitArrival();
       assertThat(operator.status("relay, problem")).isEqualTo("polling");
-      assertThat(road.texts("SELECT slot_name FROM pg_replication_slots")).isEmpty();
+      assertThat(pipeline.texts("SELECT slot_name FROM pg_replication_slots")).isEmpty();
 
-      road.run("SELECT outbox_set_relay('switching')");
+      pipeline.run("SELECT outbox_set_relay('switching')");
       operator.psql("", "admin/2_publication.sql", "admin/3_slot.sql");
       String unpolled =
           "SELECT 1 FROM outbox, outbox_marks WHERE published_at IS NULL AND position <= baseline";
-      Wait.require("the older rows to be polled", GENEROUS, () -> road.texts(unpolled).isEmpty());
-      road.rest().delete("outbox-polling");
+      Wait.require("the older rows to be polled", GENEROUS, () -> pipeline.texts(unpolled).isEmpty());
+      pipeline.rest().delete("outbox-polling");
       Wait.require(
           "the polling relay to stop",
           GENEROUS,
-          () -> road.stack().databaseProxy().connections() == 0);
-      road.run("SELECT outbox_set_relay('cdc')");
-      road.rest().resume(CONNECTOR);
+          () -> pipeline.stack().databaseProxy().connections() == 0);
+      pipeline.run("SELECT outbox_set_relay('cdc')");
+      pipeline.rest().resume(CONNECTOR);
       operator.recover();
       assertThat(operator.status("relay")).isEqualTo("cdc");
       return "the polling relay delivered without a slot, then CDC again";
@@ -215,22 +215,22 @@ enum OperatorAction implements Fault {
 
   @Override
   public String strike(Scenario scenario) throws Exception {
-    return act(scenario, scenario.road(), scenario.operator(), scenario.operator().begin());
+    return act(scenario, scenario.pipeline(), scenario.operator(), scenario.operator().begin());
   }
 
   /**
    * @param begin every commit before this time has been delivered
    */
-  abstract String act(Scenario scenario, CdcRoad road, Operator operator, Instant begin)
+  abstract String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin)
       throws Exception;
 
   /** Cuts the connector off, so that the slot is free and holds undelivered events. */
   private static void leaveBacklog(Scenario scenario) {
-    scenario.road().stack().databaseProxy().cut();
+    scenario.pipeline().stack().databaseProxy().cut();
     Wait.require(
         "the slot to be free",
         GENEROUS,
-        () -> scenario.road().texts("SELECT 1 FROM pg_replication_slots WHERE active").isEmpty());
+        () -> scenario.pipeline().texts("SELECT 1 FROM pg_replication_slots WHERE active").isEmpty());
     scenario.awaitCommits(MEANWHILE);
   }
 
@@ -240,7 +240,7 @@ enum OperatorAction implements Fault {
    */
   private static Set<UUID> changePublication(Scenario scenario, String statement) throws Exception {
     Instant from = Instant.now();
-    scenario.road().run(statement);
+    scenario.pipeline().run(statement);
     Instant to = Instant.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
     Set<UUID> atRisk = scenario.operator().transientEvents(from, to);
     Wait.require(

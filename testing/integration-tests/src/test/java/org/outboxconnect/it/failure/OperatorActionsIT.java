@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxMode;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.it.failure.Rewind.Reconnect;
 import org.outboxconnect.it.failure.Rewind.Source;
 
@@ -21,7 +21,7 @@ import org.outboxconnect.it.failure.Rewind.Source;
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class OperatorActionsIT {
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad(Operator::stack);
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(Operator::stack);
 
   @Test
   void should_lose_no_event_silently() throws Exception {
@@ -31,10 +31,10 @@ class OperatorActionsIT {
     faults.add(new Rewind(Source.COPY_WITH_SLOT, Reconnect.WAL_AHEAD));
     faults.add(new Rewind(Source.COPY_WITHOUT_SLOT, Reconnect.NEW_ADDRESS));
     Plan plan = Plan.shuffled(Plan.seedOr(19), List.of(OutboxMode.values()), faults, faults.size());
-    Scenario.prepare(ROAD);
-    ROAD.create(Operator.connector(ROAD, Operator.DEFAULT_PRESET));
+    Scenario.prepare(PIPELINE);
+    PIPELINE.create(Operator.connector(PIPELINE, Operator.DEFAULT_PRESET));
 
-    Outcome outcome = Scenario.run(ROAD, "actions", plan);
+    Outcome outcome = Scenario.run(PIPELINE, "actions", plan);
 
     assertThat(outcome.losses()).containsKey(Excuse.Reason.SLOT_LOST);
   }

@@ -1,14 +1,14 @@
 package org.outboxconnect.it.failure;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.outboxconnect.it.cdc.CdcRoad.CONNECTOR;
+import static org.outboxconnect.it.cdc.CdcPipeline.CONNECTOR;
 import static org.outboxconnect.it.failure.WorkerLog.TASK_STARTED;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.connect.ConnectRest;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
@@ -18,7 +18,7 @@ enum OperatorFault implements Fault {
   PAUSED("Connector paused and resumed") {
     @Override
     public String strike(Scenario scenario) {
-      ConnectRest rest = scenario.road().rest();
+      ConnectRest rest = scenario.pipeline().rest();
       rest.pause(CONNECTOR);
       awaitState(scenario, "PAUSED");
       scenario.awaitCommits(MEANWHILE);
@@ -31,9 +31,9 @@ enum OperatorFault implements Fault {
   STOPPED("Connector stopped and resumed") {
     @Override
     public String strike(Scenario scenario) {
-      scenario.road().stopConnector();
+      scenario.pipeline().stopConnector();
       scenario.awaitCommits(MEANWHILE);
-      scenario.road().rest().resume(CONNECTOR);
+      scenario.pipeline().rest().resume(CONNECTOR);
       awaitState(scenario, "RUNNING");
       return "it was STOPPED, without a task";
     }
@@ -42,9 +42,9 @@ enum OperatorFault implements Fault {
   RECONFIGURED("Configuration of the connector changed") {
     @Override
     public String strike(Scenario scenario) {
-      ConnectRest rest = scenario.road().rest();
+      ConnectRest rest = scenario.pipeline().rest();
       ConnectorFile before = ConnectorFile.of(CONNECTOR, rest.config(CONNECTOR));
-      WorkerLog log = new WorkerLog(scenario.road());
+      WorkerLog log = new WorkerLog(scenario.pipeline());
       long starts = log.count(TASK_STARTED);
       // The same configuration again would change nothing, and start nothing.
       rest.put(before.with("max.batch.size", "41"));
@@ -59,11 +59,11 @@ enum OperatorFault implements Fault {
   READER_CHANGED("Reader changed and changed back") {
     @Override
     public String strike(Scenario scenario) throws Exception {
-      ConnectRest rest = scenario.road().rest();
+      ConnectRest rest = scenario.pipeline().rest();
       JsonNode settings = rest.config(CONNECTOR);
       ConnectorFile before = ConnectorFile.of(CONNECTOR, settings);
       String other = settings.path("reader").asText().equals("direct") ? "debezium" : "direct";
-      WorkerLog log = new WorkerLog(scenario.road());
+      WorkerLog log = new WorkerLog(scenario.pipeline());
       String message = other.equals("direct") ? "by the direct reader" : "on the fast path";
       long starts = log.count(message);
       rest.put(before.with("reader", other));
@@ -94,14 +94,14 @@ enum OperatorFault implements Fault {
   RIGHTS_REVOKED("Connector's role without REPLICATION") {
     @Override
     public String strike(Scenario scenario) throws Exception {
-      CdcRoad road = scenario.road();
-      road.run("ALTER ROLE %s NOREPLICATION".formatted(CdcRoad.RELAY), DROP_CONNECTION);
+      CdcPipeline pipeline = scenario.pipeline();
+      pipeline.run("ALTER ROLE %s NOREPLICATION".formatted(CdcPipeline.RELAY), DROP_CONNECTION);
       Wait.require(
-          "the task to fail", CdcRoad.GENEROUS, () -> road.rest().status(CONNECTOR).failed());
-      assertThat(road.rest().status(CONNECTOR).traces())
+          "the task to fail", CdcPipeline.GENEROUS, () -> pipeline.rest().status(CONNECTOR).failed());
+      assertThat(pipeline.rest().status(CONNECTOR).traces())
           .containsPattern(NO_REPLICATION)
           .contains("REPLICATION");
-      road.run("ALTER ROLE %s REPLICATION".formatted(CdcRoad.RELAY));
+      pipeline.run("ALTER ROLE %s REPLICATION".formatted(CdcPipeline.RELAY));
       scenario.awaitArrival();
       return "the task failed for lack of the privilege, and restarted by itself";
     }
@@ -110,18 +110,18 @@ enum OperatorFault implements Fault {
   PASSWORD_CHANGED("Password of the connector's role changed") {
     @Override
     public String strike(Scenario scenario) throws Exception {
-      CdcRoad road = scenario.road();
+      CdcPipeline pipeline = scenario.pipeline();
       String password = UUID.randomUUID().toString();
-      road.run("ALTER ROLE %s PASSWORD '%s'".formatted(CdcRoad.RELAY, password));
+      pipeline.run("ALTER ROLE %s PASSWORD '%s'".formatted(CdcPipeline.RELAY, password));
       scenario.awaitArrival(); // the open connection goes on
-      road.run(DROP_CONNECTION);
+      pipeline.run(DROP_CONNECTION);
       Wait.require(
-          "the task to fail", CdcRoad.GENEROUS, () -> road.rest().status(CONNECTOR).failed());
-      String trace = road.rest().status(CONNECTOR).traces();
+          "the task to fail", CdcPipeline.GENEROUS, () -> pipeline.rest().status(CONNECTOR).failed());
+      String trace = pipeline.rest().status(CONNECTOR).traces();
       assertThat(trace).contains("password authentication failed").doesNotContain(password);
 
-      Files.writeString(secret(road), password);
-      road.rest().restart(CONNECTOR);
+      Files.writeString(secret(pipeline), password);
+      pipeline.rest().restart(CONNECTOR);
       awaitState(scenario, "RUNNING");
       return "the task failed with \"password authentication failed\"";
     }
@@ -145,25 +145,25 @@ enum OperatorFault implements Fault {
   }
 
   private static String restartTask(Scenario scenario, int times) {
-    WorkerLog log = new WorkerLog(scenario.road());
+    WorkerLog log = new WorkerLog(scenario.pipeline());
     long starts = log.count(TASK_STARTED);
     for (int restart = 1; restart <= times; restart++) {
-      scenario.road().rest().restartTask(CONNECTOR, 0);
+      scenario.pipeline().rest().restartTask(CONNECTOR, 0);
       log.await(TASK_STARTED, starts + restart);
     }
     return "the worker has started the task %d times".formatted(log.count(TASK_STARTED) - starts);
   }
 
-  private static Path secret(CdcRoad road) {
-    return road.stack().secretsFolder().resolve("db-password");
+  private static Path secret(CdcPipeline pipeline) {
+    return pipeline.stack().secretsFolder().resolve("db-password");
   }
 
   private static void awaitState(Scenario scenario, String state) {
     Wait.require(
         "state " + state,
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () -> {
-          var status = scenario.road().rest().status(CONNECTOR);
+          var status = scenario.pipeline().rest().status(CONNECTOR);
           return status.state().equals(state)
               && status.tasks().stream().allMatch(task -> task.state().equals(state))
               && !status.tasks().isEmpty();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.outboxconnect.client.OutboxMode;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 
 /** Operators pause, stop, change and restart while four services write, and everything arrives. */
 @Tag("ci")
@@ -24,12 +24,12 @@ class OperatorFaultsIT {
 
   private static final List<OutboxMode> MODES = List.of(OutboxMode.TRANSIENT, OutboxMode.RETAINED);
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @BeforeAll
   static void createConnector() throws Exception {
-    Scenario.prepare(ROAD);
-    ROAD.create(ROAD.quickConnector().with("heartbeat.interval.ms", "500"));
+    Scenario.prepare(PIPELINE);
+    PIPELINE.create(PIPELINE.quickConnector().with("heartbeat.interval.ms", "500"));
   }
 
   /** {@link DirectReaderFaultsIT} changes the reader. */
@@ -50,7 +50,7 @@ class OperatorFaultsIT {
   private static void strike(OperatorFault fault) throws Exception {
     Plan plan = Plan.of(Plan.seedOr(fault.name().hashCode()), MODES, fault);
 
-    Outcome outcome = Scenario.run(ROAD, fault.name().toLowerCase(Locale.ROOT), plan);
+    Outcome outcome = Scenario.run(PIPELINE, fault.name().toLowerCase(Locale.ROOT), plan);
 
     assertThat(outcome.committed()).isGreaterThan(plan.strikes().get(0).afterEvents());
     assertThat(outcome.rolledBack()).isPositive();

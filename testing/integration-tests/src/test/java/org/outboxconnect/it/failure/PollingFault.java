@@ -1,7 +1,7 @@
 package org.outboxconnect.it.failure;
 
 import java.util.List;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.connect.ConnectRest;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
@@ -11,14 +11,14 @@ enum PollingFault implements Fault {
   TASKS_CHANGED("Number of polling tasks changed") {
     @Override
     public String strike(Scenario scenario) throws Exception {
-      ConnectRest rest = scenario.road().rest();
-      ConnectorFile before = ConnectorFile.of(CdcRoad.CONNECTOR, rest.config(CdcRoad.CONNECTOR));
+      ConnectRest rest = scenario.pipeline().rest();
+      ConnectorFile before = ConnectorFile.of(CdcPipeline.CONNECTOR, rest.config(CdcPipeline.CONNECTOR));
       for (int tasks : List.of(1, 3, 5, 1)) {
         rest.put(before.with("tasks.max", Integer.toString(tasks)));
         Wait.require(
             "%d tasks".formatted(tasks),
-            CdcRoad.GENEROUS,
-            () -> scenario.road().texts(SESSIONS).size() == tasks);
+            CdcPipeline.GENEROUS,
+            () -> scenario.pipeline().texts(SESSIONS).size() == tasks);
         scenario.awaitCommits(MEANWHILE);
       }
       rest.put(before);
@@ -33,8 +33,8 @@ enum PollingFault implements Fault {
       int ended = 0;
       for (int i = 0; i < 20; i++) {
         Wait.require(
-            "a session", CdcRoad.GENEROUS, () -> !scenario.road().texts(SESSIONS).isEmpty());
-        ended += scenario.road().texts(END).size();
+            "a session", CdcPipeline.GENEROUS, () -> !scenario.pipeline().texts(SESSIONS).isEmpty());
+        ended += scenario.pipeline().texts(END).size();
         scenario.awaitCommits(MEANWHILE / 10);
       }
       scenario.awaitArrival();

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.outboxconnect.client.OutboxMode;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 
 /** The same faults as those of the other relay, for the one that polls. */
 @Timeout(900)
@@ -25,21 +25,21 @@ class PollingFaultsIT {
   private static final List<OutboxMode> MODES = List.of(OutboxMode.RETAINED);
 
   @RegisterExtension
-  static final CdcRoad ROAD =
-      new CdcRoad(builder -> builder.workersBehindProxies().postgresSetting("fsync", "on"));
+  static final CdcPipeline PIPELINE =
+      new CdcPipeline(builder -> builder.workersBehindProxies().postgresSetting("fsync", "on"));
 
   @BeforeAll
   static void createConnector() throws Exception {
-    Scenario.prepare(ROAD);
-    createConnector(ROAD, 2);
+    Scenario.prepare(PIPELINE);
+    createConnector(PIPELINE, 2);
   }
 
   /** The packaged file in place of the other relay's, under the name that faults strike. */
-  static void createConnector(CdcRoad road, int tasks) throws Exception {
-    road.run("GRANT outbox_poller TO " + CdcRoad.RELAY);
-    road.create(
-        road.packagedConnector("outbox-polling.json")
-            .named(CdcRoad.CONNECTOR)
+  static void createConnector(CdcPipeline pipeline, int tasks) throws Exception {
+    pipeline.run("GRANT outbox_poller TO " + CdcPipeline.RELAY);
+    pipeline.create(
+        pipeline.packagedConnector("outbox-polling.json")
+            .named(CdcPipeline.CONNECTOR)
             .with("tasks.max", Integer.toString(tasks)));
   }
 
@@ -66,7 +66,7 @@ class PollingFaultsIT {
   }
 
   private static void strike(String name, Plan plan) throws Exception {
-    Outcome outcome = Scenario.run(ROAD, name.toLowerCase(Locale.ROOT), plan);
+    Outcome outcome = Scenario.run(PIPELINE, name.toLowerCase(Locale.ROOT), plan);
 
     int struckAt = plan.strikes().stream().mapToInt(Plan.Strike::afterEvents).sum();
     assertThat(outcome.committed()).isGreaterThan(struckAt);

@@ -1,14 +1,14 @@
 package org.outboxconnect.it.failure;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.outboxconnect.it.cdc.CdcRoad.CONNECTOR;
+import static org.outboxconnect.it.cdc.CdcPipeline.CONNECTOR;
 
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 
@@ -40,7 +40,7 @@ final class Promoted implements Fault {
 
   @Override
   public String strike(Scenario scenario) throws Exception {
-    CdcRoad road = scenario.road();
+    CdcPipeline pipeline = scenario.pipeline();
     PostgresServer primary = scenario.database().primary();
     standby.kill();
     awaitThatTheSlotHoldsBack(scenario);
@@ -51,13 +51,13 @@ final class Promoted implements Fault {
     standby.promote();
     forgetWhatIsGone(scenario);
     scenario.database().moveTo(standby);
-    road.rest()
+    pipeline.rest()
         .put(
-            road.packagedConnector()
+            pipeline.packagedConnector()
                 .with("database.port", Integer.toString(standby.port()))
                 .with("heartbeat.interval.ms", "500"));
     scenario.awaitArrival();
-    assertThat(road.rest().status(CONNECTOR).running()).isTrue();
+    assertThat(pipeline.rest().status(CONNECTOR).running()).isTrue();
     return "server %d is gone with %d events; %d is the primary"
         .formatted(pid, lost, standby.pid());
   }
@@ -68,10 +68,10 @@ final class Promoted implements Fault {
    */
   private static void awaitThatTheSlotHoldsBack(Scenario scenario) {
     List<String> topics = scenario.types().stream().map(type -> type + ".events").toList();
-    try (EndOffsets sent = EndOffsets.of(scenario.road(), topics)) {
+    try (EndOffsets sent = EndOffsets.of(scenario.pipeline(), topics)) {
       Wait.require(
           "the slot to send nothing that the standby has not got",
-          CdcRoad.GENEROUS,
+          CdcPipeline.GENEROUS,
           () -> {
             long before = sent.sum();
             scenario.awaitCommits(MISSED);
@@ -82,7 +82,7 @@ final class Promoted implements Fault {
 
   private static boolean waitsForTheStandby(Scenario scenario) throws SQLException {
     return scenario
-        .road()
+        .pipeline()
         .texts(scenario.database().primary(), WAITED_FOR)
         .equals(List.of("WaitForStandbyConfirmation"));
   }
@@ -95,7 +95,7 @@ final class Promoted implements Fault {
   /** Each transaction has left its mark. No writer is past the old primary yet. */
   private void forgetWhatIsGone(Scenario scenario) throws Exception {
     Set<UUID> marks =
-        scenario.road().texts(standby, "SELECT mark FROM transactions").stream()
+        scenario.pipeline().texts(standby, "SELECT mark FROM transactions").stream()
             .map(UUID::fromString)
             .collect(Collectors.toSet());
     lost = scenario.ledger().goneWithout(marks);

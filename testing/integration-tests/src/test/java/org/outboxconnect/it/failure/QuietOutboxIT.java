@@ -1,7 +1,7 @@
 package org.outboxconnect.it.failure;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.outboxconnect.it.cdc.CdcRoad.CONNECTOR;
+import static org.outboxconnect.it.cdc.CdcPipeline.CONNECTOR;
 
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxMode;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.connect.ConnectorFile;
@@ -43,17 +43,17 @@ class QuietOutboxIT {
   private static final String IDLE_IN_TRANSACTION =
       "SELECT usename FROM pg_stat_activity WHERE state LIKE 'idle in transaction%'";
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @BeforeAll
   static void prepare() throws SQLException {
-    Scenario.prepare(ROAD);
+    Scenario.prepare(PIPELINE);
   }
 
   @BeforeEach
   void startAnew() throws SQLException {
-    ROAD.removeRelay();
-    try (Connection superuser = ROAD.superuser()) {
+    PIPELINE.removeRelay();
+    try (Connection superuser = PIPELINE.superuser()) {
       SchemaScripts.ADMIN.apply(superuser);
     }
   }
@@ -62,50 +62,50 @@ class QuietOutboxIT {
   @Tag("soak")
   void should_deliver_the_next_event_when_the_connection_was_dropped_fifty_times()
       throws Exception {
-    ROAD.create(impatient());
+    PIPELINE.create(impatient());
 
     for (int drop = 0; drop < DROPS; drop++) {
       dropConnection();
     }
 
-    assertThat(ROAD.rest().status(CONNECTOR).running()).isTrue();
+    assertThat(PIPELINE.rest().status(CONNECTOR).running()).isTrue();
     assertArrives("Dropped");
   }
 
   @Test
   void should_move_the_slot_when_only_others_write() throws Exception {
-    ROAD.create(impatient());
+    PIPELINE.create(impatient());
     assertArrives("Quiet");
 
     writeElsewhere();
 
-    Wait.require("the slot to follow", CdcRoad.GENEROUS, () -> heldBack() < NEAR_BYTES);
+    Wait.require("the slot to follow", CdcPipeline.GENEROUS, () -> heldBack() < NEAR_BYTES);
   }
 
   /** The heartbeat helps against a quiet outbox, not against this. */
   @Test
   void should_confirm_and_hold_WAL_back_all_the_same_when_a_transaction_elsewhere_stays_open()
       throws Exception {
-    ROAD.create(impatient());
-    try (Connection elsewhere = ROAD.stack().postgres().connect();
+    PIPELINE.create(impatient());
+    try (Connection elsewhere = PIPELINE.stack().postgres().connect();
         Statement statement = elsewhere.createStatement()) {
       elsewhere.setAutoCommit(false);
       statement.execute("CREATE TABLE forgotten AS SELECT 1");
 
       writeElsewhere();
 
-      Wait.require("the slot to follow", CdcRoad.GENEROUS, () -> heldBack() < NEAR_BYTES);
+      Wait.require("the slot to follow", CdcPipeline.GENEROUS, () -> heldBack() < NEAR_BYTES);
       assertArrives("Beside");
-      ROAD.run("CHECKPOINT"); // after which a slot may let WAL go
+      PIPELINE.run("CHECKPOINT"); // after which a slot may let WAL go
       awaitHeartbeats(5);
       assertThat(walKept()).isGreaterThan(BUSY_BYTES);
       elsewhere.rollback();
     }
     Wait.require(
         "the WAL to be let go",
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () -> {
-          ROAD.run("CHECKPOINT");
+          PIPELINE.run("CHECKPOINT");
           return walKept() < BUSY_BYTES / 2;
         });
   }
@@ -113,33 +113,33 @@ class QuietOutboxIT {
   @Test
   void should_leave_no_session_idle_in_transaction_when_events_were_relayed_and_applied()
       throws Exception {
-    ROAD.create(impatient());
+    PIPELINE.create(impatient());
     Plan plan = Plan.of(Plan.seedOr(1), List.of(OutboxMode.TRANSIENT, OutboxMode.RETAINED));
-    try (Scenario scenario = Scenario.start(ROAD, "idle", plan)) {
+    try (Scenario scenario = Scenario.start(PIPELINE, "idle", plan)) {
       scenario.awaitCommits(200);
       scenario.awaitArrival();
       scenario.finish();
     }
     awaitHeartbeats(5);
-    assertThat(ROAD.texts(IDLE_IN_TRANSACTION)).isEmpty();
+    assertThat(PIPELINE.texts(IDLE_IN_TRANSACTION)).isEmpty();
 
-    try (Connection forgotten = ROAD.service();
+    try (Connection forgotten = PIPELINE.service();
         Statement statement = forgotten.createStatement()) {
       statement.execute("SELECT 1");
-      assertThat(ROAD.texts(IDLE_IN_TRANSACTION)).containsExactly(CdcRoad.SERVICE);
+      assertThat(PIPELINE.texts(IDLE_IN_TRANSACTION)).containsExactly(CdcPipeline.SERVICE);
     }
   }
 
   /** Heartbeats and retries a minute's worth in a second. */
   private static ConnectorFile impatient() {
-    return ROAD.packagedConnector()
+    return PIPELINE.packagedConnector()
         .with("heartbeat.interval.ms", "200")
         .with("retriable.restart.connector.wait.ms", "100");
   }
 
   private static void dropConnection() throws SQLException {
     String pid = awaitWalsender("0");
-    ROAD.run("SELECT pg_terminate_backend(%s)".formatted(pid));
+    PIPELINE.run("SELECT pg_terminate_backend(%s)".formatted(pid));
     awaitWalsender(pid);
   }
 
@@ -147,9 +147,9 @@ class QuietOutboxIT {
     AtomicReference<String> pid = new AtomicReference<>(otherThan);
     Wait.require(
         "a new connection",
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () -> {
-          ROAD.texts(WALSENDER).forEach(pid::set);
+          PIPELINE.texts(WALSENDER).forEach(pid::set);
           return !pid.get().equals(otherThan);
         });
     return pid.get();
@@ -157,10 +157,10 @@ class QuietOutboxIT {
 
   /** Another table and another database of the same server. */
   private static void writeElsewhere() throws SQLException {
-    ROAD.run(
+    PIPELINE.run(
         "CREATE TABLE IF NOT EXISTS busy (n bigint, filler text)",
         "INSERT INTO busy SELECT n, repeat('x', 100) FROM generate_series(1, 100000) AS n");
-    try (Connection other = ROAD.stack().postgres().connect();
+    try (Connection other = PIPELINE.stack().postgres().connect();
         Statement statement = other.createStatement()) {
       statement.execute("CREATE TABLE IF NOT EXISTS busy (n bigint, filler text)");
       statement.execute(
@@ -170,8 +170,8 @@ class QuietOutboxIT {
 
   private static void assertArrives(String type) throws SQLException {
     OutboxEvent event = OutboxEvent.of(type, "one", "Happened", "{}");
-    ROAD.write(List.of(event));
-    try (TopicReader reader = ROAD.reader(type + ".events")) {
+    PIPELINE.write(List.of(event));
+    try (TopicReader reader = PIPELINE.reader(type + ".events")) {
       assertThat(reader.await(1))
           .extracting(record -> UUID.fromString(TopicReader.header(record, "id")))
           .containsExactly(event.id());
@@ -179,7 +179,7 @@ class QuietOutboxIT {
   }
 
   private static void awaitHeartbeats(int count) {
-    try (TopicReader reader = ROAD.reader("__debezium-heartbeat.outbox")) {
+    try (TopicReader reader = PIPELINE.reader("__debezium-heartbeat.outbox")) {
       int before = reader.await(1).size();
       reader.await(before + count);
     }
@@ -187,10 +187,10 @@ class QuietOutboxIT {
 
   private static long walKept() throws SQLException {
     return Long.parseLong(
-        ROAD.texts(HELD_BACK.replace("confirmed_flush_lsn", "restart_lsn")).get(0));
+        PIPELINE.texts(HELD_BACK.replace("confirmed_flush_lsn", "restart_lsn")).get(0));
   }
 
   private static long heldBack() throws SQLException {
-    return Long.parseLong(ROAD.texts(HELD_BACK).get(0));
+    return Long.parseLong(PIPELINE.texts(HELD_BACK).get(0));
   }
 }

@@ -3,7 +3,7 @@ package org.outboxconnect.it.failure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.it.cdc.ReadmeCommands;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.connect.ConnectorStatus;
@@ -21,20 +21,20 @@ abstract sealed class RelayChange implements Fault {
 
   /** Starts a polling relay, or stops the one that it has started. */
   interface PollingHost {
-    void start(CdcRoad road);
+    void start(CdcPipeline pipeline);
 
-    void stop(CdcRoad road);
+    void stop(CdcPipeline pipeline);
   }
 
   static final class Connector implements PollingHost {
     @Override
-    public void start(CdcRoad road) {
-      road.create(road.packagedConnector("outbox-polling.json"));
+    public void start(CdcPipeline pipeline) {
+      pipeline.create(pipeline.packagedConnector("outbox-polling.json"));
     }
 
     @Override
-    public void stop(CdcRoad road) {
-      end(road, POLLING);
+    public void stop(CdcPipeline pipeline) {
+      end(pipeline, POLLING);
     }
   }
 
@@ -42,12 +42,12 @@ abstract sealed class RelayChange implements Fault {
     private OutboxRelay relay;
 
     @Override
-    public void start(CdcRoad road) {
-      relay = road.embeddedRelay().start();
+    public void start(CdcPipeline pipeline) {
+      relay = pipeline.embeddedRelay().start();
     }
 
     @Override
-    public void stop(CdcRoad road) {
+    public void stop(CdcPipeline pipeline) {
       relay.close();
     }
   }
@@ -77,17 +77,17 @@ abstract sealed class RelayChange implements Fault {
 
     @Override
     public String strike(Scenario scenario) throws Exception {
-      CdcRoad road = scenario.road();
+      CdcPipeline pipeline = scenario.pipeline();
       List<String> commands = ReadmeCommands.of(PAGE, "## From polling to CDC");
       assertThat(commands).hasSize(3);
       int before = scenario.committed();
-      ReadmeCommands.run(road, commands.get(0));
+      ReadmeCommands.run(pipeline, commands.get(0));
       scenario.awaitCommits(MEANWHILE);
-      ReadmeCommands.run(road, commands.get(1));
-      host.stop(road);
-      ReadmeCommands.run(road, commands.get(2));
+      ReadmeCommands.run(pipeline, commands.get(1));
+      host.stop(pipeline);
+      ReadmeCommands.run(pipeline, commands.get(2));
       int most = scenario.committed() - before;
-      road.createConnector();
+      pipeline.createConnector();
       return takeOver(scenario, most);
     }
   }
@@ -105,30 +105,30 @@ abstract sealed class RelayChange implements Fault {
 
     @Override
     public String strike(Scenario scenario) throws Exception {
-      CdcRoad road = scenario.road();
-      end(road, CdcRoad.CONNECTOR);
+      CdcPipeline pipeline = scenario.pipeline();
+      end(pipeline, CdcPipeline.CONNECTOR);
       scenario.awaitCommits(MEANWHILE);
-      ReadmeCommands.run(road, ReadmeCommands.of(PAGE, "## From CDC to polling").get(0));
-      assertThat(road.texts("SELECT 1 FROM outbox WHERE position < 0"))
+      ReadmeCommands.run(pipeline, ReadmeCommands.of(PAGE, "## From CDC to polling").get(0));
+      assertThat(pipeline.texts("SELECT 1 FROM outbox WHERE position < 0"))
           .as("copied events")
           .isNotEmpty();
-      String unmarked = road.texts("SELECT count(*) FROM outbox WHERE published_at IS NULL").get(0);
-      host.start(road);
+      String unmarked = pipeline.texts("SELECT count(*) FROM outbox WHERE published_at IS NULL").get(0);
+      host.start(pipeline);
       return takeOver(scenario, Integer.parseInt(unmarked));
     }
   }
 
-  private static void end(CdcRoad road, String connector) {
-    road.rest().stop(connector);
+  private static void end(CdcPipeline pipeline, String connector) {
+    pipeline.rest().stop(connector);
     Wait.require(
         "the end of " + connector,
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () -> {
-          ConnectorStatus status = road.rest().status(connector);
+          ConnectorStatus status = pipeline.rest().status(connector);
           return status.state().equals("STOPPED") && status.tasks().isEmpty();
         });
-    road.rest().deleteOffsets(connector);
-    road.rest().delete(connector);
+    pipeline.rest().deleteOffsets(connector);
+    pipeline.rest().delete(connector);
   }
 
   String takeOver(Scenario scenario, int most) throws Exception {

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxMode;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.testing.RequiredTool;
 
 /** From polling to CDC and back while services write: no consumer notices but for repeats. */
@@ -24,41 +24,41 @@ class RelayChangeIT {
   @Nested
   @Tag("soak")
   class With_the_connector {
-    @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+    @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
     @Test
     void should_deliver_everything_in_order() throws Exception {
-      switchTwice(ROAD, new RelayChange.Connector());
+      switchTwice(PIPELINE, new RelayChange.Connector());
     }
   }
 
   @Nested
   class With_the_embedded_relay {
-    @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+    @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
     @Test
     void should_deliver_everything_in_order() throws Exception {
-      switchTwice(ROAD, new RelayChange.Embedded());
+      switchTwice(PIPELINE, new RelayChange.Embedded());
     }
   }
 
-  private static void switchTwice(CdcRoad road, RelayChange.PollingHost host) throws Exception {
-    road.run(
+  private static void switchTwice(CdcPipeline pipeline, RelayChange.PollingHost host) throws Exception {
+    pipeline.run(
         "SELECT pg_drop_replication_slot('outbox')",
         "DROP PUBLICATION outbox",
-        "GRANT outbox_poller TO " + CdcRoad.RELAY);
-    Scenario.prepare(road);
-    host.start(road);
+        "GRANT outbox_poller TO " + CdcPipeline.RELAY);
+    Scenario.prepare(pipeline);
+    host.start(pipeline);
     RelayChange toCdc = new RelayChange.ToCdc(host);
     RelayChange toPolling = new RelayChange.ToPolling(host);
 
     Outcome outcome =
         Scenario.run(
-            road,
+            pipeline,
             "change",
             Plan.of(Plan.seedOr(3), List.of(OutboxMode.values()), toCdc, toPolling));
 
-    host.stop(road);
+    host.stop(pipeline);
     assertThat(outcome.repeats())
         .isPositive()
         .isLessThanOrEqualTo(toCdc.mostRepeats() + toPolling.mostRepeats());

@@ -1,8 +1,8 @@
 package org.outboxconnect.it.failure;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.outboxconnect.it.cdc.CdcRoad.CONNECTOR;
-import static org.outboxconnect.it.cdc.CdcRoad.GENEROUS;
+import static org.outboxconnect.it.cdc.CdcPipeline.CONNECTOR;
+import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
 
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import org.outboxconnect.client.OutboxMode;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.net.TcpProxy;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -76,40 +76,40 @@ record Rewind(Source source, Reconnect reconnect) implements Fault {
 
   @Override
   public String strike(Scenario scenario) throws Exception {
-    CdcRoad road = scenario.road();
+    CdcPipeline pipeline = scenario.pipeline();
     Operator operator = scenario.operator();
-    PostgresServer server = road.stack().postgres();
-    TcpProxy proxy = road.stack().databaseProxy();
+    PostgresServer server = pipeline.stack().postgres();
+    TcpProxy proxy = pipeline.stack().databaseProxy();
     Instant begin = operator.begin();
     Replacement replacement =
         switch (source) {
           case COPY_WITH_SLOT, COPY_WITHOUT_SLOT -> copy(server);
-          case STANDBY, STANDBY_WITHOUT_SLOT -> standby(road);
+          case STANDBY, STANDBY_WITHOUT_SLOT -> standby(pipeline);
         };
     scenario.awaitCommits(EVENTS);
-    padWal(road, walEnd(road) + LAG_BYTES);
+    padWal(pipeline, walEnd(pipeline) + LAG_BYTES);
     operator.awaitConfirmation();
-    long starts = new WorkerLog(road).count(WorkerLog.TASK_STARTED);
+    long starts = new WorkerLog(pipeline).count(WorkerLog.TASK_STARTED);
 
     server.kill();
     if (reconnect != Reconnect.WAL_BEHIND) {
       proxy.cut();
     }
-    long offset = storedOffset(road);
+    long offset = storedOffset(pipeline);
     replacement.start();
-    assertThat(walEnd(road)).as("the new server's WAL").isLessThan(offset);
+    assertThat(walEnd(pipeline)).as("the new server's WAL").isLessThan(offset);
     try (EventWriter writer = scenario.newWriter(OutboxMode.TRANSIENT, "outbox")) {
       for (int event = 0; event < EVENTS; event++) {
         writer.run(Shape.single(event % Plan.AGGREGATES));
       }
     }
-    assertThat(walEnd(road)).as("the WAL after the events").isLessThan(offset);
+    assertThat(walEnd(pipeline)).as("the WAL after the events").isLessThan(offset);
     Set<UUID> undone = undone(scenario, begin);
     assertThat(undone).isNotEmpty();
 
-    ConnectorFile connector = ConnectorFile.of(CONNECTOR, road.rest().config(CONNECTOR));
+    ConnectorFile connector = ConnectorFile.of(CONNECTOR, pipeline.rest().config(CONNECTOR));
     if (reconnect != Reconnect.WAL_BEHIND) {
-      padWal(road, storedOffset(road) + 1);
+      padWal(pipeline, storedOffset(pipeline) + 1);
     }
     if (reconnect != Reconnect.NEW_ADDRESS) {
       proxy.restore();
@@ -119,15 +119,15 @@ record Rewind(Source source, Reconnect reconnect) implements Fault {
       operator.repairSlot();
     }
     if (reconnect == Reconnect.NEW_ADDRESS) { // validation needs the slot
-      road.rest().put(connector.with("database.port", Integer.toString(server.port())));
+      pipeline.rest().put(connector.with("database.port", Integer.toString(server.port())));
     }
     String outcome = operator.recover(undone, Excuse.Reason.COMMIT_UNDONE);
     assertThat(operator.status("possible_gap")).as("outbox_status.possible_gap").isNotEmpty();
     if (reconnect == Reconnect.NEW_ADDRESS) {
       proxy.restore();
-      road.reconfigure(connector);
+      pipeline.reconfigure(connector);
     } else if (source.hasSlot) {
-      assertThat(new WorkerLog(road).count(WorkerLog.TASK_STARTED)).as("starts").isEqualTo(starts);
+      assertThat(new WorkerLog(pipeline).count(WorkerLog.TASK_STARTED)).as("starts").isEqualTo(starts);
     }
     return "%d new events arrived; %s".formatted(EVENTS, outcome);
   }
@@ -148,15 +148,15 @@ record Rewind(Source source, Reconnect reconnect) implements Fault {
   }
 
   /** An asynchronous standby, which receives nothing from now on. */
-  private Replacement standby(CdcRoad road) throws SQLException {
-    PostgresServer server = road.stack().postgres();
+  private Replacement standby(CdcPipeline pipeline) throws SQLException {
+    PostgresServer server = pipeline.stack().postgres();
     PostgresServer standby = server.startStandby();
     Wait.require(
         "the standby to have the slot",
         GENEROUS,
         () -> {
-          road.run("SELECT pg_log_standby_snapshot()"); // lets the slot's restart_lsn advance
-          return !road.texts(standby, SYNCED).isEmpty();
+          pipeline.run("SELECT pg_log_standby_snapshot()"); // lets the slot's restart_lsn advance
+          return !pipeline.texts(standby, SYNCED).isEmpty();
         });
     standby.kill();
     return () -> {
@@ -184,20 +184,20 @@ record Rewind(Source source, Reconnect reconnect) implements Fault {
   }
 
   /** Other traffic of the database. */
-  private static void padWal(CdcRoad road, long lsn) throws SQLException {
-    long rows = Math.max(0, lsn - walEnd(road)) / 1_000 + 1;
-    road.run(
+  private static void padWal(CdcPipeline pipeline, long lsn) throws SQLException {
+    long rows = Math.max(0, lsn - walEnd(pipeline)) / 1_000 + 1;
+    pipeline.run(
         "CREATE TABLE padding AS SELECT repeat('x', 1000) FROM generate_series(1, %d)"
             .formatted(rows),
         "DROP TABLE padding");
-    assertThat(walEnd(road)).isGreaterThanOrEqualTo(lsn);
+    assertThat(walEnd(pipeline)).isGreaterThanOrEqualTo(lsn);
   }
 
-  private static long walEnd(CdcRoad road) throws SQLException {
-    return Long.parseLong(road.texts("SELECT pg_current_wal_insert_lsn() - '0/0'").get(0));
+  private static long walEnd(CdcPipeline pipeline) throws SQLException {
+    return Long.parseLong(pipeline.texts("SELECT pg_current_wal_insert_lsn() - '0/0'").get(0));
   }
 
-  private static long storedOffset(CdcRoad road) {
-    return road.rest().offsets(CONNECTOR).at("/offsets/0/offset/lsn_commit").asLong();
+  private static long storedOffset(CdcPipeline pipeline) {
+    return pipeline.rest().offsets(CONNECTOR).at("/offsets/0/offset/lsn_commit").asLong();
   }
 }

@@ -9,12 +9,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import org.outboxconnect.client.OutboxMode;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.process.Wait;
 
 /**
- * Writers, faults and a consumer on a road whose connector runs, and the verdict. Several may
- * follow one another on the same road, each with topics, effects and aggregates of its own.
+ * Writers, faults and a consumer on a pipeline whose connector runs, and the verdict. Several may
+ * follow one another on the same pipeline, each with topics, effects and aggregates of its own.
  */
 final class Scenario implements AutoCloseable {
 
@@ -24,7 +24,7 @@ final class Scenario implements AutoCloseable {
 
   private static final int AFTERWARDS = 300;
 
-  private final CdcRoad road;
+  private final CdcPipeline pipeline;
   private final String name;
   private final Plan plan;
   private final Database database;
@@ -34,43 +34,43 @@ final class Scenario implements AutoCloseable {
   private final Operator operator;
   private int otherWriters;
 
-  private Scenario(CdcRoad road, String name, Plan plan) {
-    this.road = road;
+  private Scenario(CdcPipeline pipeline, String name, Plan plan) {
+    this.pipeline = pipeline;
     this.name = name;
     this.plan = plan;
-    this.database = new Database(road);
+    this.database = new Database(pipeline);
     this.load = new Load(plan, database, ledger, types(name));
     this.consumption =
         new Consumption(
-            database, road.stack().broker().bootstrapServers(), name, !plan.hasOperatorActions());
-    this.operator = new Operator(road, ledger, load, consumption);
+            database, pipeline.stack().broker().bootstrapServers(), name, !plan.hasOperatorActions());
+    this.operator = new Operator(pipeline, ledger, load, consumption);
   }
 
   private static List<String> types(String name) {
     return List.of(name + "-order", name + "-cart");
   }
 
-  /** Makes the tables that the verdict needs; once on each road. */
-  static void prepare(CdcRoad road) throws SQLException {
-    road.run(
+  /** Makes the tables that the verdict needs; once on each pipeline. */
+  static void prepare(CdcPipeline pipeline) throws SQLException {
+    pipeline.run(
         "CREATE TABLE transactions (mark uuid PRIMARY KEY)",
-        "GRANT INSERT ON transactions TO " + CdcRoad.SERVICE,
-        "GRANT USAGE ON SCHEMA sales TO " + CdcRoad.SERVICE,
+        "GRANT INSERT ON transactions TO " + CdcPipeline.SERVICE,
+        "GRANT USAGE ON SCHEMA sales TO " + CdcPipeline.SERVICE,
         "CREATE TABLE effects (consumer text, event_id uuid)");
   }
 
   /** Runs a whole plan and returns what it came to. */
-  static Outcome run(CdcRoad road, String name, Plan plan) throws Exception {
-    try (Scenario scenario = start(road, name, plan)) {
+  static Outcome run(CdcPipeline pipeline, String name, Plan plan) throws Exception {
+    try (Scenario scenario = start(pipeline, name, plan)) {
       scenario.strikeAll();
       return scenario.finish();
     }
   }
 
   /** Starts writers and consumer. */
-  static Scenario start(CdcRoad road, String name, Plan plan) {
+  static Scenario start(CdcPipeline pipeline, String name, Plan plan) {
     System.out.println("[failure] %s %s".formatted(name, plan));
-    Scenario scenario = new Scenario(road, name, plan);
+    Scenario scenario = new Scenario(pipeline, name, plan);
     scenario.consumption.start();
     scenario.load.start();
     if (plan.hasOperatorActions()) {
@@ -79,8 +79,8 @@ final class Scenario implements AutoCloseable {
     return scenario;
   }
 
-  CdcRoad road() {
-    return road;
+  CdcPipeline pipeline() {
+    return pipeline;
   }
 
   Database database() {

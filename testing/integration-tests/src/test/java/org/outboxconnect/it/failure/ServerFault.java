@@ -2,7 +2,7 @@ package org.outboxconnect.it.failure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.connect.ConnectWorker;
 import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.net.TcpProxy;
@@ -14,9 +14,9 @@ enum ServerFault implements Fault {
   WORKER_KILLED("Connect worker killed") {
     @Override
     public String strike(Scenario scenario) {
-      ConnectWorker worker = scenario.road().stack().connect().ownerOfTask(CdcRoad.CONNECTOR);
+      ConnectWorker worker = scenario.pipeline().stack().connect().ownerOfTask(CdcPipeline.CONNECTOR);
       long pid = worker.pid();
-      WorkerLog log = new WorkerLog(scenario.road());
+      WorkerLog log = new WorkerLog(scenario.pipeline());
       long starts = log.count(WorkerLog.TASK_STARTED);
       worker.kill();
       assertThat(ProcessHandle.of(pid)).isEmpty();
@@ -30,7 +30,7 @@ enum ServerFault implements Fault {
   BROKER_KILLED("Kafka broker killed") {
     @Override
     public String strike(Scenario scenario) {
-      KafkaBroker broker = scenario.road().stack().broker();
+      KafkaBroker broker = scenario.pipeline().stack().broker();
       long pid = broker.pid();
       broker.kill();
       assertThat(ProcessHandle.of(pid)).isEmpty();
@@ -43,7 +43,7 @@ enum ServerFault implements Fault {
   POSTGRES_KILLED("PostgreSQL killed") {
     @Override
     public String strike(Scenario scenario) throws Exception {
-      PostgresServer postgres = scenario.road().stack().postgres();
+      PostgresServer postgres = scenario.pipeline().stack().postgres();
       long recoveries = recoveries(postgres);
       long pid = postgres.pid();
       postgres.kill();
@@ -57,7 +57,7 @@ enum ServerFault implements Fault {
   POSTGRES_RESTARTED("PostgreSQL restarted") {
     @Override
     public String strike(Scenario scenario) {
-      PostgresServer postgres = scenario.road().stack().postgres();
+      PostgresServer postgres = scenario.pipeline().stack().postgres();
       long pid = postgres.pid();
       postgres.stop();
       assertThat(ProcessHandle.of(pid)).isEmpty();
@@ -69,7 +69,7 @@ enum ServerFault implements Fault {
   DATABASE_CUT("Network cut between worker and PostgreSQL") {
     @Override
     public String strike(Scenario scenario) throws Exception {
-      int cut = cut(scenario, scenario.road().stack().databaseProxy());
+      int cut = cut(scenario, scenario.pipeline().stack().databaseProxy());
       return "%d connections were reset".formatted(cut);
     }
   },
@@ -84,14 +84,14 @@ enum ServerFault implements Fault {
   DATABASE_AWAY_AT_START("PostgreSQL out of reach when the task starts") {
     @Override
     public String strike(Scenario scenario) throws Exception {
-      return keepAway(scenario, () -> scenario.road().rest().restartTask(CdcRoad.CONNECTOR, 0));
+      return keepAway(scenario, () -> scenario.pipeline().rest().restartTask(CdcPipeline.CONNECTOR, 0));
     }
   },
 
   BROKER_CUT("Network cut between worker and Kafka") {
     @Override
     public String strike(Scenario scenario) throws Exception {
-      int cut = cut(scenario, scenario.road().stack().brokerProxy());
+      int cut = cut(scenario, scenario.pipeline().stack().brokerProxy());
       return "%d connections were reset".formatted(cut);
     }
   },
@@ -99,14 +99,14 @@ enum ServerFault implements Fault {
   DATABASE_STALLED("Network hangs between worker and PostgreSQL") {
     @Override
     public String strike(Scenario scenario) throws Exception {
-      return stall(scenario, scenario.road().stack().databaseProxy());
+      return stall(scenario, scenario.pipeline().stack().databaseProxy());
     }
   },
 
   BROKER_STALLED("Network hangs between worker and Kafka") {
     @Override
     public String strike(Scenario scenario) throws Exception {
-      return stall(scenario, scenario.road().stack().brokerProxy());
+      return stall(scenario, scenario.pipeline().stack().brokerProxy());
     }
   };
 
@@ -125,13 +125,13 @@ enum ServerFault implements Fault {
   }
 
   private static String keepAway(Scenario scenario, Runnable meanwhile) throws Exception {
-    TcpProxy proxy = scenario.road().stack().databaseProxy();
+    TcpProxy proxy = scenario.pipeline().stack().databaseProxy();
     long before = proxy.refused();
     proxy.cut();
     try {
       meanwhile.run();
-      Wait.require("several attempts", CdcRoad.GENEROUS, () -> proxy.refused() >= before + 4);
-      assertThat(scenario.road().rest().status(CdcRoad.CONNECTOR).failed()).isFalse();
+      Wait.require("several attempts", CdcPipeline.GENEROUS, () -> proxy.refused() >= before + 4);
+      assertThat(scenario.pipeline().rest().status(CdcPipeline.CONNECTOR).failed()).isFalse();
     } finally {
       proxy.restore();
     }
@@ -141,7 +141,7 @@ enum ServerFault implements Fault {
 
   private static int cut(Scenario scenario, TcpProxy proxy) {
     // The connector may just be waiting for its next attempt after an earlier fault.
-    Wait.require("a connection", CdcRoad.GENEROUS, () -> proxy.connections() > 0);
+    Wait.require("a connection", CdcPipeline.GENEROUS, () -> proxy.connections() > 0);
     int cut = proxy.cut();
     try {
       assertThat(cut).as("connections that were reset").isPositive();
@@ -158,7 +158,7 @@ enum ServerFault implements Fault {
     try {
       Wait.require(
           "the flow to end",
-          CdcRoad.GENEROUS,
+          CdcPipeline.GENEROUS,
           () -> {
             int before = scenario.arrived();
             scenario.awaitCommits(MEANWHILE);

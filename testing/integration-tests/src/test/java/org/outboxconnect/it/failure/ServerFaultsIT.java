@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.outboxconnect.client.OutboxMode;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 
 /** Servers die and networks are cut while four services write, and everything arrives. */
 @Tag("ci")
@@ -25,13 +25,13 @@ class ServerFaultsIT {
   private static final List<OutboxMode> MODES = List.of(OutboxMode.TRANSIENT, OutboxMode.RETAINED);
 
   @RegisterExtension
-  static final CdcRoad ROAD =
-      new CdcRoad(builder -> builder.workersBehindProxies().postgresSetting("fsync", "on"));
+  static final CdcPipeline PIPELINE =
+      new CdcPipeline(builder -> builder.workersBehindProxies().postgresSetting("fsync", "on"));
 
   @BeforeAll
   static void createConnector() throws Exception {
-    Scenario.prepare(ROAD);
-    ROAD.create(ROAD.quickConnector());
+    Scenario.prepare(PIPELINE);
+    PIPELINE.create(PIPELINE.quickConnector());
   }
 
   @ParameterizedTest
@@ -43,18 +43,18 @@ class ServerFaultsIT {
   @Test
   @Tag("soak")
   void should_reconnect_with_the_packaged_backoff() throws Exception {
-    ROAD.reconfigure(ROAD.packagedConnector());
+    PIPELINE.reconfigure(PIPELINE.packagedConnector());
     try {
       strike("packaged", ServerFault.POSTGRES_KILLED);
     } finally {
-      ROAD.reconfigure(ROAD.quickConnector());
+      PIPELINE.reconfigure(PIPELINE.quickConnector());
     }
   }
 
   private static void strike(String name, ServerFault fault) throws Exception {
     Plan plan = Plan.of(Plan.seedOr(fault.name().hashCode()), MODES, fault);
 
-    Outcome outcome = Scenario.run(ROAD, name.toLowerCase(Locale.ROOT), plan);
+    Outcome outcome = Scenario.run(PIPELINE, name.toLowerCase(Locale.ROOT), plan);
 
     assertThat(outcome.committed()).isGreaterThan(plan.strikes().get(0).afterEvents());
     assertThat(outcome.rolledBack()).isPositive();

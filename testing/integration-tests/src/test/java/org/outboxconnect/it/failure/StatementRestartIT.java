@@ -1,7 +1,7 @@
 package org.outboxconnect.it.failure;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.outboxconnect.it.cdc.CdcRoad.CONNECTOR;
+import static org.outboxconnect.it.cdc.CdcPipeline.CONNECTOR;
 
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.outboxconnect.client.OutboxEvent;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
@@ -39,11 +39,11 @@ class StatementRestartIT {
 
   private static final int ROWS = 20;
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @BeforeAll
   static void start() {
-    ROAD.create(allowing());
+    PIPELINE.create(allowing());
   }
 
   @ParameterizedTest
@@ -89,7 +89,7 @@ class StatementRestartIT {
     for (Statement statement : Statement.values()) {
       all.add(statement.name());
     }
-    return ROAD.packagedConnector()
+    return PIPELINE.packagedConnector()
         .with("transforms.guard.aggregate.types", String.join(",", all))
         .with("transforms.outbox.route.topic.regex", "(?<routedByValue>[A-Z_]+).*")
         .with("topic.creation.default.partitions", "1");
@@ -102,7 +102,7 @@ class StatementRestartIT {
 
     Run(Statement statement) {
       this.statement = statement;
-      this.reader = ROAD.reader(statement + ".events");
+      this.reader = PIPELINE.reader(statement + ".events");
     }
 
     /** Writes rows and one more in a transaction of its own, and returns their ids. */
@@ -122,7 +122,7 @@ class StatementRestartIT {
       before.addAll(ids.subList(0, point));
       assertThat(delivered(before.size())).isEqualTo(before);
 
-      ROAD.rest().put(allowing(stop));
+      PIPELINE.rest().put(allowing(stop));
       return ids;
     }
 
@@ -135,12 +135,12 @@ class StatementRestartIT {
     private static void awaitFailureOn(UUID id) {
       Wait.require(
           "the task to fail on " + id,
-          CdcRoad.GENEROUS,
-          () -> ROAD.rest().status(CONNECTOR).traces().contains(id.toString()));
+          CdcPipeline.GENEROUS,
+          () -> PIPELINE.rest().status(CONNECTOR).traces().contains(id.toString()));
     }
 
     private static void write(Statement statement, List<OutboxEvent> events) throws SQLException {
-      try (Connection superuser = ROAD.superuser()) {
+      try (Connection superuser = PIPELINE.superuser()) {
         superuser.setAutoCommit(false);
         statement.write(superuser, events);
         superuser.commit();

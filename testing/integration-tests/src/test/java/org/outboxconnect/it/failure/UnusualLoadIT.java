@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.stack.connect.ConnectorFile;
 
@@ -42,13 +42,13 @@ class UnusualLoadIT {
   private static final int HUGE = 200_000;
   private static final int CALL = 1_000;
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @BeforeAll
   static void start() throws Exception {
-    Scenario.prepare(ROAD);
-    BadRows.dropChecks(ROAD);
-    ROAD.create(relayOfRowsAndMessages());
+    Scenario.prepare(PIPELINE);
+    BadRows.dropChecks(PIPELINE);
+    PIPELINE.create(relayOfRowsAndMessages());
   }
 
   @Test
@@ -58,9 +58,9 @@ class UnusualLoadIT {
     BadRows badRows = new BadRows();
     Plan plan = Plan.of(Plan.seedOr(4), ALL_MODES, badRows, badRows);
 
-    Scenario.run(ROAD, "bad", plan);
+    Scenario.run(PIPELINE, "bad", plan);
 
-    try (TopicReader quarantine = ROAD.reader("outbox.quarantine")) {
+    try (TopicReader quarantine = PIPELINE.reader("outbox.quarantine")) {
       Map<UUID, String> found = new HashMap<>();
       quarantine.await(badRows.planned().size()).forEach(record -> note(record, found));
       assertThat(found).as(plan.toString()).isEqualTo(badRows.planned());
@@ -72,7 +72,7 @@ class UnusualLoadIT {
     long seed = Plan.seedOr(5);
     Plan plan = Plan.of(seed, ALL_MODES, new Interleaved(TRANSACTIONS, WIDTH, ALL_MODES, seed));
 
-    Outcome outcome = Scenario.run(ROAD, "interleaved", plan);
+    Outcome outcome = Scenario.run(PIPELINE, "interleaved", plan);
 
     assertThat(outcome.rolledBack()).isGreaterThan(TRANSACTIONS / 10);
   }
@@ -81,8 +81,8 @@ class UnusualLoadIT {
   @Tag("soak")
   void should_deliver_a_transaction_of_200_000_events_in_order() throws Exception {
     Ledger ledger = new Ledger();
-    try (Connection service = ROAD.service();
-        TopicReader reader = ROAD.reader("Huge.events")) {
+    try (Connection service = PIPELINE.service();
+        TopicReader reader = PIPELINE.reader("Huge.events")) {
       OutboxWriter writer = OutboxWriter.builder().mode(OutboxMode.RETAINED).build();
       for (int call = 0; call < HUGE / CALL; call++) {
         List<OutboxEvent> events = IntStream.range(0, CALL).mapToObj(UnusualLoadIT::event).toList();
@@ -135,7 +135,7 @@ class UnusualLoadIT {
 
   /** With the guard of one who can't wait. */
   private static ConnectorFile relayOfRowsAndMessages() {
-    return ROAD.packagedConnector("outbox-cdc-wal-message.json")
+    return PIPELINE.packagedConnector("outbox-cdc-wal-message.json")
         .with("transforms.guard.on.violation", "quarantine")
         .with("transforms.guard.payload.max.bytes", Integer.toString(BadRows.LIMIT));
   }

@@ -1,27 +1,27 @@
 package org.outboxconnect.it.failure;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.outboxconnect.it.cdc.CdcRoad.CONNECTOR;
+import static org.outboxconnect.it.cdc.CdcPipeline.CONNECTOR;
 
 import java.util.List;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.connect.ConnectCluster;
 import org.outboxconnect.stack.connect.ConnectWorker;
 
 /**
- * The workers of a road, brought into a state in which it is known who leads the group and who has
+ * The workers of a pipeline, brought into a state in which it is known who leads the group and who has
  * the task: Connect chooses both by itself. For one thread.
  */
 final class WorkerGroup {
 
   private static final String JOINED = "Joined group at generation";
 
-  private final CdcRoad road;
+  private final CdcPipeline pipeline;
   private final ConnectCluster connect;
 
-  WorkerGroup(CdcRoad road) {
-    this.road = road;
-    this.connect = road.stack().connect();
+  WorkerGroup(CdcPipeline pipeline) {
+    this.pipeline = pipeline;
+    this.connect = pipeline.stack().connect();
   }
 
   List<ConnectWorker> alive() {
@@ -67,16 +67,16 @@ final class WorkerGroup {
    */
   void apart() {
     ConnectWorker leader = alone();
-    road.stopConnector();
-    road.runIdleConnector();
+    pipeline.stopConnector();
+    pipeline.runIdleConnector();
     ConnectWorker other = join();
-    road.rest().resume(CONNECTOR);
-    road.rest().awaitRunning(CONNECTOR);
+    pipeline.rest().resume(CONNECTOR);
+    pipeline.rest().awaitRunning(CONNECTOR);
     assertThat(connect.leader()).isSameAs(leader);
     assertThat(connect.ownerOfTask(CONNECTOR)).isSameAs(other);
   }
 
   void endIdleConnector() {
-    road.rest().stop(CdcRoad.IDLE);
+    pipeline.rest().stop(CdcPipeline.IDLE);
   }
 }

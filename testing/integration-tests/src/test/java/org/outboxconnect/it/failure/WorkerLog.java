@@ -6,25 +6,25 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.connect.ConnectWorker;
 import org.outboxconnect.stack.process.Wait;
 
-/** What the workers of a road have logged, over all their starts. */
+/** What the workers of a pipeline have logged, over all their starts. */
 final class WorkerLog {
 
   static final String TASK_STARTED = "Source task finished initialization and start";
   static final String TASK_FAILED = "Task threw an uncaught and unrecoverable exception";
 
-  private final CdcRoad road;
+  private final CdcPipeline pipeline;
 
-  WorkerLog(CdcRoad road) {
-    this.road = road;
+  WorkerLog(CdcPipeline pipeline) {
+    this.pipeline = pipeline;
   }
 
   /** In how many lines a text occurs. */
   long count(String text) {
-    return road.stack().connect().workers().stream()
+    return pipeline.stack().connect().workers().stream()
         .map(ConnectWorker::logFile)
         .mapToLong(log -> count(log, text))
         .sum();
@@ -34,7 +34,7 @@ final class WorkerLog {
   void await(String text, long lines) {
     Wait.require(
         "line number %d with [%s]".formatted(lines, text),
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () -> count(text) >= lines);
   }
 

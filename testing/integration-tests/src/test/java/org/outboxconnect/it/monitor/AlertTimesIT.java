@@ -1,7 +1,7 @@
 package org.outboxconnect.it.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.outboxconnect.it.cdc.CdcRoad.GENEROUS;
+import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
 import static org.outboxconnect.it.monitor.WatchedOutbox.MODES;
 import static org.outboxconnect.it.monitor.WatchedOutbox.SILENT;
 
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.it.cdc.FurtherWorker;
 import org.outboxconnect.stack.connect.ConnectCluster;
 import org.outboxconnect.stack.connect.ConnectWorker;
@@ -48,7 +48,7 @@ class AlertTimesIT {
   private static final WatchedOutbox DEFAULT_WORKER =
       new WatchedOutbox("default_worker", "write", "outbox-cdc.json");
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad(stack -> stack.workers(2));
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(stack -> stack.workers(2));
 
   private final SoftAssertions softly = new SoftAssertions();
   private final List<WatchedOutbox> all = new ArrayList<>(MODES);
@@ -65,24 +65,24 @@ class AlertTimesIT {
       throws Exception {
     all.add(DEFAULT_WORKER);
     try (FurtherWorker further =
-            new FurtherWorker(ROAD, "default", Map.of("offset.flush.interval.ms", "60000"));
+            new FurtherWorker(PIPELINE, "default", Map.of("offset.flush.interval.ms", "60000"));
         ConnectCluster alone = further.start();
         Receiver ofMonitor = new Receiver();
         Receiver ofAlertmanager = new Receiver()) {
       webhook = ofMonitor;
       notifications = ofAlertmanager;
       for (WatchedOutbox outbox : MODES) {
-        ROAD.rest().create(outbox.install(ROAD));
+        PIPELINE.rest().create(outbox.install(PIPELINE));
       }
       String password = "${dir:%s:db-password}".formatted(alone.secretsFolder());
-      alone.rest().create(DEFAULT_WORKER.install(ROAD).with("database.password", password));
-      MODES.forEach(outbox -> ROAD.rest().awaitRunning(outbox.name()));
+      alone.rest().create(DEFAULT_WORKER.install(PIPELINE).with("database.password", password));
+      MODES.forEach(outbox -> PIPELINE.rest().awaitRunning(outbox.name()));
       alone.rest().awaitRunning(DEFAULT_WORKER.name());
       assertThat(further.log()).contains("offset.flush.interval.ms = 60000");
 
       try (MonitorProgram monitor =
-              MonitorProgram.start(ROAD.stack().workFolder(), settings(alone));
-          Prometheus started = new Prometheus(ROAD.stack().workFolder(), monitor, notifications)) {
+              MonitorProgram.start(PIPELINE.stack().workFolder(), settings(alone));
+          Prometheus started = new Prometheus(PIPELINE.stack().workFolder(), monitor, notifications)) {
         prometheus = started;
         Wait.require(
             "the first scrape", GENEROUS, () -> !prometheus.query("outbox_monitor_up").isEmpty());
@@ -99,10 +99,10 @@ class AlertTimesIT {
   }
 
   private String settings(ConnectCluster alone) throws Exception {
-    return WatchedOutbox.serverSettings(ROAD)
+    return WatchedOutbox.serverSettings(PIPELINE)
         + webhook.settings()
         + "connect-clusters:\n"
-        + cluster("main", ROAD.stack().connect(), MODES)
+        + cluster("main", PIPELINE.stack().connect(), MODES)
         + cluster("default", alone, List.of(DEFAULT_WORKER));
   }
 
@@ -123,7 +123,7 @@ class AlertTimesIT {
   }
 
   private void operateRoutinely() throws Exception {
-    ConnectCluster connect = ROAD.stack().connect();
+    ConnectCluster connect = PIPELINE.stack().connect();
     Instant start = Instant.now();
     runUntil(AlertTimesIT::isUpToDate);
     report("start");
@@ -147,7 +147,7 @@ class AlertTimesIT {
       runDuring(worker::start);
       runUntil(
           () ->
-              MODES.stream().allMatch(each -> ROAD.rest().status(each.name()).running())
+              MODES.stream().allMatch(each -> PIPELINE.rest().status(each.name()).running())
                   && isUpToDate());
     }
     report("rolling restart");
@@ -163,16 +163,16 @@ class AlertTimesIT {
     softly.assertThat(notifications.alerts()).as("Alertmanager's notifications").isEmpty();
     softly.assertThat(prometheus.query("max_over_time(ALERTS{alertstate='firing'}[1h])")).isEmpty();
     softly
-        .assertThat(ROAD.texts("SELECT last_publish_error FROM outbox_status"))
+        .assertThat(PIPELINE.texts("SELECT last_publish_error FROM outbox_status"))
         .containsOnlyNulls();
   }
 
   private void stopRelays() throws Exception {
     Instant stopped = Instant.now();
-    MODES.forEach(outbox -> ROAD.rest().stop(outbox.name()));
-    runUntil(() -> ROAD.rest().status(SILENT.name()).tasks().isEmpty());
-    ROAD.run(SILENT.write(5));
-    runUntil(() -> ROAD.texts("SELECT 1 FROM pg_replication_slots WHERE active").isEmpty());
+    MODES.forEach(outbox -> PIPELINE.rest().stop(outbox.name()));
+    runUntil(() -> PIPELINE.rest().status(SILENT.name()).tasks().isEmpty());
+    PIPELINE.run(SILENT.write(5));
+    runUntil(() -> PIPELINE.texts("SELECT 1 FROM pg_replication_slots WHERE active").isEmpty());
     Instant disconnected = Instant.now(); // wal_sender_timeout has ended the frozen connection
     runUntilSecond(disconnected, 120);
 
@@ -207,7 +207,7 @@ class AlertTimesIT {
   }
 
   private static boolean isUpToDate() throws Exception {
-    return ROAD.texts("SELECT 1 FROM outbox_status WHERE (relay_delay < '12s') IS NOT TRUE")
+    return PIPELINE.texts("SELECT 1 FROM outbox_status WHERE (relay_delay < '12s') IS NOT TRUE")
         .isEmpty();
   }
 
@@ -238,14 +238,14 @@ class AlertTimesIT {
 
   private void writeAndObserve() throws Exception {
     if (!isIdle) {
-      ROAD.run(
+      PIPELINE.run(
           all.stream()
               .filter(outbox -> !outbox.equals(SILENT))
               .map(outbox -> outbox.write(2))
               .toArray(String[]::new));
     }
     for (String row :
-        ROAD.texts(
+        PIPELINE.texts(
             "SELECT outbox_table || ' ' || round(extract(epoch FROM relay_delay), 1)"
                 + " FROM outbox_status WHERE relay_delay IS NOT NULL")) {
       int space = row.indexOf(' ');

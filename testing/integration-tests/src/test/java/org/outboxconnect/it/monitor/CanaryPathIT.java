@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.client.OutboxEvent;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
@@ -32,15 +32,15 @@ class CanaryPathIT {
   private static final String ARRIVED = "outbox_canary_arrived_seconds{";
   private static final String CONFIRMED = "outbox_canary_confirmed_seconds{";
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @BeforeAll
   static void createRole() throws SQLException {
-    ROAD.run("CREATE ROLE watcher LOGIN PASSWORD 'watcher' IN ROLE pg_monitor");
+    PIPELINE.run("CREATE ROLE watcher LOGIN PASSWORD 'watcher' IN ROLE pg_monitor");
   }
 
   private static ConnectorFile connector() {
-    return ROAD.debeziumConnector()
+    return PIPELINE.debeziumConnector()
         .without("message.prefix.exclude.list")
         .with("message.prefix.include.list", "outbox-canary");
   }
@@ -48,15 +48,15 @@ class CanaryPathIT {
   @Test
   void should_see_the_canary_arrive_and_leave_the_relay_alone_when_the_client_is_in_lib()
       throws Exception {
-    ROAD.reconfigure(connector().with("binary.handling.mode", "base64"));
+    PIPELINE.reconfigure(connector().with("binary.handling.mode", "base64"));
     try (MonitorProgram monitor = start(jarWithClient("with-lib"));
-        TopicReader events = ROAD.reader("Order.events")) {
+        TopicReader events = PIPELINE.reader("Order.events")) {
       await(monitor, ARRIVED);
       await(monitor, CONFIRMED);
-      ROAD.write(List.of(OutboxEvent.of("Order", "o-1", "OrderPlaced", "{}")));
+      PIPELINE.write(List.of(OutboxEvent.of("Order", "o-1", "OrderPlaced", "{}")));
 
       assertThat(events.await(1)).hasSize(1);
-      assertThat(ROAD.rest().status(CdcRoad.CONNECTOR).failed()).isFalse();
+      assertThat(PIPELINE.rest().status(CdcPipeline.CONNECTOR).failed()).isFalse();
     }
   }
 
@@ -64,39 +64,39 @@ class CanaryPathIT {
   @ParameterizedTest
   @ValueSource(strings = {"outbox-cdc.json", "outbox-debezium.json"})
   void should_be_confirmed_through_the_heartbeat_without_any_message(String file) throws Exception {
-    ROAD.reconfigure(ROAD.packagedConnector(file).with("heartbeat.interval.ms", "500"));
-    ROAD.run("SELECT pg_create_logical_replication_slot('neighbour', 'pgoutput')");
-    String started = ROAD.texts("SELECT now()").get(0);
+    PIPELINE.reconfigure(PIPELINE.packagedConnector(file).with("heartbeat.interval.ms", "500"));
+    PIPELINE.run("SELECT pg_create_logical_replication_slot('neighbour', 'pgoutput')");
+    String started = PIPELINE.texts("SELECT now()").get(0);
     try (MonitorProgram monitor = start(jarIn(file), "")) {
       await(monitor, CONFIRMED);
       Wait.require(
           "a confirmed heartbeat",
-          CdcRoad.GENEROUS,
+          CdcPipeline.GENEROUS,
           () ->
-              !ROAD.texts(
+              !PIPELINE.texts(
                       "SELECT 1 FROM sales.outbox_status WHERE now() - max_event_age > '%s'"
                           .formatted(started))
                   .isEmpty());
 
       assertThat(
-              ROAD.texts(
+              PIPELINE.texts(
                   "SELECT chr(get_byte(data, 0)) FROM pg_logical_slot_peek_binary_changes('neighbour',"
                       + " NULL, NULL, 'proto_version', '1', 'publication_names', 'outbox', 'messages', 'true')"))
           .contains("I")
           .doesNotContain("M");
     } finally {
-      ROAD.run("SELECT pg_drop_replication_slot('neighbour')");
-      ROAD.stopConnector();
-      ROAD.run("SELECT outbox_set_relay('unknown')");
+      PIPELINE.run("SELECT pg_drop_replication_slot('neighbour')");
+      PIPELINE.stopConnector();
+      PIPELINE.run("SELECT outbox_set_relay('unknown')");
     }
   }
 
   /** The control: as bytes, the packaged converter writes the name of a buffer. */
   @Test
   void should_not_see_it_when_the_connector_hands_bytes_over() throws Exception {
-    ROAD.reconfigure(connector());
+    PIPELINE.reconfigure(connector());
     try (MonitorProgram monitor = start(jarWithClient("bytes"));
-        TopicReader messages = ROAD.reader("outbox.message")) {
+        TopicReader messages = PIPELINE.reader("outbox.message")) {
       messages.awaitText("ByteBuffer");
       await(monitor, CONFIRMED);
 
@@ -106,7 +106,7 @@ class CanaryPathIT {
 
   @Test
   void should_do_the_rest_and_say_what_is_missing_when_there_is_no_client() throws Exception {
-    ROAD.reconfigure(connector());
+    PIPELINE.reconfigure(connector());
     try (MonitorProgram monitor = start(jarIn("without-lib"))) {
       await(monitor, CONFIRMED);
 
@@ -126,7 +126,7 @@ class CanaryPathIT {
   }
 
   private static Path jarIn(String folder) throws IOException {
-    Path own = ROAD.stack().workFolder().folder(folder);
+    Path own = PIPELINE.stack().workFolder().folder(folder);
     return Files.copy(MonitorProgram.jar(), own.resolve("replication-slot-monitor.jar"));
   }
 
@@ -138,7 +138,7 @@ class CanaryPathIT {
     Path client =
         Files.writeString(
             jar.resolveSibling("consumer.properties"),
-            "bootstrap.servers=%s%n".formatted(ROAD.stack().broker().bootstrapServers()));
+            "bootstrap.servers=%s%n".formatted(PIPELINE.stack().broker().bootstrapServers()));
     return start(
         jar,
         "prefix: outbox-canary, kafka: {properties-file: '%s', topic: outbox.message}"
@@ -158,11 +158,11 @@ class CanaryPathIT {
               expected: [outbox]
             canary: {interval: 2s, slots: [outbox], %s}
         """
-            .formatted(ROAD.stack().postgres().jdbcUrl("shop"), canaryKeys);
-    return MonitorProgram.start(ROAD.stack().workFolder(), jar, settings);
+            .formatted(PIPELINE.stack().postgres().jdbcUrl("shop"), canaryKeys);
+    return MonitorProgram.start(PIPELINE.stack().workFolder(), jar, settings);
   }
 
   private static void await(MonitorProgram monitor, String metric) {
-    Wait.require(metric, CdcRoad.GENEROUS, () -> monitor.scrape().contains(metric));
+    Wait.require(metric, CdcPipeline.GENEROUS, () -> monitor.scrape().contains(metric));
   }
 }

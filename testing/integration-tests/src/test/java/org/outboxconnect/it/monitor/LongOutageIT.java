@@ -20,7 +20,7 @@ import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
@@ -126,7 +126,7 @@ class LongOutageIT {
   private static void awaitUp(MonitorProgram monitor, int up) {
     Wait.require(
         "the monitor to show all servers with up = " + up,
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () -> {
           if (up == 0) { // who is connected doesn't ask for names or passwords again
             endConnections(RUNNING.get(1));

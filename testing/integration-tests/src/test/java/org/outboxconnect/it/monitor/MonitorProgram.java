@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.process.ChildProcess;
 import org.outboxconnect.stack.process.FreePorts;
 import org.outboxconnect.stack.process.Wait;
@@ -25,7 +25,7 @@ import org.outboxconnect.stack.process.WorkFolder;
 final class MonitorProgram implements AutoCloseable {
 
   private static final Path JAR =
-      CdcRoad.root().resolve("replication-slot-monitor/target/replication-slot-monitor.jar");
+      CdcPipeline.root().resolve("replication-slot-monitor/target/replication-slot-monitor.jar");
   private static final Pattern NUMBER =
       Pattern.compile("^(\\w+):\\s+(\\d+)(?: kB)?$", Pattern.MULTILINE);
   private static final String JAVA = ProcessHandle.current().info().command().orElse("java");
@@ -88,7 +88,7 @@ final class MonitorProgram implements AutoCloseable {
   private void awaitFirstPoll() {
     boolean polled =
         Wait.until(
-            CdcRoad.GENEROUS, () -> process.isAlive() && scrape().contains("outbox_slot_verdict{"));
+            CdcPipeline.GENEROUS, () -> process.isAlive() && scrape().contains("outbox_slot_verdict{"));
     if (!polled) {
       String log = process.logTail(50);
       close();

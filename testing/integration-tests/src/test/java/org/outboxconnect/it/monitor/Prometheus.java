@@ -14,7 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.process.ChildProcess;
 import org.outboxconnect.stack.process.FreePorts;
 import org.outboxconnect.stack.process.WorkFolder;
@@ -22,7 +22,7 @@ import org.outboxconnect.stack.process.WorkFolder;
 /** The installed Prometheus and Alertmanager with the files of deploy/, on loopback. */
 final class Prometheus implements AutoCloseable {
 
-  private static final Path DEPLOY = CdcRoad.root().resolve("deploy");
+  private static final Path DEPLOY = CdcPipeline.root().resolve("deploy");
   private static final String EXAMPLE_RECEIVER = "http://127.0.0.1:5001/";
 
   private final String address = "127.0.0.1:" + FreePorts.next();

@@ -1,7 +1,7 @@
 package org.outboxconnect.it.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.outboxconnect.it.cdc.CdcRoad.GENEROUS;
+import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
 import static org.outboxconnect.it.monitor.WatchedOutbox.MODES;
 import static org.outboxconnect.it.monitor.WatchedOutbox.POLLING;
 import static org.outboxconnect.it.monitor.WatchedOutbox.SILENT;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
 
@@ -37,7 +37,7 @@ class StalledOutboxIT {
   private static final String AGE = "outbox_table_oldest_unpublished_age_seconds";
   private static final int CRITICAL_SECONDS = 8;
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   private static final Map<WatchedOutbox, ConnectorFile> CONNECTORS = new HashMap<>();
   private static String settings;
@@ -45,7 +45,7 @@ class StalledOutboxIT {
   @BeforeAll
   static void install() throws SQLException {
     for (WatchedOutbox outbox : MODES) {
-      ConnectorFile connector = outbox.install(ROAD);
+      ConnectorFile connector = outbox.install(PIPELINE);
       if (!outbox.isPolled()) {
         connector =
             connector
@@ -55,23 +55,23 @@ class StalledOutboxIT {
         connector = connector.with("payload.max.bytes", "4096");
       }
       CONNECTORS.put(outbox, connector);
-      ROAD.rest().create(connector);
+      PIPELINE.rest().create(connector);
     }
     settings =
-        WatchedOutbox.serverSettings(ROAD)
+        WatchedOutbox.serverSettings(PIPELINE)
             + "poll-interval: 1s\nthresholds: {waiting-warning: 5s, waiting-critical: %ds}\n"
                 .formatted(CRITICAL_SECONDS);
   }
 
   @BeforeEach
   void runRelays() {
-    MODES.forEach(outbox -> ROAD.rest().resume(outbox.name()));
-    MODES.forEach(outbox -> ROAD.rest().awaitRunning(outbox.name()));
+    MODES.forEach(outbox -> PIPELINE.rest().resume(outbox.name()));
+    MODES.forEach(outbox -> PIPELINE.rest().awaitRunning(outbox.name()));
     Wait.require(
         "every relay to be up to date",
         GENEROUS,
         () ->
-            ROAD.texts(
+            PIPELINE.texts(
                         "SELECT 1 FROM outbox_status WHERE relay <> 'unknown' AND relay_delay < '3s'")
                     .size()
                 == MODES.size());
@@ -81,17 +81,17 @@ class StalledOutboxIT {
   void should_alert_in_every_mode_when_the_relay_stops_and_keep_the_age_across_a_restart()
       throws Exception {
     String errors = "SELECT sum(publish_errors) FROM outbox_status";
-    List<String> errorsBefore = ROAD.texts(errors);
+    List<String> errorsBefore = PIPELINE.texts(errors);
     try (Receiver webhook = new Receiver()) {
       try (MonitorProgram monitor = start(webhook)) {
-        MODES.forEach(outbox -> ROAD.rest().stop(outbox.name()));
+        MODES.forEach(outbox -> PIPELINE.rest().stop(outbox.name()));
         for (WatchedOutbox outbox : MODES) {
           Wait.require(
               "the relay to stop",
               GENEROUS,
-              () -> ROAD.rest().status(outbox.name()).tasks().isEmpty());
+              () -> PIPELINE.rest().status(outbox.name()).tasks().isEmpty());
         }
-        ROAD.run(SILENT.write(5));
+        PIPELINE.run(SILENT.write(5));
         for (WatchedOutbox outbox : MODES) {
           Wait.require(
               "a critical alert for " + outbox,
@@ -101,7 +101,7 @@ class StalledOutboxIT {
                 return webhook.first(alert -> isCritical(alert, TOO_OLD, outbox)).isPresent();
               });
         }
-        assertThat(ROAD.texts("SELECT outbox_table FROM outbox_status WHERE messages"))
+        assertThat(PIPELINE.texts("SELECT outbox_table FROM outbox_status WHERE messages"))
             .containsExactly("sales.messages");
         assertThat(monitor.check()).startsWith("exit 2\n").contains("CRITICAL");
       }
@@ -115,7 +115,7 @@ class StalledOutboxIT {
         runRelays();
         Wait.require("the alerts to end", GENEROUS, () -> !restarted.scrape().contains(TOO_OLD));
       }
-      assertThat(ROAD.texts(errors)).isEqualTo(errorsBefore);
+      assertThat(PIPELINE.texts(errors)).isEqualTo(errorsBefore);
     }
   }
 
@@ -123,13 +123,13 @@ class StalledOutboxIT {
   void should_name_a_parked_event_and_count_dead_letters() throws Exception {
     try (Receiver webhook = new Receiver();
         MonitorProgram monitor = start(webhook)) {
-      ROAD.run(
+      PIPELINE.run(
           "SELECT polled_append('order', 'u-1', 'Oversized', to_jsonb(repeat('x', 5000)))",
           "SELECT polled_append('order', 'u-1', 'Held', '{}'::jsonb)",
           "INSERT INTO inbox_parked (consumer, topic, partition, record_offset, reason, attempts)"
               + " SELECT 'shipping', 'order.events', 0, n, 'failed', 3 FROM generate_series(1, 2) AS n");
       String id =
-          ROAD.texts("SELECT id FROM polled WHERE aggregate_id = 'u-1' ORDER BY position").get(0);
+          PIPELINE.texts("SELECT id FROM polled WHERE aggregate_id = 'u-1' ORDER BY position").get(0);
 
       Receiver.Alert parked =
           webhook.await(
@@ -150,7 +150,7 @@ class StalledOutboxIT {
       assertThat(value(monitor, "outbox_inbox_parked_records", "consumer=\"shipping\""))
           .isEqualTo(2);
     } finally {
-      ROAD.run("TRUNCATE polled, polled_parked, inbox_parked");
+      PIPELINE.run("TRUNCATE polled, polled_parked, inbox_parked");
     }
   }
 
@@ -159,17 +159,17 @@ class StalledOutboxIT {
     ConnectorFile strict = CONNECTORS.get(WAL_MESSAGE);
     try (Receiver webhook = new Receiver();
         MonitorProgram monitor = start(webhook)) {
-      String id = ROAD.texts("SELECT messages_emit('unlisted', 'u-1', 'Made', '{}'::jsonb)").get(0);
+      String id = PIPELINE.texts("SELECT messages_emit('unlisted', 'u-1', 'Made', '{}'::jsonb)").get(0);
       Receiver.Alert error =
           webhook.await("the error", GENEROUS, alert -> alert.fires("publish_errors", WAL_MESSAGE));
       assertThat(error.text("/cause")).contains(id, "OutboxGuard");
 
-      ROAD.rest().put(strict.with("transforms.guard.on.violation", "quarantine"));
+      PIPELINE.rest().put(strict.with("transforms.guard.on.violation", "quarantine"));
       webhook.await(
           "the quarantine", GENEROUS, alert -> alert.fires("events_quarantined", WAL_MESSAGE));
       assertThat(value(monitor, "outbox_table_publish_errors_total", "table=\"messages\""))
           .isEqualTo(1);
-      assertThat(ROAD.texts("SELECT outbox_table FROM outbox_status WHERE quarantined_events > 0"))
+      assertThat(PIPELINE.texts("SELECT outbox_table FROM outbox_status WHERE quarantined_events > 0"))
           .containsExactly("sales.messages");
     }
   }
@@ -179,7 +179,7 @@ class StalledOutboxIT {
   }
 
   private static void writeExceptSilent() throws SQLException {
-    ROAD.run(
+    PIPELINE.run(
         MODES.stream()
             .filter(outbox -> !outbox.equals(SILENT))
             .map(outbox -> outbox.write(1))
@@ -187,7 +187,7 @@ class StalledOutboxIT {
   }
 
   private static MonitorProgram start(Receiver webhook) throws IOException {
-    return MonitorProgram.start(ROAD.stack().workFolder(), settings + webhook.settings());
+    return MonitorProgram.start(PIPELINE.stack().workFolder(), settings + webhook.settings());
   }
 
   /** The metrics of a slow poll are absent until the next one. */

@@ -4,7 +4,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.connect.ConnectorFile;
 
@@ -36,15 +36,15 @@ record WatchedOutbox(String name, String function, String preset) {
   }
 
   /** Creates the outbox, and returns its connector. */
-  ConnectorFile install(CdcRoad road) throws SQLException {
-    try (Connection superuser = road.superuser();
+  ConnectorFile install(CdcPipeline pipeline) throws SQLException {
+    try (Connection superuser = pipeline.superuser();
         Statement statement = superuser.createStatement()) {
       statement.execute("SELECT outbox_create('sales', '%1$s', '%1$s', '%1$s')".formatted(name));
       statement.execute("SET outbox.table_name = " + name);
-      ConnectorFile connector = road.packagedConnector(preset).named(name);
+      ConnectorFile connector = pipeline.packagedConnector(preset).named(name);
       if (isPolled()) {
         statement.execute("SELECT outbox_create_polling('%s')".formatted(name));
-        statement.execute("GRANT outbox_poller TO " + CdcRoad.RELAY);
+        statement.execute("GRANT outbox_poller TO " + CdcPipeline.RELAY);
         SchemaScripts.ROLES.apply(superuser);
         return connector.with("table", "sales." + name).with("aggregate.types", "order");
       }
@@ -68,9 +68,9 @@ record WatchedOutbox(String name, String function, String preset) {
   }
 
   /** The monitor's settings for the database. They name no outbox and no slot. */
-  static String serverSettings(CdcRoad road) throws SQLException {
-    road.run("CREATE ROLE watcher LOGIN PASSWORD 'watcher' IN ROLE pg_monitor, outbox_monitor");
+  static String serverSettings(CdcPipeline pipeline) throws SQLException {
+    pipeline.run("CREATE ROLE watcher LOGIN PASSWORD 'watcher' IN ROLE pg_monitor, outbox_monitor");
     return "servers: [{name: main, url: '%s', user: watcher, password: watcher}]\n"
-        .formatted(road.stack().postgres().jdbcUrl("shop"));
+        .formatted(pipeline.stack().postgres().jdbcUrl("shop"));
   }
 }

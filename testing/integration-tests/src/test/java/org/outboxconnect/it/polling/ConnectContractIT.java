@@ -3,7 +3,7 @@ package org.outboxconnect.it.polling;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.storecontract.OutboxUnderTest;
 import org.outboxconnect.storecontract.StoreContract;
 
@@ -11,15 +11,15 @@ import org.outboxconnect.storecontract.StoreContract;
 @Tag("ci")
 class ConnectContractIT extends StoreContract {
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @Override
   protected String bootstrapServers() {
-    return ROAD.stack().broker().bootstrapServers();
+    return PIPELINE.stack().broker().bootstrapServers();
   }
 
   @Override
   protected OutboxUnderTest newOutbox() throws SQLException {
-    return new PostgresOutbox(ROAD.stack().postgres(), PostgresOutbox.connect(ROAD));
+    return new PostgresOutbox(PIPELINE.stack().postgres(), PostgresOutbox.connect(PIPELINE));
   }
 }

@@ -2,22 +2,22 @@ package org.outboxconnect.it.polling;
 
 import java.sql.SQLException;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.storecontract.OutboxUnderTest;
 import org.outboxconnect.storecontract.StoreContract;
 
 /** The store contract for PostgreSQL under {@code OutboxRelay}. */
 class EmbeddedContractIT extends StoreContract {
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @Override
   protected String bootstrapServers() {
-    return ROAD.stack().broker().bootstrapServers();
+    return PIPELINE.stack().broker().bootstrapServers();
   }
 
   @Override
   protected OutboxUnderTest newOutbox() throws SQLException {
-    return new PostgresOutbox(ROAD.stack().postgres(), PostgresOutbox.embedded(bootstrapServers()));
+    return new PostgresOutbox(PIPELINE.stack().postgres(), PostgresOutbox.embedded(bootstrapServers()));
   }
 }

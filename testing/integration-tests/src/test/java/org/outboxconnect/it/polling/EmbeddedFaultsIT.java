@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.schema.internal.RelayInstance;
 import org.outboxconnect.stack.EmbeddedStack;
@@ -77,7 +77,7 @@ class EmbeddedFaultsIT {
     start("c");
     Wait.require(
         "sends to fail",
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () -> outbox.status().publishErrors() > errors && outbox.status().delay().toSeconds() > 32);
     stack.broker().start();
     awaitOwners("a broker outage", "a", "b", "c");
@@ -89,7 +89,7 @@ class EmbeddedFaultsIT {
     services.values().forEach(ChildProcess::kill);
     outbox.run("SELECT outbox_write('account', '0', 'Counted', '0')");
     outbox.run("UPDATE outbox SET created_at = now() - interval '61 s' WHERE published_at IS NULL");
-    Wait.require("the sessions to end", CdcRoad.GENEROUS, () -> outbox.instances().isEmpty());
+    Wait.require("the sessions to end", CdcPipeline.GENEROUS, () -> outbox.instances().isEmpty());
     // The outbox has no roles, as when the starter has installed it.
     outbox.run(
         "CREATE ROLE watcher LOGIN PASSWORD 'x' IN ROLE pg_monitor; GRANT EXECUTE ON FUNCTION outbox_read_status() TO watcher");
@@ -139,7 +139,7 @@ class EmbeddedFaultsIT {
     long begin = System.nanoTime();
     Wait.require(
         "%s to hold all buckets after %s".formatted(List.of(names), after),
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () -> {
           List<RelayInstance> owners = outbox.instances();
           return owners.stream()
@@ -153,7 +153,7 @@ class EmbeddedFaultsIT {
         outbox.query("SELECT coalesce(max(position), 0) + 100 FROM outbox", row -> row.getLong(1));
     Wait.require(
         "delivery after " + after,
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () ->
             outbox.query(
                 "SELECT max(position) > %1$d AND NOT bool_or(published_at IS NULL AND position <= %1$d) FROM outbox"
@@ -166,7 +166,7 @@ class EmbeddedFaultsIT {
 
   private void assertDelivered(EmbeddedStack stack) throws SQLException {
     Wait.require(
-        "all events to be published", CdcRoad.GENEROUS, () -> outbox.status().unpublished() == 0);
+        "all events to be published", CdcPipeline.GENEROUS, () -> outbox.status().unpublished() == 0);
     Map<String, List<Integer>> expected = new HashMap<>();
     Integer[] counts =
         outbox.query(

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.postgresql.internal.Jdbc;
 import org.outboxconnect.relay.OutboxRelay;
@@ -47,13 +47,13 @@ import org.postgresql.ds.PGSimpleDataSource;
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class EmbeddedRelayIT {
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   private PostgresOutbox outbox;
 
   @BeforeEach
   void createOutbox() throws SQLException {
-    outbox = new PostgresOutbox(ROAD.stack().postgres(), PostgresOutbox.connect(ROAD));
+    outbox = new PostgresOutbox(PIPELINE.stack().postgres(), PostgresOutbox.connect(PIPELINE));
   }
 
   @AfterEach
@@ -91,7 +91,7 @@ class EmbeddedRelayIT {
                 .listener(listener)
                 .setting("poll.interval.ms", "60000")
                 .start();
-        TopicReader reader = ROAD.reader(outbox.database + ".events")) {
+        TopicReader reader = PIPELINE.reader(outbox.database + ".events")) {
       await("the first poll", () -> polls.get() > 0);
       write(50, "'a'");
 
@@ -189,7 +189,7 @@ class EmbeddedRelayIT {
     try (TcpProxy proxy = TcpProxy.to(outbox.server.host(), outbox.server.port())) {
       proxy.cut();
       try (OutboxRelay relay =
-          outbox.builder(proxy.port(), ROAD.stack().broker().bootstrapServers()).start()) {
+          outbox.builder(proxy.port(), PIPELINE.stack().broker().bootstrapServers()).start()) {
         assertThat(relay.health().problem()).contains("Cannot relay");
         write(1, "'a'");
         proxy.restore();
@@ -232,7 +232,7 @@ class EmbeddedRelayIT {
           awaitInstances("first (32 of 64 buckets)", "second (32 of 64 buckets)");
           String servers =
               " --url %s --connect %s"
-                  .formatted(outbox.url(), ROAD.stack().connect().worker(0).restUrl());
+                  .formatted(outbox.url(), PIPELINE.stack().connect().worker(0).restUrl());
           assertThat(Tools.run(0, Tools.OUTBOXCTL, "status" + servers))
               .contains("second (32 of 64 buckets)");
           assertThat(
@@ -272,7 +272,7 @@ class EmbeddedRelayIT {
     Path config =
         Files.writeString(
             folder.resolve("client.properties"),
-            "bootstrap.servers=" + ROAD.stack().broker().bootstrapServers());
+            "bootstrap.servers=" + PIPELINE.stack().broker().bootstrapServers());
     int port = FreePorts.next();
     List<String> command =
         Tools.command(
@@ -281,7 +281,7 @@ class EmbeddedRelayIT {
                 .formatted(outbox.url(), config, port, outbox.database));
     try (ChildProcess relay =
             ChildProcess.start("relay", command, environment, folder, folder.resolve("log"));
-        TopicReader reader = ROAD.reader(outbox.database)) {
+        TopicReader reader = PIPELINE.reader(outbox.database)) {
       assertThat(reader.await(1).get(0).headers().headers("traceparent"))
           .extracting(header -> new String(header.value(), StandardCharsets.UTF_8))
           .containsExactly(traceparent);
@@ -291,7 +291,7 @@ class EmbeddedRelayIT {
         assertThat(ready).hasContent("{\"instance\":\"sidecar\",\"buckets\":64,\"problem\":null}");
       }
 
-      assertThat(relay.stop(CdcRoad.GENEROUS)).isTrue();
+      assertThat(relay.stop(CdcPipeline.GENEROUS)).isTrue();
       assertThat(relay.logTail(50))
           .contains("has stopped relaying")
           .doesNotContain(":" + outbox.server.password() + "@");
@@ -302,7 +302,7 @@ class EmbeddedRelayIT {
   @Test
   void should_recreate_a_deleted_topic_and_fit_its_batches_to_a_small_limit() throws Exception {
     String topic = outbox.database + ".events";
-    ROAD.stack().broker().createTopic(topic, 1, Map.of("max.message.bytes", "5000"));
+    PIPELINE.stack().broker().createTopic(topic, 1, Map.of("max.message.bytes", "5000"));
     try (OutboxRelay relay = direct().start();
         Admin admin = Admin.create(kafka())) {
       write(5_000, "n::text");
@@ -317,7 +317,7 @@ class EmbeddedRelayIT {
   }
 
   private static Map<String, Object> kafka() {
-    return Map.of("bootstrap.servers", ROAD.stack().broker().bootstrapServers());
+    return Map.of("bootstrap.servers", PIPELINE.stack().broker().bootstrapServers());
   }
 
   private static OutboxRelay.Builder on(DataSource dataSource) {
@@ -325,7 +325,7 @@ class EmbeddedRelayIT {
   }
 
   private OutboxRelay.Builder direct() {
-    return outbox.builder(outbox.server.port(), ROAD.stack().broker().bootstrapServers());
+    return outbox.builder(outbox.server.port(), PIPELINE.stack().broker().bootstrapServers());
   }
 
   private HikariDataSource pool(int size) {
@@ -367,6 +367,6 @@ class EmbeddedRelayIT {
   }
 
   private static void await(String what, Callable<Boolean> condition) {
-    Wait.require(what, CdcRoad.GENEROUS, condition);
+    Wait.require(what, CdcPipeline.GENEROUS, condition);
   }
 }

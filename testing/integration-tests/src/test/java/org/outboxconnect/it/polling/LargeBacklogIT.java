@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.process.Wait;
 
 /**
@@ -28,21 +28,21 @@ class LargeBacklogIT {
   private static final int EVENTS = 10_000_000;
   private static final TopicPartition PARTITION = new TopicPartition("Order.events", 0);
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @Test
   void should_drain_10_million_rows_without_a_repeat() throws Exception {
-    ROAD.removeRelay(); // its slot would keep all WAL
-    ROAD.stack().broker().createTopic(PARTITION.topic(), 1);
-    ROAD.run(
-        "GRANT outbox_poller TO " + CdcRoad.RELAY,
+    PIPELINE.removeRelay(); // its slot would keep all WAL
+    PIPELINE.stack().broker().createTopic(PARTITION.topic(), 1);
+    PIPELINE.run(
+        "GRANT outbox_poller TO " + CdcPipeline.RELAY,
         "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload) SELECT uuidv7(), 'Order', n, 'Made', to_jsonb(n) FROM generate_series(1, %d) AS n"
             .formatted(EVENTS));
 
-    ROAD.create(ROAD.packagedConnector("outbox-polling.json"));
+    PIPELINE.create(PIPELINE.packagedConnector("outbox-polling.json"));
 
     try (Admin admin =
-        Admin.create(Map.of("bootstrap.servers", ROAD.stack().broker().bootstrapServers()))) {
+        Admin.create(Map.of("bootstrap.servers", PIPELINE.stack().broker().bootstrapServers()))) {
       for (int part = 1; part <= 20; part++) {
         int wanted = EVENTS / 20 * part;
         Wait.require(wanted + " records", Duration.ofMinutes(5), () -> records(admin) >= wanted);
@@ -50,11 +50,11 @@ class LargeBacklogIT {
       }
       Wait.require(
           "all rows to be marked",
-          CdcRoad.GENEROUS,
-          () -> ROAD.texts("SELECT id FROM outbox WHERE published_at IS NULL").isEmpty());
+          CdcPipeline.GENEROUS,
+          () -> PIPELINE.texts("SELECT id FROM outbox WHERE published_at IS NULL").isEmpty());
       assertThat(records(admin)).isEqualTo(EVENTS);
     }
-    assertThat(ROAD.rest().status("outbox-polling").running()).isTrue();
+    assertThat(PIPELINE.rest().status("outbox-polling").running()).isTrue();
   }
 
   private static long records(Admin admin) throws Exception {

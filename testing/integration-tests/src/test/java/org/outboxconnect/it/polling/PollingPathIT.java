@@ -16,7 +16,7 @@ import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.process.Wait;
@@ -29,21 +29,21 @@ class PollingPathIT {
   private static final String FILE = "outbox-polling.json";
   private static final int EVENTS = 5_000;
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @BeforeAll
   static void createConnector() throws Exception {
-    ROAD.run("GRANT outbox_poller TO " + CdcRoad.RELAY);
-    ROAD.create(ROAD.packagedConnector(FILE));
+    PIPELINE.run("GRANT outbox_poller TO " + CdcPipeline.RELAY);
+    PIPELINE.create(PIPELINE.packagedConnector(FILE));
   }
 
   @Test
   void should_deliver_everything_in_order_and_mark_it() throws Exception {
-    ROAD.run(
+    PIPELINE.run(
         "SELECT outbox_append(ARRAY[NULL::uuid], '{Many}', ARRAY[(n %% 7)::text], '{Made}', ARRAY[n::text], '{NULL}') FROM generate_series(1, %d) AS n"
             .formatted(EVENTS));
 
-    try (TopicReader reader = ROAD.reader("Many.events")) {
+    try (TopicReader reader = PIPELINE.reader("Many.events")) {
       List<ConsumerRecord<byte[], byte[]>> records = reader.await(EVENTS);
       assertThat(records).hasSize(EVENTS);
       for (int aggregate = 0; aggregate < 7; aggregate++) {
@@ -60,34 +60,34 @@ class PollingPathIT {
     }
     Wait.require(
         "all rows to be marked",
-        CdcRoad.GENEROUS,
-        () -> ROAD.texts("SELECT id FROM outbox WHERE published_at IS NULL").isEmpty());
+        CdcPipeline.GENEROUS,
+        () -> PIPELINE.texts("SELECT id FROM outbox WHERE published_at IS NULL").isEmpty());
   }
 
   /** Runs last, because it deletes the connector. */
   @Test
   void should_put_the_same_bytes_on_the_topic_as_cdc_on_both_hosts() throws Exception {
-    ROAD.createConnector();
-    ROAD.run(
+    PIPELINE.createConnector();
+    PIPELINE.run(
         """
         SELECT outbox_append(ARRAY['0199f000-0000-7000-8000-000000000001'::uuid], '{Both}', ARRAY['ä "1"'],
           ARRAY['Größe "geändert"'], ARRAY['{"t":"ä€😀 \\"q\\"","total":1.10,"large":9007199254740993,"a":[],"n":null}'],
           ARRAY['{"traceparent":"00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01","tracestate":"v=1","schemaVersion":"007","größe":"€","n":1.50}'])
         """);
 
-    try (TopicReader reader = ROAD.reader("Both.events")) {
+    try (TopicReader reader = PIPELINE.reader("Both.events")) {
       List<ConsumerRecord<byte[], byte[]>> records = reader.await(2);
       assertThat(bytes(records.get(0))).hasSizeGreaterThan(15).isEqualTo(bytes(records.get(1)));
       assertThat(TopicReader.value(records.get(0))).contains("9007199254740993");
       assertThat(records.get(0).partition()).isEqualTo(records.get(1).partition());
 
-      ROAD.rest().delete("outbox-polling");
+      PIPELINE.rest().delete("outbox-polling");
       Wait.require(
           "the connector to end",
-          CdcRoad.GENEROUS,
-          () -> ROAD.texts("SELECT 1 FROM pg_locks WHERE locktype = 'advisory'").isEmpty());
-      ROAD.run("UPDATE outbox SET published_at = NULL WHERE aggregate_type = 'Both'");
-      try (OutboxRelay embedded = ROAD.embeddedRelay().start()) {
+          CdcPipeline.GENEROUS,
+          () -> PIPELINE.texts("SELECT 1 FROM pg_locks WHERE locktype = 'advisory'").isEmpty());
+      PIPELINE.run("UPDATE outbox SET published_at = NULL WHERE aggregate_type = 'Both'");
+      try (OutboxRelay embedded = PIPELINE.embeddedRelay().start()) {
         ConsumerRecord<byte[], byte[]> third = reader.await(3).get(2);
         assertThat(embedded.health().isRunning()).isTrue();
         assertThat(bytes(third)).isEqualTo(bytes(records.get(0)));

@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.outboxconnect.client.OutboxHousekeeping;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.operations.internal.render.Relay;
 import org.outboxconnect.postgresql.internal.Jdbc;
 import org.outboxconnect.relay.OutboxRelay;
@@ -65,10 +65,10 @@ public final class PostgresOutbox implements OutboxUnderTest {
     };
   }
 
-  static Host connect(CdcRoad road) {
+  static Host connect(CdcPipeline pipeline) {
     return (outbox, port, settings) -> {
       ConnectorFile file =
-          road.packagedConnector("outbox-polling.json")
+          pipeline.packagedConnector("outbox-polling.json")
               .named("polling-" + NUMBER.incrementAndGet())
               .with("tasks.max", "2")
               .with("database.port", Integer.toString(port))
@@ -78,15 +78,15 @@ public final class PostgresOutbox implements OutboxUnderTest {
       for (Map.Entry<String, String> setting : settings.entrySet()) {
         file = file.with(setting.getKey(), setting.getValue());
       }
-      road.create(file);
+      pipeline.create(file);
       String name = file.name();
       return () -> {
-        road.rest().stop(name);
+        pipeline.rest().stop(name);
         Wait.require(
             "the tasks to stop",
-            CdcRoad.GENEROUS,
-            () -> road.rest().status(name).tasks().isEmpty());
-        road.rest().delete(name);
+            CdcPipeline.GENEROUS,
+            () -> pipeline.rest().status(name).tasks().isEmpty());
+        pipeline.rest().delete(name);
       };
     };
   }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.stack.process.Wait;
 
@@ -26,26 +26,26 @@ class RefusedByBrokerIT {
   private static final String TOPIC = "Order.events";
   private static final String LIMIT = "max.message.bytes";
 
-  @RegisterExtension static final CdcRoad ROAD = new CdcRoad();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @Test
   void should_park_the_aggregate_let_others_flow_and_send_it_when_released() throws Exception {
-    ROAD.stack().broker().createTopic(TOPIC, 1, Map.of(LIMIT, "200000"));
-    ROAD.run("GRANT outbox_poller TO " + CdcRoad.RELAY);
-    ROAD.create(ROAD.packagedConnector("outbox-polling.json").with("park.attempts", "3"));
+    PIPELINE.stack().broker().createTopic(TOPIC, 1, Map.of(LIMIT, "200000"));
+    PIPELINE.run("GRANT outbox_poller TO " + CdcPipeline.RELAY);
+    PIPELINE.create(PIPELINE.packagedConnector("outbox-polling.json").with("park.attempts", "3"));
     write("a", "to_jsonb(repeat('x', 300000))::text");
     Wait.require(
         "the event to be parked",
-        CdcRoad.GENEROUS,
+        CdcPipeline.GENEROUS,
         () ->
-            ROAD.texts("SELECT state || ' ' || attempts FROM outbox_parked").contains("parked 3"));
+            PIPELINE.texts("SELECT state || ' ' || attempts FROM outbox_parked").contains("parked 3"));
     write("a", "'2'");
     write("b", "'3'");
 
-    try (TopicReader reader = ROAD.reader(TOPIC)) {
+    try (TopicReader reader = PIPELINE.reader(TOPIC)) {
       assertThat(reader.await(1)).extracting(TopicReader::key).containsExactly("b");
       liftTheLimit();
-      ROAD.run("SELECT outbox_release()");
+      PIPELINE.run("SELECT outbox_release()");
 
       assertThat(reader.await(3))
           .allSatisfy(record -> assertThat(record.headers().headers("traceparent")).hasSize(1))
@@ -55,7 +55,7 @@ class RefusedByBrokerIT {
   }
 
   private static void write(String aggregateId, String payloadSql) throws SQLException {
-    ROAD.run(
+    PIPELINE.run(
         """
         SELECT outbox_append(ARRAY[NULL::uuid], '{Order}', '{%s}', '{Made}', ARRAY[%s],
           ARRAY['{"traceparent":"00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"}'])
@@ -67,7 +67,7 @@ class RefusedByBrokerIT {
     ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, TOPIC);
     AlterConfigOp lift = new AlterConfigOp(new ConfigEntry(LIMIT, ""), AlterConfigOp.OpType.DELETE);
     try (Admin admin =
-        Admin.create(Map.of("bootstrap.servers", ROAD.stack().broker().bootstrapServers()))) {
+        Admin.create(Map.of("bootstrap.servers", PIPELINE.stack().broker().bootstrapServers()))) {
       admin.incrementalAlterConfigs(Map.of(topic, List.of(lift))).all().get();
     }
   }

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.process.WorkFolder;
 import org.outboxconnect.stack.sql.SqlProduct;
 
@@ -32,7 +32,7 @@ public final class Tools {
             "-XX:TieredStopAtLevel=1",
             "-XX:+UseSerialGC",
             "-jar",
-            CdcRoad.root().resolve(jar).toString()));
+            CdcPipeline.root().resolve(jar).toString()));
     command.addAll(List.of(arguments.split(" ", -1)));
     return command;
   }
@@ -55,7 +55,7 @@ public final class Tools {
   /** The path of such a copy. */
   public static synchronized String withDriver(String jar, SqlProduct driver) throws IOException {
     copies = copies == null ? WorkFolder.create() : copies;
-    Path source = CdcRoad.root().resolve(jar);
+    Path source = CdcPipeline.root().resolve(jar);
     Path copy = copies.folder(driver.name()).resolve(source.getFileName());
     if (!Files.exists(copy)) {
       Files.copy(source, copy);

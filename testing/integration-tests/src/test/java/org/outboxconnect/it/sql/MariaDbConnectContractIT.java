@@ -2,7 +2,7 @@ package org.outboxconnect.it.sql;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.outboxconnect.it.cdc.CdcRoad;
+import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.EmbeddedStackExtension;
 import org.outboxconnect.stack.sql.SqlProduct;
 import org.outboxconnect.storecontract.OutboxUnderTest;
@@ -20,7 +20,7 @@ class MariaDbConnectContractIT extends StoreContract {
   @RegisterExtension
   static final EmbeddedStackExtension SERVERS =
       new EmbeddedStackExtension(
-          CdcRoad.defaults().withoutPostgres().pluginJar(SqlProduct.MARIADB.driverJar()));
+          CdcPipeline.defaults().withoutPostgres().pluginJar(SqlProduct.MARIADB.driverJar()));
 
   @Override
   protected String bootstrapServers() {

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.outboxconnect.contract.internal.TopicNaming;
 import org.outboxconnect.relay.RelayListener;
-import org.outboxconnect.relay.internal.guard.Violation;
+import org.outboxconnect.records.internal.guard.Violation;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.EventRow;
 import org.outboxconnect.relay.store.StoreException;

@@ -12,7 +12,7 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.relay.RelayListener;
-import org.outboxconnect.relay.internal.guard.Violation;
+import org.outboxconnect.records.internal.guard.Violation;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.EventRow;
 import org.outboxconnect.relay.store.Parked;

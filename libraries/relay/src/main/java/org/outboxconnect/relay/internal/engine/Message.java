@@ -4,7 +4,7 @@ import java.util.Objects;
 import java.util.function.BiConsumer;
 import org.outboxconnect.contract.internal.HeaderNames;
 import org.outboxconnect.contract.internal.PayloadFormat;
-import org.outboxconnect.relay.internal.header.HeaderSet;
+import org.outboxconnect.records.internal.header.HeaderSet;
 
 /**
  * A valid event, with everything that its record consists of.

@@ -1,13 +1,13 @@
 package org.outboxconnect.relay.internal.engine;
 
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.relay.internal.guard.RowRules;
-import org.outboxconnect.relay.internal.guard.Violation;
-import org.outboxconnect.relay.internal.header.HeaderSelection;
-import org.outboxconnect.relay.internal.header.HeaderSet;
-import org.outboxconnect.relay.internal.header.PriorHeaders;
-import org.outboxconnect.relay.internal.row.Column;
-import org.outboxconnect.relay.internal.row.OutboxRow;
+import org.outboxconnect.records.internal.guard.RowRules;
+import org.outboxconnect.records.internal.guard.Violation;
+import org.outboxconnect.records.internal.header.HeaderSelection;
+import org.outboxconnect.records.internal.header.HeaderSet;
+import org.outboxconnect.records.internal.header.PriorHeaders;
+import org.outboxconnect.records.internal.row.Column;
+import org.outboxconnect.records.internal.row.OutboxRow;
 import org.outboxconnect.relay.store.EventRow;
 
 /** Converts rows into messages, with the rules and headers that the SMTs apply under CDC. */

@@ -9,9 +9,9 @@ import org.apache.kafka.common.config.ConfigDef.Range;
 import org.apache.kafka.common.config.ConfigDef.ValidString;
 import org.apache.kafka.common.config.ConfigDef.Width;
 import org.apache.kafka.common.config.ConfigException;
-import org.outboxconnect.relay.internal.guard.RowRules;
-import org.outboxconnect.relay.internal.guard.RuleSettings;
-import org.outboxconnect.relay.internal.header.HeaderSelection;
+import org.outboxconnect.records.internal.guard.RowRules;
+import org.outboxconnect.records.internal.guard.RuleSettings;
+import org.outboxconnect.records.internal.header.HeaderSelection;
 import org.outboxconnect.relay.store.StoreSettings;
 
 /** The settings of the engine, which both hosts accept under the same keys. */

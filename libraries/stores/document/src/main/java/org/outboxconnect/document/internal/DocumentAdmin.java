@@ -17,16 +17,16 @@ final class DocumentAdmin implements StoreAdmin {
 
   final Address address;
   private final DocumentProvider provider;
-  private final Supplier<Database> clients;
-  private @Nullable Database database;
+  private final Supplier<DocumentDatabase> clients;
+  private @Nullable DocumentDatabase database;
 
-  DocumentAdmin(DocumentProvider provider, Address address, Supplier<Database> clients) {
+  DocumentAdmin(DocumentProvider provider, Address address, Supplier<DocumentDatabase> clients) {
     this.provider = provider;
     this.address = address;
     this.clients = clients;
   }
 
-  <T> T call(Function<Database, T> work) {
+  <T> T call(Function<DocumentDatabase, T> work) {
     try {
       if (database == null) {
         database = clients.get();
@@ -66,7 +66,7 @@ final class DocumentAdmin implements StoreAdmin {
 
   @Override
   public List<Finding> check() {
-    List<Finding> findings = new ArrayList<>(call(Database::check));
+    List<Finding> findings = new ArrayList<>(call(DocumentDatabase::check));
     for (String name : outboxes()) {
       if (!call(store -> store.outbox(name).isComplete())) {
         findings.add(

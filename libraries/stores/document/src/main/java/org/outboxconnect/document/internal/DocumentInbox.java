@@ -20,7 +20,7 @@ final class DocumentInbox extends DocumentInstallable implements InboxAdmin {
   }
 
   @Override
-  Definition definition(Database database) {
+  Definition definition(DocumentDatabase database) {
     return database.inbox();
   }
 

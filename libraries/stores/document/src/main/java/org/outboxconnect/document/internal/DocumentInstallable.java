@@ -13,7 +13,7 @@ abstract class DocumentInstallable implements Installable {
     this.admin = admin;
   }
 
-  abstract Definition definition(Database database);
+  abstract Definition definition(DocumentDatabase database);
 
   @Override
   public Optional<Change> installation() {

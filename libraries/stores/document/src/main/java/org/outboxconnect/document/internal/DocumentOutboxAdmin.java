@@ -37,7 +37,7 @@ final class DocumentOutboxAdmin extends DocumentInstallable implements OutboxAdm
   }
 
   @Override
-  Definition definition(Database database) {
+  Definition definition(DocumentDatabase database) {
     return database.outbox(name);
   }
 

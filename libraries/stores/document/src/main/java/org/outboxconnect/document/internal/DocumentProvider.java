@@ -33,7 +33,7 @@ public abstract class DocumentProvider implements StoreProvider, StoreAdminProvi
    * @param timeout for one operation
    * @throws IllegalArgumentException if the address is invalid
    */
-  protected abstract Supplier<Database> clients(Address address, Duration timeout);
+  protected abstract Supplier<DocumentDatabase> clients(Address address, Duration timeout);
 
   /** Classifies an exception of the SDK. */
   protected abstract Failure classify(RuntimeException failure);

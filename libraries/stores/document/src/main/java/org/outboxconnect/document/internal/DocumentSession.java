@@ -33,7 +33,7 @@ final class DocumentSession implements StoreSession {
   private record ParkedView(long version, Set<Integer> buckets, long nanos, List<Parked> events) {}
 
   private final DocumentStore store;
-  private final Database database;
+  private final DocumentDatabase database;
   private final EventCollection outbox;
   private final Lease lease;
   private final Feed feed;
@@ -46,7 +46,7 @@ final class DocumentSession implements StoreSession {
   private boolean hasFailed;
 
   /** Takes over the client. */
-  DocumentSession(DocumentStore store, Database database) {
+  DocumentSession(DocumentStore store, DocumentDatabase database) {
     this.store = store;
     this.database = database;
     this.outbox = database.outbox(store.name);

@@ -33,16 +33,16 @@ final class DocumentStore implements OutboxStore {
   final Set<String> abandoned = ConcurrentHashMap.newKeySet();
 
   private final DocumentProvider provider;
-  private final Supplier<Database> clients;
+  private final Supplier<DocumentDatabase> clients;
   private final AtomicReference<Errors> pending = new AtomicReference<>(new Errors(0, ""));
 
   /** For what happens outside a session. */
-  private final AtomicReference<@Nullable Database> shared = new AtomicReference<>();
+  private final AtomicReference<@Nullable DocumentDatabase> shared = new AtomicReference<>();
 
   DocumentStore(
       DocumentProvider provider,
       Address address,
-      Supplier<Database> clients,
+      Supplier<DocumentDatabase> clients,
       String instance,
       StoreSettings settings) {
     if (settings.listens()) {
@@ -59,7 +59,7 @@ final class DocumentStore implements OutboxStore {
 
   @Override
   public StoreSession open() throws StoreException {
-    Database database = translated(clients);
+    DocumentDatabase database = translated(clients);
     try {
       return translated(
           () -> {
@@ -85,7 +85,7 @@ final class DocumentStore implements OutboxStore {
   }
 
   private synchronized EventCollection outbox() {
-    Database database = shared.get();
+    DocumentDatabase database = shared.get();
     if (database == null) {
       database = clients.get();
       shared.set(database);
@@ -130,7 +130,7 @@ final class DocumentStore implements OutboxStore {
 
   @Override
   public void close() {
-    Database database = shared.getAndSet(null);
+    DocumentDatabase database = shared.getAndSet(null);
     if (database != null) {
       database.close();
     }

@@ -7,7 +7,7 @@ import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.outboxconnect.document.internal.Address;
-import org.outboxconnect.document.internal.Database;
+import org.outboxconnect.document.internal.DocumentDatabase;
 import org.outboxconnect.document.internal.DocumentProvider;
 import org.outboxconnect.document.internal.Failure;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
@@ -32,7 +32,7 @@ public final class DynamoDbProvider extends DocumentProvider {
   }
 
   @Override
-  protected Supplier<Database> clients(Address address, Duration timeout) {
+  protected Supplier<DocumentDatabase> clients(Address address, Duration timeout) {
     Matcher url =
         address.requireForm(
             FORM, "dynamodb://eu-west-1/shop, optionally with ?endpoint=http://host:port");

@@ -2,7 +2,7 @@ package org.outboxconnect.dynamodb.internal;
 
 import java.util.List;
 import java.util.function.Supplier;
-import org.outboxconnect.document.internal.Database;
+import org.outboxconnect.document.internal.DocumentDatabase;
 import org.outboxconnect.document.internal.Definition;
 import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.document.internal.StoredForm;
@@ -15,7 +15,7 @@ import software.amazon.awssdk.services.dynamodb.streams.DynamoDbStreamsClient;
  * @param streams creates a client that its caller closes
  */
 record DynamoDbStore(DynamoDbClient client, Supplier<DynamoDbStreamsClient> streams, String prefix)
-    implements Database {
+    implements DocumentDatabase {
 
   @Override
   public List<String> outboxCandidates() {

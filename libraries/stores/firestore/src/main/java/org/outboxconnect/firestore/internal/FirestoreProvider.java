@@ -13,7 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.document.internal.Address;
-import org.outboxconnect.document.internal.Database;
+import org.outboxconnect.document.internal.DocumentDatabase;
 import org.outboxconnect.document.internal.DocumentProvider;
 import org.outboxconnect.document.internal.Failure;
 
@@ -30,7 +30,7 @@ public final class FirestoreProvider extends DocumentProvider {
   }
 
   @Override
-  protected Supplier<Database> clients(Address address, Duration timeout) {
+  protected Supplier<DocumentDatabase> clients(Address address, Duration timeout) {
     Matcher url =
         address.requireForm(
             FORM,

@@ -7,13 +7,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.stream.StreamSupport;
-import org.outboxconnect.document.internal.Database;
+import org.outboxconnect.document.internal.DocumentDatabase;
 import org.outboxconnect.document.internal.Definition;
 import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.document.internal.StoredForm;
 
 /** One database, with the client that it owns. */
-public record FirestoreStore(Firestore firestore, Duration timeout) implements Database {
+public record FirestoreStore(Firestore firestore, Duration timeout) implements DocumentDatabase {
 
   <T> T await(Future<T> call) {
     return Calls.await(call, timeout);

@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.outboxconnect.document.internal.Address;
-import org.outboxconnect.document.internal.Database;
+import org.outboxconnect.document.internal.DocumentDatabase;
 import org.outboxconnect.document.internal.DocumentProvider;
 import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.storeadmin.StoreUrl;
@@ -44,7 +44,7 @@ public final class MongoProvider extends DocumentProvider {
   }
 
   @Override
-  protected Supplier<Database> clients(Address address, Duration timeout) {
+  protected Supplier<DocumentDatabase> clients(Address address, Duration timeout) {
     ConnectionString url = parse(address.url());
     String database = url.getDatabase();
     if (database == null) {

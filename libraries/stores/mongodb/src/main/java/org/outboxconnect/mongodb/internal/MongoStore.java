@@ -10,14 +10,14 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.bson.Document;
-import org.outboxconnect.document.internal.Database;
+import org.outboxconnect.document.internal.DocumentDatabase;
 import org.outboxconnect.document.internal.Definition;
 import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.storeadmin.Finding;
 
 /** One database, with the client that it owns. */
-public final class MongoStore implements Database {
+public final class MongoStore implements DocumentDatabase {
 
   /** The codes of a missing privilege, on a server and on Atlas. */
   public static final Set<Integer> DENIED = Set.of(13, 8000);

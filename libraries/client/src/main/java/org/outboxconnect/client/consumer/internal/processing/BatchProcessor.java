@@ -36,7 +36,7 @@ final class BatchProcessor {
   private static final Duration MAX_IDLE_IN_TRANSACTION = Duration.ofMillis(500);
 
   private final Settings settings;
-  private final Database database;
+  private final ConsumerDatabase database;
   private final DeadLetterTopic topic;
   private final Stop stop;
   private final Pauses pauses;
@@ -46,7 +46,7 @@ final class BatchProcessor {
 
   BatchProcessor(
       Settings settings,
-      Database database,
+      ConsumerDatabase database,
       DeadLetterTopic topic,
       Outages outages,
       Pauses pauses,
@@ -254,7 +254,7 @@ final class BatchProcessor {
    * wait for that. If the commit is slow, rolls back and waits outside the transaction.
    */
   private void applyWhenReleased(
-      Batch batch, List<Received.WithMessage> records, Database.Write finish)
+      Batch batch, List<Received.WithMessage> records, ConsumerDatabase.Write finish)
       throws HandlerFailure {
     Runnable beforeHandler =
         () -> {
@@ -315,7 +315,7 @@ final class BatchProcessor {
     return true;
   }
 
-  private Database.Write finish(Batch batch, Map<TopicPartition, Long> ends) {
+  private ConsumerDatabase.Write finish(Batch batch, Map<TopicPartition, Long> ends) {
     return connection ->
         tables.on(connection).progress().finish(connection, ends, batch::checkpoint);
   }

@@ -33,7 +33,7 @@ final class HandlerTransactions {
   private static final Logger LOG = System.getLogger(HandlerTransactions.class.getName());
 
   private final Settings settings;
-  private final Database database;
+  private final ConsumerDatabase database;
   private final Effects effects;
 
   /** The records that the handler was given in the last transaction. */
@@ -48,7 +48,7 @@ final class HandlerTransactions {
     T on(Connection connection, boolean hasContext) throws SQLException, HandlerFailure;
   }
 
-  HandlerTransactions(Settings settings, Database database, Settings.Handler handler) {
+  HandlerTransactions(Settings settings, ConsumerDatabase database, Settings.Handler handler) {
     this.settings = settings;
     this.database = database;
     this.effects =

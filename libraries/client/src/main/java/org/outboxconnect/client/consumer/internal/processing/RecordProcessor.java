@@ -35,7 +35,7 @@ final class RecordProcessor {
   private static final Duration MAX_SLEEP = Duration.ofMillis(10);
 
   private final Settings settings;
-  private final Database database;
+  private final ConsumerDatabase database;
   private final ConsumerTables tables;
   private final DeadLetterTopic topic;
   private final Stop stop;
@@ -47,7 +47,7 @@ final class RecordProcessor {
 
   RecordProcessor(
       Settings settings,
-      Database database,
+      ConsumerDatabase database,
       ConsumerTables tables,
       DeadLetterTopic topic,
       Outages outages,
@@ -96,7 +96,7 @@ final class RecordProcessor {
       @Nullable HandlerFailure earlier,
       Counting first,
       ParkedRecords parked,
-      Database.Write finish) {
+      ConsumerDatabase.Write finish) {
     RetryPolicy.Decision decision =
         earlier == null || !(record instanceof Received.WithMessage failed)
             ? policy.decide(record, parked, RetryState.UNTRIED)
@@ -146,7 +146,7 @@ final class RecordProcessor {
         && outages.action(record, failure) == FailureAction.WAIT;
   }
 
-  private void applyOrPostpone(Received.WithMessage record, Database.Write finish)
+  private void applyOrPostpone(Received.WithMessage record, ConsumerDatabase.Write finish)
       throws HandlerFailure {
     try {
       apply(List.of(record), () -> {}, finish);
@@ -159,7 +159,7 @@ final class RecordProcessor {
   }
 
   private void attempt(
-      Received.WithMessage record, Counting counting, ParkedRecords parked, Database.Write finish)
+      Received.WithMessage record, Counting counting, ParkedRecords parked, ConsumerDatabase.Write finish)
       throws HandlerFailure {
     if (counting == Counting.ON_FAILURE) {
       applyOrPostpone(record, finish);
@@ -237,7 +237,7 @@ final class RecordProcessor {
    * selected another database, {@code finish} follows separately; that database's inbox then
    * recognizes the record after a crash between the two.
    */
-  void apply(List<Received.WithMessage> records, Runnable beforeHandler, Database.Write finish)
+  void apply(List<Received.WithMessage> records, Runnable beforeHandler, ConsumerDatabase.Write finish)
       throws HandlerFailure {
     long start = System.nanoTime();
     List<Received.WithMessage> rejected = new ArrayList<>();
@@ -253,7 +253,7 @@ final class RecordProcessor {
                           .on(connection)
                           .progress()
                           .isVisible(connection, accepted.get(0).partition());
-              (finishes ? finish : (Database.Write) Durability::require).on(connection);
+              (finishes ? finish : (ConsumerDatabase.Write) Durability::require).on(connection);
               return new Applied(count, finishes);
             });
     if (!applied.isFinished) {
@@ -272,7 +272,7 @@ final class RecordProcessor {
 
   /** Sends first: a crash then duplicates a dead letter, whereas the other order would lose it. */
   private void deadLetter(
-      List<DeadLetter> letters, @Nullable Throwable failure, Database.Write makeDurable) {
+      List<DeadLetter> letters, @Nullable Throwable failure, ConsumerDatabase.Write makeDurable) {
     topic.send(letters);
     database.execute(
         connection -> {

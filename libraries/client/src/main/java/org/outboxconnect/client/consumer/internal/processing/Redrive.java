@@ -32,7 +32,7 @@ public final class Redrive {
   private static final Logger LOG = System.getLogger(Redrive.class.getName());
 
   private final Settings settings;
-  private final Database database;
+  private final ConsumerDatabase database;
   private final HandlerTransactions transactions;
   private final Unhandled unhandled;
   private final ConsumerTables tables;
@@ -43,10 +43,10 @@ public final class Redrive {
 
   /** Does not connect yet. */
   public Redrive(Settings settings) {
-    this(settings, new Database(settings, new Stop()));
+    this(settings, new ConsumerDatabase(settings, new Stop()));
   }
 
-  Redrive(Settings settings, Database database) {
+  Redrive(Settings settings, ConsumerDatabase database) {
     this.settings = settings;
     this.database = database;
     transactions = new HandlerTransactions(settings, database, database.clock()::handle);

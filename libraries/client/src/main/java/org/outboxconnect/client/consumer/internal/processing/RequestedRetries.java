@@ -23,13 +23,13 @@ final class RequestedRetries {
   private static final Duration INTERVAL = Duration.ofSeconds(2);
 
   private final Settings settings;
-  private final Database database;
+  private final ConsumerDatabase database;
   private final ConsumerTables tables;
   private final Stop stop;
   private long dueAt = System.nanoTime();
   private long scheduledAt = System.nanoTime();
 
-  RequestedRetries(Settings settings, Database database, ConsumerTables tables, Stop stop) {
+  RequestedRetries(Settings settings, ConsumerDatabase database, ConsumerTables tables, Stop stop) {
     this.settings = settings;
     this.database = database;
     this.tables = tables;

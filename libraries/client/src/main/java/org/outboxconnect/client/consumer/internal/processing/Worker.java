@@ -21,7 +21,7 @@ public final class Worker implements AutoCloseable {
 
   private final Stop stop = new Stop();
   private final DeadLetterTopic deadLetters;
-  private final Database database;
+  private final ConsumerDatabase database;
   private final Outages outages;
   private final Pauses pauses = new Pauses();
   private final BatchProcessor processor;
@@ -31,7 +31,7 @@ public final class Worker implements AutoCloseable {
   /** The thread starts with the first batch. */
   public Worker(Settings settings) {
     deadLetters = new DeadLetterTopic(settings, stop);
-    database = new Database(settings, stop);
+    database = new ConsumerDatabase(settings, stop);
     outages = new Outages(settings);
     processor = new BatchProcessor(settings, database, deadLetters, outages, pauses, stop);
     executor = Executors.newSingleThreadExecutor(task -> newThread(settings.name(), task));

@@ -1,0 +1,145 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Properties;
+import org.outboxconnect.connect.internal.JdbcDriver;
+import org.outboxconnect.contract.internal.postgresql.SessionSettings;
+import org.outboxconnect.postgresql.internal.Jdbc;
+import org.outboxconnect.postgresql.internal.Jdbc.RowMapper;
+
+/**
+ * The connector's own connection, in autocommit. It never reconnects, so everything that is read
+ * through it describes one server. Threads may share it.
+ */
+final class CdcDatabase implements AutoCloseable {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  private static final SessionSettings SESSION =
+      SessionSettings.BOOKKEEPING
+          .with("row_security", "off")
+          .with("lock_timeout", "10s")
+          .with("jit", "off")
+          .with("TimeZone", "UTC");
+
+  /** The owner is checked because any role could create a function with this name. */
+  private static final String HOMES =
+      """
+      SELECT DISTINCT pronamespace::regnamespace::text FROM pg_proc
+      WHERE proname = 'outbox_cdc_check'
+        AND EXISTS (SELECT FROM pg_roles AS owner WHERE rolname ~ '^outbox_owner(_|$)' AND pg_has_role(proowner, owner.oid, 'MEMBER'))
+        AND has_function_privilege(oid, 'EXECUTE') AND has_schema_privilege(pronamespace, 'USAGE')
+      ORDER BY 1
+      """;
+
+  /** Work that needs more time than other statements. */
+  interface Work<T> {
+    T run() throws SQLException;
+  }
+
+  private final Connection connection;
+  private volatile List<String> homes = List.of();
+
+  private CdcDatabase(Connection connection) {
+    this.connection = connection;
+  }
+
+  static CdcDatabase open(CdcConfig config) throws SQLException {
+    CdcDatabase database = new CdcDatabase(connect(config, config.driverProperties()));
+    try {
+      database.timeOutAfter(TIMEOUT);
+      SESSION.apply(database.connection);
+      return database;
+    } catch (SQLException e) {
+      database.close();
+      throw e;
+    }
+  }
+
+  /** Throws unless the role may open a replication connection. */
+  static void tryReplication(CdcConfig config) throws SQLException {
+    connectForReplication(config, config.driverProperties()).close();
+  }
+
+  static Connection connectForReplication(CdcConfig config, Properties properties)
+      throws SQLException {
+    properties.setProperty("replication", "database");
+    properties.setProperty("preferQueryMode", "simple");
+    properties.setProperty("assumeMinServerVersion", "9.4");
+    return connect(config, properties);
+  }
+
+  static Connection connect(CdcConfig config, Properties properties) throws SQLException {
+    JdbcDriver.require();
+    return Jdbc.connect(config.jdbcUrl(), properties);
+  }
+
+  int major() throws SQLException {
+    return connection.getMetaData().getDatabaseMajorVersion();
+  }
+
+  /** The quoted schemas in which the migrations ran, as {@link #findHomes()} last saw them. */
+  List<String> homes() {
+    return homes;
+  }
+
+  /** Each tenant schema may have run its own migrations. */
+  synchronized void findHomes() throws SQLException {
+    List<String> found = query(HOMES, row -> row.getString(1));
+    if (!found.equals(homes)) { // comparing a list with itself is free
+      homes = found;
+    }
+  }
+
+  <T> List<T> query(String sql, RowMapper<T> mapper, Object... parameters) throws SQLException {
+    return Jdbc.query(connection, sql, mapper, parameters);
+  }
+
+  /** The rows of two queries. */
+  record Both<A, B>(List<A> first, List<B> second) {}
+
+  /** Runs two queries, separated by a semicolon, one after the other in one round trip. */
+  <A, B> Both<A, B> queryBoth(
+      String sql, RowMapper<A> first, RowMapper<B> second, Object... parameters)
+      throws SQLException {
+    try (PreparedStatement statement = Jdbc.prepare(connection, sql, parameters)) {
+      statement.execute();
+      List<A> firstRows = Jdbc.map(statement.getResultSet(), first);
+      statement.getMoreResults();
+      return new Both<>(firstRows, Jdbc.map(statement.getResultSet(), second));
+    }
+  }
+
+  void run(String sql, Object... parameters) throws SQLException {
+    Jdbc.run(connection, sql, parameters);
+  }
+
+  /** Decoding takes as long as the slot's oldest transaction is large. */
+  <T> T whileDecoding(Work<T> work) throws SQLException {
+    timeOutAfter(Duration.ofHours(1));
+    try {
+      return work.run();
+    } finally {
+      if (!connection.isClosed()) {
+        timeOutAfter(TIMEOUT);
+      }
+    }
+  }
+
+  private void timeOutAfter(Duration silence) throws SQLException {
+    connection.setNetworkTimeout(Runnable::run, Math.toIntExact(silence.toMillis()));
+  }
+
+  static String lsnText(long lsn) {
+    return "%X/%X".formatted(lsn >>> 32, lsn & 0xFFFF_FFFFL);
+  }
+
+  @Override
+  public void close() {
+    Jdbc.close(connection);
+  }
+}

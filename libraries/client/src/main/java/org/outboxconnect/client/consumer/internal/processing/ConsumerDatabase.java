@@ -1,0 +1,223 @@
+package org.outboxconnect.client.consumer.internal.processing;
+
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.OutboxException;
+import org.outboxconnect.client.consumer.InboxConsumerException;
+import org.outboxconnect.client.consumer.TransactionRunner;
+import org.outboxconnect.client.consumer.internal.Failures;
+import org.outboxconnect.client.consumer.internal.Settings;
+import org.outboxconnect.client.consumer.internal.Stop;
+import org.outboxconnect.client.consumer.internal.Stopped;
+import org.outboxconnect.client.consumer.internal.StoredPayloads;
+import org.outboxconnect.client.internal.RunningStatement;
+import org.outboxconnect.client.internal.SqlStates;
+import org.outboxconnect.client.internal.Transactions;
+
+/**
+ * Runs transactions, and retries them after transient failures for as long as it takes. Only {@link
+ * #cancel} and {@link #abort} are thread-safe.
+ */
+final class ConsumerDatabase {
+
+  private static final Logger LOG = System.getLogger(ConsumerDatabase.class.getName());
+
+  private final Settings settings;
+  private final Stop stop;
+  private final HandlerClock clock;
+  private volatile @Nullable Connection inUse;
+  private @Nullable Exception workFailure;
+  private boolean committing;
+
+  ConsumerDatabase(Settings settings, Stop stop) {
+    this.settings = settings;
+    this.stop = stop;
+    this.clock = new HandlerClock(settings);
+  }
+
+  /** Calls the handler, so that a call that hangs can be ended together with its transaction. */
+  HandlerClock clock() {
+    return clock;
+  }
+
+  /** Statements without a result. Like all work here, they may run several times. */
+  @FunctionalInterface
+  interface Write {
+    void on(Connection connection) throws SQLException;
+  }
+
+  /**
+   * Commits work that calls the handler.
+   *
+   * @throws HandlerFailure if the handler or the commit failed, and the failure is not transient
+   * @throws InboxConsumerException if anything else failed in that way
+   * @throws Stopped if it failed after a request to stop, which may have cancelled it
+   */
+  <T> T withHandler(TransactionRunner.Work<T> work) throws HandlerFailure {
+    return retrying(work, true);
+  }
+
+  /** Commits the consumer's own bookkeeping. */
+  <T> T query(TransactionRunner.Work<T> work) {
+    try {
+      return retrying(work, false);
+    } catch (HandlerFailure impossible) {
+      throw new IllegalStateException(impossible);
+    }
+  }
+
+  void execute(Write write) {
+    query(
+        connection -> {
+          write.on(connection);
+          return true;
+        });
+  }
+
+  private <T> T retrying(TransactionRunner.Work<T> work, boolean callsHandler)
+      throws HandlerFailure {
+    RetryPolicy.FailureCounts counts = RetryPolicy.FailureCounts.NONE;
+    while (true) {
+      try {
+        return once(work, callsHandler);
+      } catch (Stopped | InboxConsumerException end) {
+        throw end;
+      } catch (Exception failure) {
+        Throwable reason = failure instanceof HandlerFailure handler ? handler.reason() : failure;
+        if (stop.isRequested()) {
+          LOG.log(
+              Level.INFO,
+              "A transaction failed while the inbox consumer was stopping: {0}",
+              Failures.describe(reason));
+          Thread.interrupted(); // the interrupt was for the handler; the cleanup must run
+          throw new Stopped();
+        }
+        counts = counts.plus(failure);
+        if (failure instanceof StoredPayloads.Outage outage) {
+          awaitStore(outage, counts.total());
+        } else if (RetryPolicy.isTransient(failure, counts)
+            && !(callsHandler && isRemovedTenant(failure))) {
+          backOff(reason, counts.total());
+        } else if (failure instanceof HandlerFailure handler) {
+          throw handler;
+        } else {
+          throw fatal(failure);
+        }
+      }
+    }
+  }
+
+  /** A pool reports a database that no longer exists like one that is down. */
+  private boolean isRemovedTenant(Exception failure) {
+    return settings.context() != null && SqlStates.isMissingDatabase(failure);
+  }
+
+  /** Throws what the work threw, even if the runner has wrapped, replaced or swallowed it. */
+  private <T> T once(TransactionRunner.Work<T> work, boolean callsHandler) throws Exception {
+    workFailure = null;
+    committing = false;
+    try {
+      T result = settings.transactions().run(connection -> track(connection, work));
+      if (!committing) {
+        throw badRunner("returned although its work did not complete");
+      }
+      return result;
+    } catch (Exception | StackOverflowError | LinkageError | AssertionError e) {
+      if (workFailure != null) {
+        throw workFailure;
+      }
+      if (callsHandler && committing) {
+        throw new HandlerFailure(e, HandlerFailure.Phase.COMMIT);
+      }
+      throw e;
+    } finally {
+      inUse = null; // not earlier, because the commit may block too
+    }
+  }
+
+  private <T> T track(Connection connection, TransactionRunner.Work<T> work) throws Exception {
+    inUse = connection;
+    workFailure = null;
+    committing = false;
+    try {
+      if (connection.getAutoCommit()) {
+        throw badRunner("supplied a connection in auto-commit mode");
+      }
+      T result = work.on(connection);
+      committing = true;
+      return result;
+    } catch (Exception e) {
+      workFailure = e;
+      throw e;
+    }
+  }
+
+  /** Cancels the running statement, if there is one. */
+  void cancel() {
+    Connection connection = inUse;
+    if (connection != null) {
+      RunningStatement.cancel(connection);
+    }
+  }
+
+  /** Aborts the connection of the open transaction, if there is one. */
+  void abort() {
+    Connection connection = inUse;
+    try {
+      if (connection != null) {
+        connection.abort(Runnable::run);
+      }
+    } catch (SQLException e) {
+      LOG.log(Level.DEBUG, "Cannot abort the connection: {0}", Failures.describe(e));
+    }
+  }
+
+  private void backOff(Throwable failure, int failures) {
+    boolean conflict = SqlStates.isConflict(failure);
+    LOG.log(
+        conflict ? Level.DEBUG : Level.WARNING,
+        "Retrying a transaction of the inbox consumer (failure {0}): {1}",
+        failures,
+        Failures.describe(failure));
+    settings.report(listener -> listener.databaseTrouble(failures, failure));
+    stop.pause(
+        conflict
+            ? Duration.ofMillis(Transactions.pauseMillis(failures))
+            : settings.backoff().after(failures));
+  }
+
+  private void awaitStore(StoredPayloads.Outage outage, int failures) {
+    LOG.log(
+        Level.WARNING,
+        "The payload store failed, retrying (failure {0}): {1}",
+        failures,
+        outage.getMessage());
+    settings.report(listener -> listener.payloadStoreFailed(failures, outage.failure()));
+    stop.pause(settings.backoff().after(failures));
+  }
+
+  private static InboxConsumerException badRunner(String problem) {
+    return new InboxConsumerException(
+        "The TransactionRunner %s. [Hint: call the work with the connection of a new transaction, and rethrow its exceptions]"
+            .formatted(problem),
+        null);
+  }
+
+  private static InboxConsumerException fatal(Exception failure) {
+    if (failure.getClass() == OutboxException.class) { // an InboxDefect, with its own hint
+      return new InboxConsumerException(
+          "The inbox consumer cannot continue. " + failure.getMessage(), failure);
+    }
+    return new InboxConsumerException(
+        ("The inbox consumer cannot use its tables: %s. [Hint: run"
+                + " schema/migrations/inbox and grant the privileges listed in"
+                + " docs/guides/consuming.md; if the migrations ran in a separate schema, call"
+                + " schema(…) on the builder]")
+            .formatted(Failures.describe(failure)),
+        failure);
+  }
+}

@@ -1,0 +1,86 @@
+package org.outboxconnect.records.internal.guard;
+
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.HeaderNames;
+import org.outboxconnect.contract.internal.PayloadFormat;
+import org.outboxconnect.contract.internal.Utf8;
+import org.outboxconnect.records.internal.header.CloudEvents;
+import org.outboxconnect.records.internal.header.HeaderSet;
+import org.outboxconnect.records.internal.header.PriorHeaders;
+import org.outboxconnect.records.internal.row.Column;
+import org.outboxconnect.records.internal.row.OutboxRow;
+
+/**
+ * The bytes of a record as the converters for text write it: key, value, and each header's name and
+ * value with their lengths, two bytes for a small header. Few headers make little of them; a
+ * hundred thousand would exceed the producer's limit. What Kafka adds once for a record isn't
+ * counted.
+ */
+public final class RecordSize {
+
+  private static final int LONGEST_CHARACTER = 3; // bytes per Java char; a pair takes 4
+
+  /** More than the names of the headers that every record has, and the value of createdAt. */
+  private static final int FIXED = 64;
+
+  private RecordSize() {}
+
+  /**
+   * Tells, by the number of characters alone, that a record is small enough; false says nothing.
+   * Nearly all records are far below the limit, and counting bytes costs more than all else here.
+   */
+  static boolean isSurelyWithin(long maxBytes, OutboxRow row, PriorHeaders given) {
+    // A header with its lengths is never longer than the JSON that it is read from. CloudEvents
+    // headers can repeat everything but the payload.
+    long repeatable =
+        characters(row, Column.AGGREGATE_ID)
+            + characters(row, Column.HEADERS)
+            + characters(row, Column.EVENT_TYPE);
+    long characters =
+        characters(row, Column.PAYLOAD) + 2 * repeatable + 3 * characters(row, Column.ID) + FIXED;
+    long others = CloudEvents.FIXED_BYTES + of(given);
+    return LONGEST_CHARACTER * characters + others <= maxBytes;
+  }
+
+  private static long characters(OutboxRow row, Column column) {
+    String text = row.nullableText(column);
+    return text == null ? 0 : text.length();
+  }
+
+  /** The record that is made of a row which violates no other rule. */
+  static long of(OutboxRow row, PayloadFormat format, HeaderSet headers, PriorHeaders given) {
+    long[] added = {0};
+    headers.forEach((name, value) -> added[0] += of(name, value));
+    return Utf8.length(row.text(Column.AGGREGATE_ID))
+        + format.valueBytes(Utf8.length(row.text(Column.PAYLOAD)))
+        + given.sum((name, value) -> headers.replaces(name) ? 0 : of(name, value))
+        + added[0]
+        + of(HeaderNames.ID, row.text(Column.ID)); // EventRouter adds it
+  }
+
+  /** All of them. */
+  public static long of(PriorHeaders headers) {
+    return headers.sum(RecordSize::of);
+  }
+
+  /** One header. The converter removes the payload marker. */
+  private static long of(String name, @Nullable Object value) {
+    return name.equals(PayloadFormat.MARKER)
+        ? 0
+        : withLength(Utf8.length(name)) + withLength(of(value));
+  }
+
+  /** Kafka's record format has the length before the bytes, as a zigzag varint. */
+  private static long withLength(long bytes) {
+    long length = 1;
+    for (long left = (2 * bytes) >>> 7; left > 0; left >>>= 7) {
+      length++;
+    }
+    return length + bytes;
+  }
+
+  /** A key, a value, or the value of a header. */
+  public static long of(@Nullable Object text) {
+    return text == null ? 0 : Utf8.length(text.toString());
+  }
+}

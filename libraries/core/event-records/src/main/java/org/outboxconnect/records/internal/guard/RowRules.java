@@ -1,0 +1,237 @@
+package org.outboxconnect.records.internal.guard;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeSet;
+import org.apache.kafka.common.config.ConfigException;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Blank;
+import org.outboxconnect.contract.internal.Limits;
+import org.outboxconnect.contract.internal.PayloadFormat;
+import org.outboxconnect.contract.internal.TopicNaming;
+import org.outboxconnect.contract.internal.Topics;
+import org.outboxconnect.records.internal.header.HeaderSelection;
+import org.outboxconnect.records.internal.header.HeaderSet;
+import org.outboxconnect.records.internal.header.InvalidHeadersException;
+import org.outboxconnect.records.internal.header.PriorHeaders;
+import org.outboxconnect.records.internal.row.Column;
+import org.outboxconnect.records.internal.row.OutboxRow;
+
+/**
+ * What a row must have so that EventRouter, converters, producer and broker can deal with it. Knows
+ * the topics that it has let pass; see {@link TopicNames} for threads.
+ */
+public final class RowRules {
+
+  private static final String NO_OBJECT = "is not a JSON object";
+
+  private final AggregateTypes types;
+  private final TopicNaming pattern;
+  private final TopicNames topics;
+  private final int maxBytes;
+  private final HeaderSelection selection;
+
+  /**
+   * Puts the rules together.
+   *
+   * @param types which aggregate types are allowed
+   * @param pattern how topics are named
+   * @param quarantineTopic the topic that no event may go to by itself
+   * @param maxBytes of key, value and headers of a record together
+   * @param selection which headers the record will have
+   */
+  public RowRules(
+      AggregateTypes types,
+      TopicNaming pattern,
+      String quarantineTopic,
+      int maxBytes,
+      HeaderSelection selection) {
+    this.types = types;
+    this.pattern = pattern;
+    this.topics = new TopicNames(quarantineTopic);
+    this.maxBytes = maxBytes;
+    this.selection = selection;
+  }
+
+  /**
+   * Compares the settings with each other.
+   *
+   * @throws ConfigException if a listed type, or a pattern without a type, can have no topic, or if
+   *     two listed types can't both have one
+   */
+  public void requireTopics(String typesKey, String patternKey) {
+    Map<String, String> typesByName = new HashMap<>();
+    for (String type : new TreeSet<>(types.listed())) { // in order, so that the text is the same
+      String topic = pattern.topicOf(type);
+      String fault = topics.faultOf(topic);
+      if (fault != null) {
+        throw new ConfigException(
+            typesKey, type, "%s. [Hint: see %s]".formatted(fault, patternKey));
+      }
+      String other = typesByName.putIfAbsent(Topics.metricName(topic), type);
+      if (other != null && !pattern.topicOf(other).equals(topic)) {
+        throw new ConfigException(
+            typesKey,
+            type,
+            "The topics of [%s] and [%s] collide, because Kafka treats . and _ as equal. [Hint: list only one of them]"
+                .formatted(other, type));
+      }
+    }
+    String withoutType = pattern.topicOf("");
+    if (withoutType.equals(pattern.topicOf("a")) && topics.faultOf(withoutType) != null) {
+      throw new ConfigException(
+          patternKey,
+          withoutType,
+          topics.faultOf(withoutType)
+              + ". [Hint: choose another name, or another quarantine.topic]");
+    }
+  }
+
+  /**
+   * The first rule that the row breaks, or null.
+   *
+   * @param given the headers that the record has so far
+   */
+  public @Nullable Violation brokenBy(OutboxRow row, PayloadFormat format, PriorHeaders given) {
+    String fault = Blank.faultOf(row.nullableText(Column.ID));
+    if (fault != null) {
+      return violation(Rule.EVENT_ID, Column.ID, fault, row);
+    }
+    String type = row.nullableText(Column.AGGREGATE_TYPE);
+    String kept = type == null ? null : topics.keptFor(type);
+    Violation broken = kept == null ? brokenByType(type, row) : null;
+    if (broken == null) {
+      broken = brokenByTexts(row, format);
+    }
+    if (broken == null) {
+      broken = brokenByRecord(row, format, given);
+    }
+    if (broken == null && kept == null && type != null) {
+      topics.keep(type, pattern.topicOf(type));
+    }
+    return broken;
+  }
+
+  /** The topic of a row that breaks no rule. */
+  public String topicOf(OutboxRow row) {
+    String type = row.text(Column.AGGREGATE_TYPE);
+    String kept = topics.keptFor(type);
+    return kept == null ? pattern.topicOf(type) : kept;
+  }
+
+  private @Nullable Violation brokenByType(@Nullable String type, OutboxRow row) {
+    String fault = Topics.faultOfType(type);
+    if (type == null || fault != null) {
+      return violation(Rule.AGGREGATE_TYPE, Column.AGGREGATE_TYPE, String.valueOf(fault), row);
+    }
+    if (!types.allow(type)) {
+      return new Violation(Rule.AGGREGATE_TYPE_NOT_LISTED, unlisted(type), topicFor(row));
+    }
+    String topic = pattern.topicOf(type);
+    String topicFault = topics.faultOf(topic);
+    return topicFault == null
+        ? collision(topic)
+        : new Violation(Rule.TOPIC_NAME, topicFault, topicFor(row));
+  }
+
+  private @Nullable Violation collision(String topic) {
+    String rival = topics.rivalOf(topic);
+    return rival == null
+        ? null
+        : new Violation(
+            Rule.TOPIC_NAME,
+            "The topic would be [%s], which collides with [%s] because Kafka treats . and _ as equal"
+                .formatted(topic, rival),
+            topic,
+            ExistingTopics.areKnown()
+                ? "write only one spelling of the aggregate type"
+                : "list all aggregate types except this one in aggregate.types; quarantine needs that too, because this connector cannot see Kafka's topics");
+  }
+
+  /**
+   * Says which topic is wanted: it may be one that nobody has made. A pattern without the type
+   * gives a legal topic for a type of any length.
+   */
+  private String unlisted(String type) {
+    String topic = pattern.topicOf(type);
+    return Topics.isLegal(topic) && type.length() <= Limits.TOPIC_LENGTH
+        ? "Aggregate type [%s] is not listed; its topic would be [%s]".formatted(type, topic)
+        : "Aggregate type of %d characters is not listed".formatted(type.length());
+  }
+
+  private @Nullable Violation brokenByTexts(OutboxRow row, PayloadFormat format) {
+    String fault = Blank.faultOf(row.nullableText(Column.AGGREGATE_ID));
+    if (fault != null) {
+      return violation(Rule.AGGREGATE_ID, Column.AGGREGATE_ID, fault, row);
+    }
+    fault = Blank.faultOf(row.nullableText(Column.EVENT_TYPE));
+    if (fault != null) {
+      return violation(Rule.EVENT_TYPE, Column.EVENT_TYPE, fault, row);
+    }
+    String payload = row.nullableText(Column.PAYLOAD);
+    if (payload == null) {
+      return violation(Rule.PAYLOAD, Column.PAYLOAD, "is NULL", row);
+    }
+    return format.isStoredAs(payload)
+        ? null
+        : violation(
+            Rule.PAYLOAD, Column.PAYLOAD, "does not have the format " + format.marker(), row);
+  }
+
+  private @Nullable Violation brokenByRecord(
+      OutboxRow row, PayloadFormat format, PriorHeaders given) {
+    try {
+      HeaderSet.check(row, selection);
+    } catch (InvalidHeadersException e) {
+      return e.column() == Column.CREATED_AT && hasObject(row)
+          ? violation(Rule.CREATED_AT, e.column(), e.finding(), row)
+          : violation(Rule.HEADERS, Column.HEADERS, headersFault(e), row);
+    }
+    if (!hasObject(row)) {
+      return violation(Rule.HEADERS, Column.HEADERS, NO_OBJECT, row);
+    }
+    if (RecordSize.isSurelyWithin(maxBytes, row, given)) {
+      return null;
+    }
+    long bytes =
+        RecordSize.of(row, format, HeaderSet.of(row, selection.withSourceIn(given)), given);
+    return bytes <= maxBytes
+        ? null
+        : new Violation(
+            Rule.RECORD_SIZE,
+            "The record would have %d bytes, but the limit is %d".formatted(bytes, maxBytes),
+            topicFor(row));
+  }
+
+  private static String headersFault(InvalidHeadersException fault) {
+    return fault.column() == Column.HEADERS ? fault.finding() : NO_OBJECT;
+  }
+
+  /** Whether headers that are valid JSON have members, or are NULL, which stands for none. */
+  private static boolean hasObject(OutboxRow row) {
+    String json = row.nullableText(Column.HEADERS);
+    return json == null || isObject(json);
+  }
+
+  /** Of valid JSON the first character tells. */
+  private static boolean isObject(String json) {
+    int at = 0;
+    while (json.charAt(at) <= ' ') {
+      at++;
+    }
+    return json.charAt(at) == '{';
+  }
+
+  private Violation violation(Rule rule, Column column, String fault, OutboxRow row) {
+    return new Violation(rule, "Column [%s] %s".formatted(column, fault), topicFor(row));
+  }
+
+  private String topicFor(OutboxRow row) {
+    String type = row.textIfAny(Column.AGGREGATE_TYPE);
+    if (Topics.faultOfType(type) == null && type != null) {
+      String topic = pattern.topicOf(type);
+      return Topics.isLegal(topic) ? topic : row.topic();
+    }
+    return row.topic();
+  }
+}

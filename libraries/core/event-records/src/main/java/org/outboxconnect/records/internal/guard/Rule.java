@@ -1,0 +1,44 @@
+package org.outboxconnect.records.internal.guard;
+
+import java.util.Locale;
+
+/** What a row can break, in the order in which it is checked; the first broken one counts. */
+public enum Rule {
+  EVENT_ID(Hints.COLUMN),
+  AGGREGATE_TYPE(Hints.COLUMN),
+  AGGREGATE_TYPE_NOT_LISTED("list the type in aggregate.types"),
+  TOPIC_NAME("change topic.pattern and route.topic.replacement"),
+  AGGREGATE_ID(Hints.COLUMN),
+  EVENT_TYPE(Hints.COLUMN),
+  PAYLOAD(Hints.COLUMN),
+  HEADERS(
+      "to drop a member, set headers.exclude or headers.include on both OutboxGuard and OutboxHeaders"),
+  CREATED_AT("set created.at.header=false on both OutboxGuard and OutboxHeaders"),
+  RECORD_SIZE("raise the limits of producer, broker and topic, then payload.max.bytes"),
+  MESSAGE("no setting accepts this message, and only outbox_emit should use this prefix");
+
+  /** A holder, as constants of an enum can't be used before they are declared. */
+  private static final class Hints {
+    static final String COLUMN =
+        "no setting accepts this row; the constraints of outbox_create prevent such rows";
+  }
+
+  private final String text = name().toLowerCase(Locale.ROOT).replace('_', '-');
+
+  private final String hint;
+
+  Rule(String hint) {
+    this.hint = hint;
+  }
+
+  /** What to do, apart from taking the event aside; to be read in brackets. */
+  public String hint() {
+    return hint;
+  }
+
+  /** The name in headers, metrics and messages. */
+  @Override
+  public String toString() {
+    return text;
+  }
+}

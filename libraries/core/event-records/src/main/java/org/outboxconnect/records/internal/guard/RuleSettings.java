@@ -1,0 +1,120 @@
+package org.outboxconnect.records.internal.guard;
+
+import java.util.List;
+import java.util.Set;
+import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigDef.Importance;
+import org.apache.kafka.common.config.ConfigDef.LambdaValidator;
+import org.apache.kafka.common.config.ConfigDef.Range;
+import org.apache.kafka.common.config.ConfigDef.Width;
+import org.apache.kafka.common.config.ConfigException;
+import org.outboxconnect.contract.internal.Limits;
+import org.outboxconnect.contract.internal.TopicNaming;
+import org.outboxconnect.records.internal.header.HeaderSelection;
+
+/** What can be set of the rules that a row must keep, and the only place of these keys. */
+public final class RuleSettings {
+
+  /**
+   * In these a quarantined record always finds room: each of its twelve pieces has at most 150
+   * bytes, or is left out and takes as much, and rule, reason and topic names of 249 characters
+   * take less than 1,500.
+   */
+  public static final int LEAST_BYTES = 4_096;
+
+  static final String TYPES_CONFIG = "aggregate.types";
+  private static final String TYPES_DOC =
+      "The allowed aggregate types; empty allows all. Any other type is a violation, so"
+          + " a typo in a service cannot create a topic. Their topics must differ in more than"
+          + " . and _, which Kafka treats as equal.";
+
+  /** The key of the pattern for topic names. */
+  public static final String PATTERN_CONFIG = "topic.pattern";
+
+  private static final String PATTERN_DOC =
+      "The pattern for topic names. If the chain contains EventRouter, its"
+          + " route.topic.replacement must match, with ${routedByValue} for the aggregate"
+          + " type.";
+
+  static final String SIZE_CONFIG = "payload.max.bytes";
+  private static final String SIZE_DOC =
+      "The maximum record size in UTF-8 bytes: key, payload, and the names and values"
+          + " of all headers. Keep it below the producer's max.request.size and the topics'"
+          + " max.message.bytes, which default to about 1 MiB and include some overhead. A"
+          + " quarantine record always fits in the minimum of 4096.";
+
+  private static final String GROUP = "Rules";
+
+  private RuleSettings() {}
+
+  /** Adds the keys to the settings of a plugin. */
+  public static ConfigDef addTo(ConfigDef settings) {
+    return settings
+        .define(
+            TYPES_CONFIG,
+            ConfigDef.Type.LIST,
+            List.of(),
+            AggregateTypes.Rules.INSTANCE,
+            Importance.HIGH,
+            TYPES_DOC,
+            GROUP,
+            1,
+            Width.LONG,
+            "Aggregate types")
+        .define(
+            PATTERN_CONFIG,
+            ConfigDef.Type.STRING,
+            TopicNaming.DEFAULT_PATTERN,
+            LambdaValidator.with(
+                RuleSettings::requirePattern,
+                () -> "topic name with " + TopicNaming.PLACEHOLDER + " in it"),
+            Importance.HIGH,
+            PATTERN_DOC,
+            GROUP,
+            2,
+            Width.MEDIUM,
+            "Topic pattern")
+        .define(
+            SIZE_CONFIG,
+            ConfigDef.Type.INT,
+            Limits.RECORD_BYTES,
+            Range.atLeast(LEAST_BYTES),
+            Importance.MEDIUM,
+            SIZE_DOC,
+            GROUP,
+            3,
+            Width.SHORT,
+            "Maximum record size");
+  }
+
+  private static void requirePattern(String key, Object pattern) {
+    String fault = new TopicNaming(pattern.toString()).fault();
+    if (fault != null) {
+      throw new ConfigException(key, pattern, fault);
+    }
+  }
+
+  /**
+   * The rules that the plugin's settings make, with no topic passed yet.
+   *
+   * @param quarantineTopic the topic that no event may go to by itself
+   * @throws ConfigException if no topic can be named after a listed type
+   */
+  public static RowRules of(AbstractConfig settings, String quarantineTopic) {
+    RowRules rules =
+        new RowRules(
+            new AggregateTypes(Set.copyOf(settings.getList(TYPES_CONFIG))),
+            new TopicNaming(settings.getString(PATTERN_CONFIG)),
+            quarantineTopic,
+            maxBytes(settings),
+            HeaderSelection.of(settings));
+    rules.requireTopics(TYPES_CONFIG, PATTERN_CONFIG);
+    return rules;
+  }
+
+  /** The largest record in bytes. */
+  public static int maxBytes(AbstractConfig settings) {
+    return settings.getInt(SIZE_CONFIG);
+  }
+}

@@ -1,0 +1,74 @@
+package org.outboxconnect.records.internal.guard;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Limits;
+import org.outboxconnect.contract.internal.Topics;
+
+/**
+ * Checks a topic name, also against the names that are already in use. Keeps a bounded number of
+ * names: one that comes when it is full is checked and not kept. Without {@link ExistingTopics}, a
+ * collision with a topic from before the task's start is left to Kafka, which fails the task.
+ *
+ * <p>Safe for use by many threads, but for two colliding names that come first at the same moment;
+ * a task has one thread.
+ */
+final class TopicNames {
+
+  static final int CAPACITY = 10_000;
+
+  private final Map<String, String> topicsByType = new ConcurrentHashMap<>();
+  private final Map<String, String> topicsByMetricName = new ConcurrentHashMap<>();
+  private final String reserved;
+
+  TopicNames(String reserved) {
+    this.reserved = reserved;
+  }
+
+  /** The topic of a type whose topic was {@link #keep kept}, null for others. */
+  @Nullable String keptFor(String aggregateType) {
+    return topicsByType.get(aggregateType);
+  }
+
+  /** Remembers a name that has no fault. */
+  void keep(String aggregateType, String topic) {
+    if (topicsByType.size() < CAPACITY && aggregateType.length() <= Limits.TOPIC_LENGTH) {
+      topicsByType.put(aggregateType, topic);
+      topicsByMetricName.putIfAbsent(Topics.metricName(topic), topic);
+    }
+  }
+
+  /** Why Kafka, or a reader of the reserved topic, would have trouble with the name; or null. */
+  @Nullable String faultOf(String topic) {
+    if (!Topics.isLegal(topic)) {
+      return topic.length() > Limits.TOPIC_LENGTH
+          ? "The topic name would have %d characters, but Kafka allows %d"
+              .formatted(topic.length(), Limits.TOPIC_LENGTH)
+          : "The topic name would be invalid in Kafka";
+    }
+    if (Topics.isKafkasOwn(topic)) {
+      return "The topic would be [%s], which Kafka reserves".formatted(topic);
+    }
+    return Topics.collide(topic, reserved)
+        ? "The topic would be [%s], but [%s] is the quarantine topic".formatted(topic, reserved)
+        : null;
+  }
+
+  /** The topic in use that keeps Kafka from creating this one, or null. Can block. */
+  @Nullable String rivalOf(String topic) {
+    String other = topicsByMetricName.get(Topics.metricName(topic));
+    if (other == null) {
+      other =
+          ExistingTopics.names().stream()
+              .filter(existing -> Topics.collide(existing, topic))
+              .findAny()
+              .orElse(topic);
+    }
+    return other.equals(topic) ? null : other;
+  }
+
+  int size() {
+    return topicsByType.size();
+  }
+}

@@ -1,0 +1,17 @@
+package org.outboxconnect.records.internal.guard;
+
+/**
+ * Why an event can't become a record.
+ *
+ * @param rule what it breaks
+ * @param reason how, in words without content
+ * @param topic the topic that it would have had, or the raw topic if Kafka can't have that one
+ * @param hint what to do, apart from quarantining the event
+ */
+public record Violation(Rule rule, String reason, String topic, String hint) {
+
+  /** With the rule's own hint. */
+  public Violation(Rule rule, String reason, String topic) {
+    this(rule, reason, topic, rule.hint());
+  }
+}

@@ -1,0 +1,102 @@
+package org.outboxconnect.records.internal.header;
+
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import org.apache.kafka.common.config.ConfigException;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.HeaderNames;
+
+/** The headers of CloudEvents 1.0 in the binary content mode of its Kafka binding. */
+public final class CloudEvents {
+
+  public static final String PREFIX = "ce_";
+
+  /** Also the header by which {@code OutboxCdcSource} tells the guard to count these headers. */
+  public static final String SOURCE = "ce_source";
+
+  /** Exceeds what all names, the source and the fixed values take, in bytes. */
+  public static final int FIXED_BYTES = 512;
+
+  static final String CONTENT_TYPE = "content-type";
+  static final int MAX_SOURCE_LENGTH = 255;
+
+  private CloudEvents() {}
+
+  static void requireSource(String key, @Nullable Object value) {
+    if (!(value instanceof String source
+        && source.length() <= MAX_SOURCE_LENGTH
+        && isUri(source))) {
+      throw new ConfigException(
+          key,
+          value,
+          "Expected a URI reference of at most %d ASCII characters. [Hint: for example /shop/orders]"
+              .formatted(MAX_SOURCE_LENGTH));
+    }
+  }
+
+  /**
+   * Adds the attributes to an event's other headers.
+   *
+   * @param contentType null if the value has none
+   */
+  static void addTo(
+      HeaderTexts texts, String source, String aggregateId, @Nullable String contentType) {
+    texts.forEach(
+        (name, text) -> {
+          if (name.startsWith(PREFIX) && !isAttribute(name.substring(PREFIX.length()), text)) {
+            texts.remove(name);
+          }
+        });
+    texts.put("ce_specversion", "1.0");
+    texts.put(SOURCE, source);
+    texts.put("ce_subject", aggregateId);
+    // A replay keeps eventId, and unlike an adopted ID it is unique across outboxes.
+    copy(texts, HeaderNames.EVENT_ID, "ce_id");
+    copy(texts, HeaderNames.EVENT_TYPE, "ce_type");
+    copy(texts, HeaderNames.CREATED_AT, "ce_time");
+    if (texts.get(HeaderNames.TRACEPARENT) != null) {
+      texts.remove("ce_tracestate"); // it belongs to the traceparent that is replaced
+      copy(texts, HeaderNames.TRACEPARENT, "ce_traceparent");
+      copy(texts, HeaderNames.TRACESTATE, "ce_tracestate");
+    }
+    if (contentType != null) {
+      texts.put(CONTENT_TYPE, contentType);
+    }
+  }
+
+  private static void copy(HeaderTexts texts, String from, String to) {
+    String text = texts.get(from);
+    if (text != null) {
+      texts.put(to, text);
+    }
+  }
+
+  /** One invalid attribute would make a CloudEvents reader reject the whole record. */
+  private static boolean isAttribute(String name, String text) {
+    return switch (name) {
+      case "", "data", "datacontenttype" -> false; // the record's value and its content-type
+      case "time" -> isTime(text);
+      case "dataschema" -> isUri(text) && URI.create(text).isAbsolute();
+      default -> name.chars().allMatch(c -> (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'));
+    };
+  }
+
+  private static boolean isUri(String text) {
+    try {
+      return text.chars().allMatch(c -> c < 0x80) && new URI(text).toString().equals(text);
+    } catch (URISyntaxException e) {
+      return false;
+    }
+  }
+
+  private static boolean isTime(String text) {
+    try {
+      var unused = OffsetDateTime.parse(text);
+      return true;
+    } catch (DateTimeParseException e) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,137 @@
+package org.outboxconnect.records.internal.header;
+
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigDef.Importance;
+import org.apache.kafka.common.config.ConfigDef.LambdaValidator;
+import org.outboxconnect.contract.internal.HeaderNames;
+
+/**
+ * Which headers go out, and the only place where the keys for it are declared.
+ *
+ * @param included outgoing names of members that are wanted; empty means all
+ * @param excluded outgoing names of members that are not, whatever {@code included} says
+ * @param createdAt whether the header createdAt is written
+ * @param cloudEventsSource the attribute {@code source}; empty for no CloudEvents headers
+ */
+public record HeaderSelection(
+    Set<String> included, Set<String> excluded, boolean createdAt, String cloudEventsSource) {
+
+  static final String INCLUDE_CONFIG = "headers.include";
+  private static final String INCLUDE_DOC =
+      "Members of the headers column that become record headers; empty means all. Other members"
+          + " are dropped, except for the headers of a replay and the content-type of a binary payload.";
+
+  static final String EXCLUDE_CONFIG = "headers.exclude";
+  private static final String EXCLUDE_DOC =
+      "Members of the headers column to drop, even if headers.include lists them. Use"
+          + " it to drop a member with a reserved name, which is otherwise rejected. Dropping"
+          + " traceparent also drops tracestate.";
+
+  static final String CREATED_AT_CONFIG = "created.at.header";
+  private static final String CREATED_AT_DOC =
+      "Whether to write the header createdAt: the column created_at in UTC, for example"
+          + " 2026-11-30T09:15:00.123456Z. The record's own timestamp is the time when the"
+          + " relay processed the event. Under CDC, the publication must include the column,"
+          + " and decoding it noticeably lowers the throughput.";
+
+  public static final String CLOUD_EVENTS_CONFIG = "cloudevents.source";
+  private static final String CLOUD_EVENTS_DOC =
+      "If not empty, each record also gets the headers of a CloudEvent in binary mode, with this"
+          + " value as ce_source. With OutboxCdcSource, set it on OutboxHeaders only: the connector"
+          + " passes it to OutboxGuard. ce_time needs created.at.header.";
+
+  /** Nobody would think of listing these before the first replay. */
+  private static final Set<String> REPLAY_HEADERS = Set.of("outboxReplayId", "outboxReplayFor");
+
+  private static final String GROUP = "Headers";
+
+  /** Copies the sets. */
+  public HeaderSelection {
+    included = Set.copyOf(included);
+    excluded = Set.copyOf(excluded);
+  }
+
+  /** Adds the keys to the settings of a plugin. */
+  public static ConfigDef addTo(ConfigDef settings) {
+    return settings
+        .define(
+            INCLUDE_CONFIG,
+            ConfigDef.Type.LIST,
+            List.of(),
+            HeaderNameList.NOT_RESERVED,
+            Importance.MEDIUM,
+            INCLUDE_DOC,
+            GROUP,
+            1,
+            ConfigDef.Width.LONG,
+            "Headers to include")
+        .define(
+            EXCLUDE_CONFIG,
+            ConfigDef.Type.LIST,
+            List.of(),
+            HeaderNameList.ANY,
+            Importance.MEDIUM,
+            EXCLUDE_DOC,
+            GROUP,
+            2,
+            ConfigDef.Width.LONG,
+            "Headers to exclude")
+        .define(
+            CREATED_AT_CONFIG,
+            ConfigDef.Type.BOOLEAN,
+            false,
+            // The type has checked the value; this gives validation and documentation its text.
+            LambdaValidator.with((key, value) -> {}, () -> "true, false"),
+            Importance.LOW,
+            CREATED_AT_DOC,
+            GROUP,
+            3,
+            ConfigDef.Width.SHORT,
+            "Write createdAt")
+        .define(
+            CLOUD_EVENTS_CONFIG,
+            ConfigDef.Type.STRING,
+            "",
+            LambdaValidator.with(
+                CloudEvents::requireSource,
+                () ->
+                    "URI reference of at most %d characters"
+                        .formatted(CloudEvents.MAX_SOURCE_LENGTH)),
+            Importance.LOW,
+            CLOUD_EVENTS_DOC,
+            GROUP,
+            4,
+            ConfigDef.Width.LONG,
+            "CloudEvents source");
+  }
+
+  /** What the plugin's settings say. */
+  public static HeaderSelection of(AbstractConfig settings) {
+    return new HeaderSelection(
+        outgoingNames(settings.getList(INCLUDE_CONFIG)),
+        outgoingNames(settings.getList(EXCLUDE_CONFIG)),
+        settings.getBoolean(CREATED_AT_CONFIG),
+        settings.getString(CLOUD_EVENTS_CONFIG));
+  }
+
+  /** The same, with the CloudEvents source that the task has noted in the record, if any. */
+  public HeaderSelection withSourceIn(PriorHeaders given) {
+    return given.last(CloudEvents.SOURCE) instanceof String source
+        ? new HeaderSelection(included, excluded, createdAt, source)
+        : this;
+  }
+
+  private static Set<String> outgoingNames(List<String> members) {
+    return members.stream().map(HeaderNames::outgoing).collect(Collectors.toUnmodifiableSet());
+  }
+
+  /** Whether a member of the headers column is wanted; the name is the one it goes out under. */
+  boolean wants(String outgoing) {
+    return !excluded.contains(outgoing)
+        && (included.isEmpty() || included.contains(outgoing) || REPLAY_HEADERS.contains(outgoing));
+  }
+}

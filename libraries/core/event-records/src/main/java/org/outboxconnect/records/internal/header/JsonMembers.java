@@ -1,0 +1,106 @@
+package org.outboxconnect.records.internal.header;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the members of one JSON object left to right. */
+final class JsonMembers {
+
+  /** Takes the members of an object in the order of the text. */
+  interface Sink {
+
+    /**
+     * Takes one member.
+     *
+     * @param name unescaped name; may come more than once if the text holds it more than once
+     * @param value a string's unescaped content, the JSON text of any other value, or null for a
+     *     JSON null
+     */
+    void member(String name, @Nullable String value);
+  }
+
+  private record Member(String name, @Nullable String value) {}
+
+  private record Parsed(String text, List<Member> members) {}
+
+  /** Limits the memory that {@link #last} retains. */
+  private static final int MAX_CACHED_LENGTH = 4096;
+
+  /**
+   * The last valid text, so that OutboxHeaders need not parse what OutboxGuard has just parsed; a
+   * chain has no other way to share it. Needs no lock: an entry is reached through final fields and
+   * never changes, and a thread that sees another's entry or an old one parses again.
+   */
+  private static @Nullable Parsed last;
+
+  private JsonMembers() {}
+
+  /**
+   * Hands each member of the object to the sink. Any other JSON value has none.
+   *
+   * @throws JsonSyntaxException if the text is not one JSON value; members before the fault have
+   *     been handed out
+   */
+  @SuppressWarnings("ReferenceEquality") // the same column of the same record
+  static void read(String text, Sink sink) throws JsonSyntaxException {
+    Parsed cached = last;
+    if (cached != null && cached.text() == text) {
+      cached.members().forEach(member -> sink.member(member.name(), member.value()));
+    } else if (text.length() > MAX_CACHED_LENGTH) {
+      parse(text, sink);
+    } else {
+      List<Member> members = new ArrayList<>(4);
+      parse(
+          text,
+          (name, value) -> {
+            members.add(new Member(name, value));
+            sink.member(name, value);
+          });
+      last = new Parsed(text, members);
+    }
+  }
+
+  private static void parse(String text, Sink sink) throws JsonSyntaxException {
+    JsonCursor json = new JsonCursor(text);
+    json.skipBlanks();
+    if (json.peek() == '{') {
+      readObject(json, sink);
+    } else {
+      json.skipValue();
+    }
+    json.skipBlanks();
+    json.expectEnd();
+  }
+
+  private static void readObject(JsonCursor json, Sink sink) throws JsonSyntaxException {
+    json.expect('{');
+    json.skipBlanks();
+    if (json.peek() == '}') {
+      json.expect('}');
+      return;
+    }
+    boolean more;
+    do {
+      json.skipBlanks();
+      String name = json.readString();
+      json.skipColon();
+      sink.member(name, readValue(json));
+      json.skipBlanks();
+      more = json.peek() == ',';
+      if (more) {
+        json.expect(',');
+      }
+    } while (more);
+    json.expect('}');
+  }
+
+  private static @Nullable String readValue(JsonCursor json) throws JsonSyntaxException {
+    int first = json.peek();
+    if (first == '"') {
+      return json.readString();
+    }
+    String value = json.slice();
+    return first == 'n' ? null : value;
+  }
+}

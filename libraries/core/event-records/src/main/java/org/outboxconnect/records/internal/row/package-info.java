@@ -1,0 +1,5 @@
+/** An outbox row, from either relay. */
+@NullMarked
+package org.outboxconnect.records.internal.row;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The rules that a row must satisfy to become a record. */
-@NullMarked
-package org.outboxconnect.relay.internal.guard;
-
-import org.jspecify.annotations.NullMarked;

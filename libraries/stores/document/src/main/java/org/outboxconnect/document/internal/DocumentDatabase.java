@@ -1,0 +1,29 @@
+package org.outboxconnect.document.internal;
+
+import java.util.List;
+import org.outboxconnect.storeadmin.Finding;
+
+/** A client of one store. Thread-safe. Creating it does not wait for a server. */
+public interface DocumentDatabase extends AutoCloseable {
+
+  /** The names that may be outboxes. */
+  List<String> outboxCandidates();
+
+  /** The outbox of a valid name, which need not be installed. */
+  EventCollection outbox(String name);
+
+  /** The inbox, which need not be installed. */
+  Definition inbox();
+
+  /** Whether each read costs money. */
+  boolean isMetered();
+
+  /** What endangers delivery, apart from missing collections. */
+  default List<Finding> check() {
+    return List.of();
+  }
+
+  /** Returns at once. */
+  @Override
+  void close();
+}

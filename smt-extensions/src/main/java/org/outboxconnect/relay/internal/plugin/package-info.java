@@ -1,5 +1,0 @@
-/** What each of our plugins needs towards Kafka Connect. */
-@NullMarked
-package org.outboxconnect.relay.internal.plugin;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,53 @@
+package org.outboxconnect.smt.internal.plugin;
+
+import org.apache.kafka.connect.errors.DataException;
+import org.apache.kafka.connect.header.Header;
+import org.apache.kafka.connect.header.Headers;
+import org.outboxconnect.contract.internal.PayloadFormat;
+import org.outboxconnect.records.internal.header.HeaderSet;
+import org.outboxconnect.records.internal.row.Column;
+import org.outboxconnect.records.internal.row.OutboxRow;
+
+/**
+ * Carries an event's {@link PayloadFormat} from its row to {@code OutboxConverter}, as a Connect
+ * header. Only a task whose connector has that converter adds the header, so an SMT that finds the
+ * marker in the row alone knows that the stored text would be published.
+ */
+public final class PayloadMarker {
+
+  private PayloadMarker() {}
+
+  /** The format that a task has noted in a record's headers. */
+  public static PayloadFormat inRecord(Headers headers) {
+    Header header = headers.isEmpty() ? null : headers.lastWithName(PayloadFormat.MARKER);
+    return header == null ? PayloadFormat.JSON : PayloadFormat.named(header.value());
+  }
+
+  /** Notes the format, unless it is JSON. */
+  public static void addTo(Headers headers, PayloadFormat format) {
+    if (format != PayloadFormat.JSON) {
+      headers.addString(PayloadFormat.MARKER, format.marker());
+    }
+  }
+
+  /**
+   * Checks that the converter will decode the row's payload.
+   *
+   * @throws DataException under every policy, because the event is valid
+   */
+  public static void requireNoted(OutboxRow row, Headers headers) {
+    PayloadFormat format = HeaderSet.formatOf(row.textIfAny(Column.HEADERS));
+    if (format != inRecord(headers)) {
+      throw unsupported(row, format);
+    }
+  }
+
+  /** The error of a connector that cannot carry the event. */
+  public static DataException unsupported(Object event, PayloadFormat format) {
+    return new DataException(
+        "Cannot send %s: it %s, which this connector cannot carry. The event is not lost. [Hint: use OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, as in connector-configs]"
+            .formatted(
+                event,
+                format == PayloadFormat.TOMBSTONE ? "is a tombstone" : "has a binary payload"));
+  }
+}

@@ -1,0 +1,45 @@
+package org.outboxconnect.smt.internal.plugin;
+
+import java.util.function.ToLongBiFunction;
+import org.apache.kafka.connect.header.ConnectHeaders;
+import org.apache.kafka.connect.header.Header;
+import org.apache.kafka.connect.header.Headers;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.records.internal.header.HeaderSet;
+import org.outboxconnect.records.internal.header.PriorHeaders;
+
+/** The headers of a Connect record, for the code that does not depend on Connect. */
+public record RecordHeaders(Headers headers) implements PriorHeaders {
+
+  @Override
+  public @Nullable Object last(String name) {
+    Header header = headers.lastWithName(name);
+    return header == null ? null : header.value();
+  }
+
+  @Override
+  public long sum(ToLongBiFunction<String, @Nullable Object> measure) {
+    long sum = 0;
+    if (!headers.isEmpty()) {
+      for (Header header : headers) {
+        sum += measure.applyAsLong(header.key(), header.value());
+      }
+    }
+    return sum;
+  }
+
+  /**
+   * A copy with the set in place of the headers that it replaces. Adding alone would leave two
+   * values when a record is applied again.
+   */
+  public Headers with(HeaderSet set) {
+    Headers result = new ConnectHeaders();
+    for (Header header : headers) {
+      if (!set.replaces(header.key())) {
+        result.add(header);
+      }
+    }
+    set.forEach(result::addString);
+    return result;
+  }
+}
