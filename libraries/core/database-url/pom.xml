@@ -24,6 +24,10 @@
       <artifactId>jspecify</artifactId>
       <scope>provided</scope>
     </dependency>
+    <dependency>
+      <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-event-contract</artifactId>
+    </dependency>
 
     <dependency>
       <groupId>org.outboxconnect</groupId>

@@ -72,6 +72,9 @@
   <build>
     <resources>
       <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <resource>
         <!-- The files stay where people without Java find them. -->
         <directory>${outbox.root}/schema</directory>
         <targetPath>org/outboxconnect/schema</targetPath>

@@ -31,6 +31,10 @@
       <artifactId>outbox-relay</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-store-admin</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>
     </dependency>

@@ -12,7 +12,7 @@
   @if(look != null)
     !{Surroundings around = look.sample().around();}
     <dl class="figures">
-      @template.figure("Role", value = look.sample().position().standby() ? "standby" : "primary")
+      @template.figure("Role", value = !look.sample().isPostgres() ? null : look.sample().isStandby() ? "standby" : "primary")
       @template.figure("PostgreSQL", value = look.sample().isPostgres() ? look.sample().version() / 10_000 + "." + look.sample().version() % 10_000 : null)
       @template.figure("WAL directory", value = around.walDirectory().value().map(wal -> Human.bytes(wal.bytes())).orElse(null))
       @template.figure("Last checkpoint", value = around.checkpoint().value().map(last -> Human.time(last.age()) + " ago").orElse(null))

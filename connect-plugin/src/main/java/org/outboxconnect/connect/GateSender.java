@@ -7,8 +7,8 @@ import org.outboxconnect.connect.internal.delivery.Delivery;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.relay.internal.engine.Message;
 import org.outboxconnect.relay.internal.engine.Sender;
-import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 import org.outboxconnect.relay.store.Event;
+import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 
 /** Queues the engine's messages in a task's gate, from which the task returns them to Connect. */
 record GateSender(Delivery delivery, String table, boolean carriesBytes) implements Sender {

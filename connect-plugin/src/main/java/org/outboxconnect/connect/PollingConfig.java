@@ -12,9 +12,9 @@ import org.apache.kafka.connect.errors.ConnectException;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.postgresql.internal.PostgresStore;
 import org.outboxconnect.postgresql.internal.Reports;
+import org.outboxconnect.records.internal.guard.UnknownKeys;
 import org.outboxconnect.relay.internal.engine.RelaySettings;
 import org.outboxconnect.relay.internal.engine.Stores;
-import org.outboxconnect.records.internal.guard.UnknownKeys;
 import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreSettings;
 

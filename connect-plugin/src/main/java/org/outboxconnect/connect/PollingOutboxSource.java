@@ -20,10 +20,10 @@ import org.outboxconnect.connect.internal.delivery.StoreRestarts;
 import org.outboxconnect.postgresql.internal.PostgresStore;
 import org.outboxconnect.postgresql.internal.Problem;
 import org.outboxconnect.postgresql.internal.Reports;
-import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreException;
 import org.outboxconnect.relay.store.StoreSession;
+import org.outboxconnect.smt.internal.plugin.PluginVersion;
 
 /**
  * Relays the events of an outbox table to Kafka by queries, for databases without logical

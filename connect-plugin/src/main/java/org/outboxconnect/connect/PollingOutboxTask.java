@@ -22,10 +22,10 @@ import org.outboxconnect.postgresql.internal.Reports;
 import org.outboxconnect.relay.internal.engine.Buckets;
 import org.outboxconnect.relay.internal.engine.Engine;
 import org.outboxconnect.relay.internal.engine.Sender;
-import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreException;
 import org.outboxconnect.relay.store.StoreSession;
+import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

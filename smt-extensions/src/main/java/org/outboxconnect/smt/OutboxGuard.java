@@ -15,15 +15,15 @@ import org.outboxconnect.records.internal.guard.RowRules;
 import org.outboxconnect.records.internal.guard.Rule;
 import org.outboxconnect.records.internal.guard.UnknownKeys;
 import org.outboxconnect.records.internal.guard.Violation;
-import org.outboxconnect.smt.internal.wal.LogicalMessage;
+import org.outboxconnect.smt.internal.guard.GuardCounters;
+import org.outboxconnect.smt.internal.guard.Quarantine;
 import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.outboxconnect.smt.internal.plugin.RecordHeaders;
-import org.outboxconnect.smt.internal.guard.GuardCounters;
-import org.outboxconnect.smt.internal.guard.Quarantine;
 import org.outboxconnect.smt.internal.row.Captured;
 import org.outboxconnect.smt.internal.row.CapturedRow;
 import org.outboxconnect.smt.internal.row.OutboxTables;
+import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -12,11 +12,11 @@ import org.apache.kafka.connect.connector.ConnectRecord;
 import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.transforms.Transformation;
 import org.outboxconnect.records.internal.guard.UnknownKeys;
-import org.outboxconnect.smt.internal.wal.LogicalMessage;
-import org.outboxconnect.smt.internal.wal.MessageRow;
+import org.outboxconnect.smt.internal.message.MessageChanges;
 import org.outboxconnect.smt.internal.plugin.PluginCounters;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
-import org.outboxconnect.smt.internal.message.MessageChanges;
+import org.outboxconnect.smt.internal.wal.LogicalMessage;
+import org.outboxconnect.smt.internal.wal.MessageRow;
 
 /**
  * Turns an event that {@code outbox_emit} wrote as a message of the WAL into the change record that

@@ -25,8 +25,8 @@ import org.outboxconnect.records.internal.guard.RowRules;
 import org.outboxconnect.records.internal.guard.RuleSettings;
 import org.outboxconnect.records.internal.header.HeaderSelection;
 import org.outboxconnect.records.internal.header.JsonTexts;
-import org.outboxconnect.smt.internal.plugin.RecordHeaders;
 import org.outboxconnect.records.internal.row.OutboxRow;
+import org.outboxconnect.smt.internal.plugin.RecordHeaders;
 import org.outboxconnect.smt.internal.row.OutboxTables;
 
 /**

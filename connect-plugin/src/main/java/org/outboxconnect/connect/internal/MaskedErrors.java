@@ -2,10 +2,9 @@ package org.outboxconnect.connect.internal;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.apache.kafka.common.config.Config;
 import org.apache.kafka.common.config.ConfigValue;
+import org.outboxconnect.contract.internal.Hinted;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,9 +17,6 @@ public final class MaskedErrors {
   private static final Logger LOG = LoggerFactory.getLogger(MaskedErrors.class);
   private static final String LITERAL_KEY = "connector.class";
 
-  /** The hints for {@code database.*} keys are constants, so they reveal no value. */
-  private static final Pattern HINT = Pattern.compile("(?s).*( \\[Hint: .*])");
-
   private MaskedErrors() {}
 
   /** Logs the errors of {@code database.*} keys, and repeats their hints on a literal key. */
@@ -31,10 +27,11 @@ public final class MaskedErrors {
       if (value.name().startsWith("database.")) {
         for (String error : value.errorMessages()) {
           LOG.warn("Validation rejected {}: {}", value.name(), error);
-          Matcher hint = HINT.matcher(error);
-          literal.addErrorMessage(
-              "%s was rejected. If this response hides the cause, see the worker's log.%s"
-                  .formatted(value.name(), hint.matches() ? hint.group(1) : ""));
+          // The hints for these keys are constants, so they reveal no value.
+          String problem =
+              value.name()
+                  + " was rejected. If this response hides the cause, see the worker's log";
+          literal.addErrorMessage(new Hinted(problem, Hinted.parse(error).hint()).message());
         }
       }
     }

@@ -5,7 +5,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.sql.internal.Sql;
+import org.outboxconnect.client.internal.Backend;
 
 /** What a call needs of the caller's connection and of its transaction. */
 final class CallerTransaction {
@@ -24,7 +24,7 @@ final class CallerTransaction {
    */
   static void require(Connection connection, String what) throws SQLException {
     requireTransaction(connection, what);
-    if (Sql.of(connection).isPresent()) {
+    if (!Backend.of(connection).abortsTransactions()) {
       return; // MySQL's driver would ask the server, which refuses the insert anyway
     }
     if (connection.isReadOnly()) {
@@ -40,8 +40,8 @@ final class CallerTransaction {
    */
   static void requireCommittable(Connection connection) throws SQLException {
     requireTransaction(connection, COMMIT.what());
-    if (Sql.of(connection).isPresent()) {
-      return; // only PostgreSQL has aborted transactions
+    if (!Backend.of(connection).abortsTransactions()) {
+      return;
     }
     switch (Pgjdbc.statusOf(connection)) {
       case USABLE -> {}

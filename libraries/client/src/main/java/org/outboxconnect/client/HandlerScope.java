@@ -2,10 +2,9 @@ package org.outboxconnect.client;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.sql.SqlDialect.TransactionMark;
-import org.outboxconnect.sql.internal.Sql;
 
 /**
  * A savepoint around what is remembered and what is applied: of a failure nothing is left, whatever
@@ -47,9 +46,7 @@ final class HandlerScope {
    */
   static <X extends Exception> void handle(Connection connection, String what, Handler<X> handler)
       throws SQLException, X {
-    Optional<Sql> other = Sql.of(connection);
-    TransactionMark mark =
-        other.isPresent() ? other.get().dialect().markTransaction(connection) : () -> true;
+    TransactionMark mark = Backend.of(connection).markTransaction();
     handler.handle(HandlerConnection.of(connection, what));
     if (!mark.isIntact()) {
       throw new EndedTransactionException(
@@ -98,14 +95,14 @@ final class HandlerScope {
       savepoint.release();
     } catch (SQLException e) {
       failure.addSuppressed(e); // the connection broke, or the handler has ended the transaction
-      rollBackUnlessPostgres(failure);
+      rollBackUnlessAborted(failure);
     }
   }
 
   /** What the handler wrote after the end of the transaction could otherwise be committed. */
-  private void rollBackUnlessPostgres(Throwable failure) {
+  private void rollBackUnlessAborted(Throwable failure) {
     try {
-      if (Sql.of(connection).isPresent()) {
+      if (!Backend.of(connection).abortsTransactions()) {
         SqlRefusal.rollBack(connection);
       }
     } catch (SQLException closed) {

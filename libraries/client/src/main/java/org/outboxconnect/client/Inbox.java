@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
+import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.client.internal.Transactions;
 
@@ -36,11 +37,17 @@ public final class Inbox {
 
   private static final int MAX_NAME_LENGTH = 200;
   private final String consumer;
-  private final InboxRecorder recorder;
+  private final InboxRecorder postgres;
+  private final InboxRecorder standard;
 
   private Inbox(String consumer, InboxSchema schema) {
     this.consumer = consumer;
-    this.recorder = new InboxRecorder(consumer, schema);
+    this.postgres = new PostgresInboxRecorder(consumer, schema);
+    this.standard = new SqlInboxRecorder(consumer, schema);
+  }
+
+  private InboxRecorder recorder(Connection connection) throws SQLException {
+    return Backend.of(connection).choose(postgres, standard);
   }
 
   /**
@@ -122,7 +129,7 @@ public final class Inbox {
     requireNonNull(connection, "connection");
     String what = "record " + describe(messageId);
     CallerTransaction.require(connection, what);
-    return recorder.insert(connection, messageId, what);
+    return recorder(connection).insert(connection, messageId, what);
   }
 
   /**
@@ -146,7 +153,7 @@ public final class Inbox {
     List<UUID> ids = List.copyOf(messageIds);
     String what = "record " + describe(ids);
     CallerTransaction.require(connection, what);
-    return recorder.insertAll(connection, ids, what);
+    return recorder(connection).insertAll(connection, ids, what);
   }
 
   /**
@@ -183,7 +190,7 @@ public final class Inbox {
         connection,
         what,
         () -> {
-          InboxOutcome outcome = recorder.insert(connection, messageId, what);
+          InboxOutcome outcome = recorder(connection).insert(connection, messageId, what);
           if (outcome == InboxOutcome.FIRST_TIME) {
             HandlerScope.<X>handle(connection, what, guarded -> handler.handle(guarded, messageId));
           }
@@ -214,7 +221,7 @@ public final class Inbox {
         connection,
         what,
         () -> {
-          List<InboxOutcome> outcomes = recorder.insertAll(connection, ids, what);
+          List<InboxOutcome> outcomes = recorder(connection).insertAll(connection, ids, what);
           List<UUID> fresh = firstTimes(ids, outcomes);
           if (!fresh.isEmpty()) {
             HandlerScope.<X>handle(connection, what, guarded -> handler.handle(guarded, fresh));

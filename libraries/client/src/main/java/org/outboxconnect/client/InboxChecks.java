@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.client.internal.InboxDefect;
 import org.outboxconnect.client.internal.InboxSchema;
 
@@ -72,7 +73,7 @@ final class InboxChecks {
 
   /** A defect aborts the transaction, so that the insert cannot commit without its effect. */
   void check(Connection connection, String what) throws SQLException {
-    Optional<InboxDefect> defect = InboxDefect.find(connection, schema);
+    Optional<InboxDefect> defect = Backend.of(connection).findDefect(schema);
     if (defect.isPresent()) {
       checkedTables.clear();
       try (Statement statement = connection.createStatement()) {

@@ -1,130 +1,17 @@
 package org.outboxconnect.client;
 
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ThreadLocalRandom;
-import org.outboxconnect.client.internal.Durability;
-import org.outboxconnect.client.internal.InboxSchema;
-import org.outboxconnect.sql.internal.Sql;
 
-/** The statements with which {@link Inbox} records messages. Thread-safe. */
-final class InboxRecorder {
-
-  private static final String MIGRATIONS = "schema/migrations/inbox";
-  private static final String GRANT =
-      "GRANT INSERT, SELECT ON inbox to the role of this connection";
-  private static final String INSERT = "INSERT INTO inbox (consumer, message_id) VALUES (?, ?)";
-  private static final String ON_CONFLICT = " ON CONFLICT (consumer, message_id) DO NOTHING";
-  private static final InboxChecks.Sql SQL =
-      InboxChecks.Sql.of(INSERT + ON_CONFLICT + " RETURNING %s, " + Durability.EXPRESSION);
-
-  // The INSERT of no rows fails if the key is missing, which the inbox_record of V5 would not
-  // notice. That function tries a plain insert first, at the cost of one subtransaction per call
-  // and of dead rows for the IDs that sort before the first duplicate.
-  private static final InboxChecks.Sql LIST_SQL =
-      InboxChecks.Sql.of(
-          """
-          WITH needs_key AS (INSERT INTO inbox (consumer, message_id) SELECT NULL, NULL WHERE false %s)
-          SELECT %%s, ARRAY(SELECT * FROM inbox_record(?::text, ?::uuid[])), %s"""
-              .formatted(ON_CONFLICT, Durability.EXPRESSION));
-
-  private final String consumer;
-  private final InboxSchema schema;
-  private final InboxChecks checks;
-  private final SqlInboxRecorder elsewhere;
-
-  InboxRecorder(String consumer, InboxSchema schema) {
-    this.consumer = consumer;
-    this.schema = schema;
-    this.checks = new InboxChecks(schema);
-    this.elsewhere = new SqlInboxRecorder(consumer, schema);
-  }
-
-  InboxOutcome insert(Connection connection, UUID messageId, String what) throws SQLException {
-    Optional<Sql> other = Sql.of(connection);
-    if (other.isPresent()) {
-      return elsewhere.insertAll(other.get(), List.of(messageId), what).get(0);
-    }
-    try (PreparedStatement statement = schema.prepare(connection, checks.choose(SQL))) {
-      statement.setString(1, consumer);
-      statement.setObject(2, messageId);
-      try (ResultSet row = statement.executeQuery()) {
-        if (row.next()) {
-          checks.verify(connection, row, what);
-          return InboxOutcome.FIRST_TIME;
-        }
-      }
-      checks.check(connection, what);
-      forceFlushAtCommit(connection, messageId);
-      return InboxOutcome.DUPLICATE;
-    } catch (SQLException e) {
-      throw explained(e, what, "table inbox");
-    }
-  }
-
-  /**
-   * The row that made a message a duplicate may be visible but not yet flushed or replicated, and a
-   * commit waits for that only if its transaction wrote WAL. An insert that is rolled back writes
-   * WAL and needs no further privilege. {@code inbox_record} has the same effect by its failed
-   * insert.
-   */
-  private void forceFlushAtCommit(Connection connection, UUID messageId) throws SQLException {
-    long random = ThreadLocalRandom.current().nextLong();
-    ManagedSavepoint savepoint = ManagedSavepoint.set(connection);
-    try (PreparedStatement statement = schema.prepare(connection, INSERT)) {
-      statement.setString(1, consumer);
-      statement.setObject(
-          2, new UUID(messageId.getMostSignificantBits(), random)); // same partition
-      statement.executeUpdate();
-    }
-    savepoint.rollBack();
-    savepoint.release();
-    Durability.require(connection);
-  }
+/** Inserts the inbox rows of one consumer. Thread-safe. */
+interface InboxRecorder {
 
   List<InboxOutcome> insertAll(Connection connection, List<UUID> ids, String what)
-      throws SQLException {
-    if (ids.isEmpty()) {
-      return List.of();
-    }
-    Optional<Sql> other = Sql.of(connection);
-    if (other.isPresent()) {
-      return elsewhere.insertAll(other.get(), ids, what);
-    }
-    Set<UUID> fresh = new LinkedHashSet<>(ids); // mostly sorted already, which the server likes
-    try (PreparedStatement statement = schema.prepare(connection, checks.choose(LIST_SQL))) {
-      statement.setString(1, consumer);
-      statement.setArray(2, connection.createArrayOf("uuid", fresh.toArray()));
-      try (ResultSet row = statement.executeQuery()) {
-        row.next();
-        Object[] duplicates = (Object[]) row.getArray(3).getArray();
-        if (duplicates.length == 0) {
-          checks.verify(connection, row, what);
-        } else {
-          checks.check(connection, what); // inbox_record takes any conflict for a duplicate
-        }
-        for (Object duplicate : duplicates) {
-          fresh.remove((UUID) duplicate);
-        }
-      }
-    } catch (SQLException e) {
-      throw explained(e, what, "function inbox_record or table inbox");
-    }
-    return ids.stream()
-        .map(id -> fresh.remove(id) ? InboxOutcome.FIRST_TIME : InboxOutcome.DUPLICATE)
-        .toList();
-  }
+      throws SQLException;
 
-  private static OutboxException explained(SQLException e, String what, String uses)
-      throws SQLException {
-    InboxChecks.refuseIfDefect(e, what);
-    return ServerRefusal.explain(e, new Call(what, uses, MIGRATIONS, GRANT, List.of()));
+  default InboxOutcome insert(Connection connection, UUID id, String what) throws SQLException {
+    return insertAll(connection, List.of(id), what).get(0);
   }
 }

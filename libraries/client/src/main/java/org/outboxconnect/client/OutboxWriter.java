@@ -7,11 +7,11 @@ import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.client.internal.PayloadReference;
-import org.outboxconnect.sql.internal.Sql;
+import org.outboxconnect.client.internal.StandardBackend;
 
 /**
  * Appends events to the outbox inside the caller's transaction: they are published if, and only if,
@@ -48,7 +48,8 @@ public final class OutboxWriter {
   private final TraceSource traceSource;
   private final PayloadRules payloads;
   private final WriteStatements statements;
-  private final SqlWrites elsewhere;
+  private final Writes postgres;
+  private final Writes standard;
 
   private OutboxWriter(Builder builder) {
     serializer = builder.serializer;
@@ -60,7 +61,14 @@ public final class OutboxWriter {
     statements =
         new WriteStatements(
             builder.table.function(builder.mode.functionSuffix()), builder.locksAggregates);
-    elsewhere = new SqlWrites(builder.table, builder.mode, builder.locksAggregates);
+    SqlWrites inserts = new SqlWrites(builder.table, builder.mode, builder.locksAggregates);
+    PayloadRules asText = payloads.forText(Integer.MAX_VALUE);
+    postgres =
+        (connection, events, what) ->
+            statements.execute(connection, columns(events, payloads), what);
+    standard =
+        (connection, events, what) ->
+            inserts.execute(StandardBackend.sql(connection), columns(events, asText), what);
   }
 
   /** A builder for mode transient and the table {@code outbox} on the search path. */
@@ -118,12 +126,11 @@ public final class OutboxWriter {
     if (batch.isEmpty()) {
       return;
     }
-    Optional<Sql> other = Sql.of(connection);
-    if (other.isPresent()) {
-      elsewhere.execute(other.get(), columns(batch, payloads.forText(Integer.MAX_VALUE)), what);
-    } else {
-      statements.execute(connection, columns(batch, payloads), what);
-    }
+    Backend.of(connection).choose(postgres, standard).write(connection, batch, what);
+  }
+
+  private interface Writes {
+    void write(Connection connection, List<OutboxEvent> events, String what) throws SQLException;
   }
 
   /**

@@ -1,5 +1,6 @@
 package org.outboxconnect.client;
 
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -8,11 +9,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import org.outboxconnect.client.internal.InboxSchema;
+import org.outboxconnect.client.internal.StandardBackend;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
 /** Records messages on a database other than PostgreSQL. Thread-safe. */
-final class SqlInboxRecorder {
+final class SqlInboxRecorder implements InboxRecorder {
 
   private final String consumer;
   private final InboxSchema schema;
@@ -24,7 +26,10 @@ final class SqlInboxRecorder {
   }
 
   /** Any failure rolls the transaction back, because some of the messages may be recorded. */
-  List<InboxOutcome> insertAll(Sql sql, List<UUID> ids, String what) throws SQLException {
+  @Override
+  public List<InboxOutcome> insertAll(Connection connection, List<UUID> ids, String what)
+      throws SQLException {
+    Sql sql = StandardBackend.sql(connection);
     try {
       Table inbox = schema.table();
       Set<UUID> fresh = new HashSet<>();

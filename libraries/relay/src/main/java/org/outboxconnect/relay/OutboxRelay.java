@@ -77,8 +77,8 @@ public final class OutboxRelay implements AutoCloseable {
     }
 
     /**
-     * The relay's own JDBC URL, which takes precedence and can bypass a transaction pooler, or the
-     * URL of a document store.
+     * The relay's own URL, in any form that {@code outboxctl --url} accepts. It takes precedence,
+     * and can bypass a transaction pooler.
      *
      * @param user null if the URL or the driver supplies it, as for the password
      */

@@ -62,7 +62,8 @@ public final class ConnectorCheck {
     try {
       return new Setup(ConnectorFile.parse(json), Optional.empty());
     } catch (UnreadableConnectorException e) {
-      throw new UnreadableConnectorException("[%s]: %s".formatted(file, e.getMessage()));
+      throw new UnreadableConnectorException(
+          "[%s]: %s".formatted(file, e.hinted().problem()), e.hinted().hint());
     }
   }
 

@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 record ConnectorFile(
     Optional<String> name, Map<String, String> config, List<String> doubled, List<String> notText) {
+  private static final String FORM =
+      "a connector file is one JSON object, {\"name\": …, \"config\": {…}}";
 
   /** A connector with every key that Debezium and Connect define has a few hundred. */
   private static final int MAX_KEYS = 1_000;
@@ -47,9 +49,7 @@ record ConnectorFile(
               : "line %d, column %d"
                   .formatted(e.getLocation().getLineNr(), e.getLocation().getColumnNr());
       throw new UnreadableConnectorException(
-          ("Cannot read the connector: invalid JSON at %s. [Hint: a connector file is one JSON"
-                  + " object, {\"name\": …, \"config\": {…}}]")
-              .formatted(place));
+          "Cannot read the connector: invalid JSON at " + place, FORM);
     } catch (IOException e) {
       throw new UncheckedIOException(e); // impossible for a string
     }
@@ -114,7 +114,8 @@ record ConnectorFile(
     private void put(String key, JsonToken value) throws IOException {
       if (config.size() + notText.size() + doubled.size() >= MAX_KEYS) {
         throw new UnreadableConnectorException(
-            "Cannot read the connector: it has more than 1,000 keys. [Hint: check that this is a connector's file]");
+            "Cannot read the connector: it has more than 1,000 keys",
+            "check that this is a connector's file");
       }
       boolean before = config.containsKey(key) || notText.contains(key);
       config.remove(key);
@@ -131,10 +132,7 @@ record ConnectorFile(
     }
 
     private static UnreadableConnectorException unreadable(String what) {
-      return new UnreadableConnectorException(
-          ("Cannot read the connector: %s. [Hint: a connector file is one JSON object,"
-                  + " {\"name\": …, \"config\": {…}}]")
-              .formatted(what));
+      return new UnreadableConnectorException("Cannot read the connector: " + what, FORM);
     }
 
     private static String kind(@Nullable JsonToken token) {

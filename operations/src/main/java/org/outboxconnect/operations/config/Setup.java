@@ -5,7 +5,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 import org.apache.kafka.common.config.Config;
@@ -13,6 +12,7 @@ import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigValue;
 import org.outboxconnect.connect.OutboxCdcSource;
 import org.outboxconnect.connect.PollingOutboxSource;
+import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.ConnectorModel.Kind;
 
@@ -32,8 +32,6 @@ final class Setup {
           "heartbeat.interval.ms", "0",
           "event.converting.failure.handling.mode", "warn",
           "max.queue.size.in.bytes", "0");
-
-  private static final Pattern HINT = Pattern.compile("(?s)(.*?)\\.? \\[Hint: (.*)]");
 
   /** The settings that decide the bytes of a record's key, or its partition. */
   private static final Pattern DECIDES_PARTITION =
@@ -185,11 +183,9 @@ final class Setup {
   }
 
   void rejected(String rule, String key, String error) {
-    Matcher hinted = HINT.matcher(error);
-    String text =
-        (hinted.matches() ? hinted.group(1) : error)
-            .replaceFirst("\\.$", "")
-            .replace(" for configuration " + key, "");
+    Hinted hinted =
+        Hinted.parse(error).orHint("correct the key; docs/reference has the valid values");
+    String text = hinted.problem().replace(" for configuration " + key, "");
     String message = Secrets.isSecret(key) ? "invalid value" : text;
     findings.add(
         new Finding(
@@ -197,9 +193,7 @@ final class Setup {
             Severity.REFUSED,
             key,
             message.startsWith(key + ": ") ? message : key + ": " + message,
-            hinted.matches()
-                ? hinted.group(2)
-                : "correct the key; docs/reference has the valid values"));
+            hinted.hint()));
   }
 
   boolean hasError(String key) {

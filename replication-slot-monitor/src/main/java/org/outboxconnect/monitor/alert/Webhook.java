@@ -6,6 +6,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.time.InstantSource;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.monitor.alert.Post.Outcome;
 import org.outboxconnect.monitor.config.WebhookConfig;
 
@@ -68,8 +69,7 @@ final class Webhook implements AutoCloseable {
           name());
     }
     if (thread == null && !closed) {
-      thread = new Thread(this::deliver, "alerts-" + name());
-      thread.setDaemon(true);
+      thread = Daemons.named("alerts-" + name()).newThread(this::deliver);
       thread.start();
     }
   }

@@ -72,7 +72,7 @@ public final class SlotCanary implements AutoCloseable {
 
   /** Takes note of a sample, and writes a message if it is time; once after each good poll. */
   public void after(ServerSample sample) {
-    boolean standby = sample.position().standby();
+    boolean standby = sample.isStandby();
     slots.forEach((name, pending) -> look(pending, sample, sample.slot(name)));
     if (standby) {
       writeProblem = STANDBY;
@@ -85,7 +85,7 @@ public final class SlotCanary implements AutoCloseable {
   }
 
   private static void look(Pending pending, ServerSample sample, Optional<SlotSample> slot) {
-    if (sample.position().standby()) {
+    if (sample.isStandby()) {
       pending.drop();
       return;
     }

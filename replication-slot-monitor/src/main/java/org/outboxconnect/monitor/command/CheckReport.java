@@ -3,7 +3,6 @@ package org.outboxconnect.monitor.command;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -29,13 +28,6 @@ import org.outboxconnect.monitor.verdict.Thresholds;
 record CheckReport(CheckState state, String text, List<String> performance) {
 
   private static final int LONGEST_TEXT = 2_000;
-
-  /**
-   * SQLSTATEs of a server that can't be reached, refuses the login, lacks the database, is shutting
-   * down, or has no room: nobody watches it then.
-   */
-  private static final Pattern UNREACHABLE =
-      Pattern.compile("(08|28|3D|53|57)\\w{3}: .*", Pattern.DOTALL);
 
   private record Line(CheckState state, String text) {}
 
@@ -115,11 +107,8 @@ record CheckReport(CheckState state, String text, List<String> performance) {
     if (failure == null) {
       return new Line(CheckState.CRITICAL, server.server() + ": timed out");
     }
-    boolean unreachable =
-        failure.reason() == Reading.Reason.TIMED_OUT
-            || UNREACHABLE.matcher(failure.detail()).matches();
     return new Line(
-        unreachable ? CheckState.CRITICAL : CheckState.UNKNOWN,
+        failure.isUnreachable() ? CheckState.CRITICAL : CheckState.UNKNOWN,
         server.server() + ": " + failure.detail());
   }
 

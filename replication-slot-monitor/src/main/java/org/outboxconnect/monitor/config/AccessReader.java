@@ -13,6 +13,7 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Nearest;
 import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.internal.url.InvalidUrlException;
 import org.outboxconnect.monitor.watch.DriverLog;
@@ -65,7 +66,7 @@ final class AccessReader {
       Supplier<String> effective = password == null ? url::password : password;
       return new Result(new ServerAccess(url.jdbcUrl(), url.user(), effective), url.toString());
     } catch (InvalidUrlException invalid) {
-      section.problem("url", "a PostgreSQL URL", invalid.found(), invalid.hint());
+      section.problem("url", "a PostgreSQL URL", invalid.found(), invalid.hinted().hint());
       return INVALID;
     }
   }
@@ -73,7 +74,7 @@ final class AccessReader {
   private static Result readStore(
       Section section, String text, @Nullable String user, @Nullable Supplier<String> password) {
     try {
-      StoreUrl url = StoreUrl.parse(text, user, null).completedFrom(section.environment());
+      StoreUrl url = StoreUrl.resolve(text, user, section.environment());
       StoreAdmin.of(url, Duration.ZERO).close(); // finds the store and its driver
       return new Result(
           new ServerAccess(
@@ -82,9 +83,15 @@ final class AccessReader {
               password == null ? () -> requireNonNullElse(url.password(), "") : password),
           url.toString().replaceFirst("^.*//", ""));
     } catch (IllegalArgumentException | StoreAdminException invalid) {
-      String[] parts = String.valueOf(invalid.getMessage()).split("\\. \\[Hint: |]$", -1);
+      StoreAdminException cause =
+          invalid instanceof StoreAdminException known
+              ? known
+              : new StoreAdminException((IllegalArgumentException) invalid);
       section.problem(
-          "url", "a database URL", "one that cannot be used (" + parts[0] + ")", parts[1]);
+          "url",
+          "a database URL",
+          "one that cannot be used (" + cause.problem() + ")",
+          cause.hint());
       return INVALID;
     }
   }

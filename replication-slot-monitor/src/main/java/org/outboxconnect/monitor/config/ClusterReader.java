@@ -6,6 +6,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
+import org.outboxconnect.contract.internal.Nearest;
 import org.outboxconnect.monitor.config.ConnectClusterConfig.Connector;
 import org.outboxconnect.monitor.config.ConnectClusterConfig.Restart;
 

@@ -12,6 +12,7 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Nearest;
 
 /** The state of one pass over the configuration, which all its {@link Section}s share. */
 final class Input {

@@ -14,6 +14,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Nearest;
 
 /**
  * One group of settings. Reading a key also declares it: its syntax, default, description and

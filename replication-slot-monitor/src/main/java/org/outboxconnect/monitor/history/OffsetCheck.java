@@ -20,7 +20,7 @@ final class OffsetCheck {
   void add(ServerSample sample, SlotSample slot) {
     ConnectSample connector = sample.connectors().get(slot.name());
     Lsn offset = connector == null ? null : connector.committed();
-    if (offset == null || sample.position().standby()) {
+    if (offset == null || sample.isStandby()) {
       return;
     }
     if (previous != null && offset.compareTo(previous) < 0) {

@@ -59,7 +59,7 @@ public final class ServerHistory implements LagSource {
     }
     Continuity now = Continuity.of(sample);
     continuity = continuity == null ? now : now.after(continuity);
-    standby = sample.position().standby();
+    standby = sample.isStandby();
     lastLook = sample.takenAt().isAfter(lastLook) ? sample.takenAt() : lastLook;
     recent.add(sample.takenAt(), sample.position().decodable());
     minutes.add(sample.takenAt(), sample.position().head());
@@ -108,7 +108,7 @@ public final class ServerHistory implements LagSource {
 
   private Optional<String> roleChange(ServerSample sample) {
     Boolean before = standby;
-    boolean now = sample.position().standby();
+    boolean now = sample.isStandby();
     return before == null || before == now
         ? Optional.empty()
         : Optional.of(now ? "the primary has become a standby" : "the standby was promoted");

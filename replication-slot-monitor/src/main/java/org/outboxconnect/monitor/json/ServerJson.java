@@ -41,7 +41,7 @@ record ServerJson(Fields fields, ServerStatus server) {
     if (sample.isPostgres()) {
       fields
           .count("server_version_num", (long) sample.version())
-          .flag("standby", sample.position().standby())
+          .flag("standby", sample.isStandby())
           .lsn("head_lsn", sample.position().head())
           .lsn("decodable_lsn", sample.position().decodable())
           .count("wal_written_bytes", look.writtenBytes());

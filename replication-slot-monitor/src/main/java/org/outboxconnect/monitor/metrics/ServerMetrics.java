@@ -70,7 +70,7 @@ final class ServerMetrics {
   private ServerMetrics() {}
 
   private static @Nullable Boolean standby(Watched watched) {
-    return watched.look().map(look -> look.sample().position().standby()).orElse(null);
+    return watched.look().map(look -> look.sample().isStandby()).orElse(null);
   }
 
   private static @Nullable Duration oldest(

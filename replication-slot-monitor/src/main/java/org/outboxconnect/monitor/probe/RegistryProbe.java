@@ -15,7 +15,8 @@ import org.outboxconnect.monitor.sample.WaitingRows;
 import org.outboxconnect.monitor.watch.OutboxMode;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 import org.outboxconnect.schema.internal.OutboxProblem;
-import org.outboxconnect.schema.internal.RelayInstance;
+import org.outboxconnect.schema.internal.admin.PostgresInboxAdmin;
+import org.outboxconnect.schema.internal.admin.PostgresStatus;
 
 /**
  * Discovers the outboxes and inboxes of a database. If the status cannot be read, the outboxes of
@@ -41,36 +42,13 @@ final class RegistryProbe {
       ORDER BY nspname
       """;
 
-  private static final String STATUS =
-      """
-      SELECT status.*, nspname, relname,
-             extract(epoch FROM max_event_age) AS max_event_seconds, extract(epoch FROM relay_delay) AS delay_seconds,
-             extract(epoch FROM heartbeat_age) AS heartbeat_seconds, extract(epoch FROM fallback_age) AS fallback_seconds,
-             extract(epoch FROM clock_timestamp() - last_publish_error_at) AS error_seconds,
-             EXISTS (SELECT FROM pg_catalog.pg_publication_rel WHERE prrelid = c.oid)
-               OR EXISTS (SELECT FROM pg_catalog.pg_publication WHERE puballtables AND pubname = publication_name) AS published,
-             EXISTS (SELECT FROM pg_catalog.pg_replication_slots AS s
-                     WHERE s.slot_name = ANY (slots) AND s.database = pg_catalog.current_database()) AS has_slot,
-             CASE WHEN relay IN ('polling', 'switching') THEN %s END AS instances
-      FROM %s.outbox_read_status() AS status
-      JOIN pg_catalog.pg_namespace AS n ON nspname = (pg_catalog.parse_ident(outbox_table))[1]
-      JOIN pg_catalog.pg_class AS c ON relnamespace = n.oid AND relname = (pg_catalog.parse_ident(outbox_table))[2]
-      ORDER BY nspname, relname
-      """;
-
   private static final String OTHER_DATABASE =
       """
       SELECT database FROM pg_catalog.pg_replication_slots
       WHERE database <> pg_catalog.current_database() AND slot_name LIKE '%outbox%' ORDER BY 1
       """;
 
-  /** Counts at most 100,000 rows of an inbox. */
-  private static final String DEAD_LETTERS =
-      """
-      SELECT consumer, count(*) AS parked, extract(epoch FROM clock_timestamp() - min(parked_at)) AS age
-      FROM (SELECT consumer, parked_at FROM %s.inbox_parked LIMIT 100000) AS parked
-      GROUP BY consumer ORDER BY consumer LIMIT 1000
-      """;
+  private static final int MAX_DEAD_LETTERS = 100_000;
 
   private List<Registered> outboxes = List.of();
 
@@ -143,7 +121,7 @@ final class RegistryProbe {
               for (Schema home : homes) {
                 found.addAll(
                     session.list(
-                        STATUS.formatted(RelayInstance.column("c.oid"), home.quoted()),
+                        PostgresStatus.query(home.quoted()) + "ORDER BY nspname, relname",
                         row -> registered(home, row)));
               }
               outboxes = List.copyOf(found);
@@ -204,12 +182,13 @@ final class RegistryProbe {
       throws SQLException {
     List<DeadLetters> found = new ArrayList<>();
     for (Schema inbox : inboxes) {
-      found.addAll(
-          session.list(
-              DEAD_LETTERS.formatted(inbox.quoted()),
-              row ->
-                  new DeadLetters(
-                      inbox.name(), row.text("consumer"), row.number("parked"), row.age("age"))));
+      PostgresInboxAdmin.backlogs(
+              session.connection(), inbox.quoted() + ".inbox_parked", MAX_DEAD_LETTERS)
+          .forEach(
+              each ->
+                  found.add(
+                      new DeadLetters(
+                          inbox.name(), each.consumer(), each.deadLetters(), each.age())));
     }
     return List.copyOf(found);
   }

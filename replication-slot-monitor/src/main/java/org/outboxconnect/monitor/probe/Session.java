@@ -4,8 +4,8 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.postgresql.PGConnection;
 
@@ -69,24 +69,7 @@ final class Session implements AutoCloseable {
   }
 
   <T> List<T> list(String sql, Reader<T> reader, Object... parameters) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(sql)) {
-      for (int index = 0; index < parameters.length; index++) {
-        statement.setObject(index + 1, parameters[index]);
-      }
-      return read(statement, reader);
-    }
-  }
-
-  private static <T> List<T> read(PreparedStatement statement, Reader<T> reader)
-      throws SQLException {
-    try (ResultSet result = statement.executeQuery()) {
-      Row row = new Row(result);
-      List<T> found = new ArrayList<>();
-      while (result.next()) {
-        found.add(reader.read(row));
-      }
-      return found;
-    }
+    return Queries.query(connection, sql, row -> reader.read(new Row(row)), parameters);
   }
 
   /** The only row of an answer that always has one. */

@@ -8,12 +8,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.sample.DeadLetters;
 import org.outboxconnect.monitor.sample.Discovery;
-import org.outboxconnect.monitor.sample.Lsn;
 import org.outboxconnect.monitor.sample.OutboxSample;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 import org.outboxconnect.monitor.sample.RelayStatus;
-import org.outboxconnect.monitor.sample.ServerPosition;
 import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.Surroundings;
 import org.outboxconnect.monitor.sample.WaitingRows;
@@ -62,30 +60,16 @@ final class StoreProbe implements AutoCloseable {
           new Surroundings(
               absent(), absent(), absent(), absent(), absent(), absent(), absent(), absent());
       return Reading.known(
-          new ServerSample(
-              now,
-              ServerSample.NOT_POSTGRESQL,
-              new ServerPosition(false, new Lsn(0), new Lsn(0)),
-              List.of(),
-              around,
-              outboxes,
-              Map.of(),
-              discovery));
+          new ServerSample(now, null, List.of(), around, outboxes, Map.of(), discovery));
     } catch (StoreAdminException | UncheckedIOException failure) {
       close(); // the password may have changed
-      return Reading.unknown(Reason.FAILED, sqlState(failure) + failure.getMessage());
+      boolean isUnreachable =
+          failure instanceof StoreAdminException store
+              && (store.kind() == StoreAdminException.Kind.UNREACHABLE
+                  || store.kind() == StoreAdminException.Kind.LOGIN);
+      return new Reading.Unknown<>(
+          Reason.FAILED, String.valueOf(failure.getMessage()), isUnreachable);
     }
-  }
-
-  /** As for PostgreSQL, this prefix makes the failure critical for {@code check}. */
-  private static String sqlState(RuntimeException failure) {
-    return failure instanceof StoreAdminException store
-        ? switch (store.kind()) {
-          case UNREACHABLE -> "08001: ";
-          case LOGIN -> "28000: ";
-          case INPUT, REFUSED -> "";
-        }
-        : "";
   }
 
   private StoreAdmin connected() {

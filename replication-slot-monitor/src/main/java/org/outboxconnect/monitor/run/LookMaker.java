@@ -57,9 +57,19 @@ final class LookMaker {
   }
 
   Made make(ServerSample sample, Duration took) {
+    if (!sample.isPostgres()) {
+      return make(sample, took, List.of(), Map.of());
+    }
     Map<ServerHistory.Event, String> events = history.add(sample);
     count(sample.position().head(), events.containsKey(ServerHistory.Event.HISTORY_DROPPED));
-    List<SlotAssessment> assessed = assessor.assess(sample, history);
+    return make(sample, took, assessor.assess(sample, history), events);
+  }
+
+  private Made make(
+      ServerSample sample,
+      Duration took,
+      List<SlotAssessment> assessed,
+      Map<ServerHistory.Event, String> events) {
     List<SlotAssessment> slots =
         assessed.stream().filter(slot -> selection.selects(slot.slot())).toList();
     ServerSample shown = sample.withSlots(shown(sample.slots()));

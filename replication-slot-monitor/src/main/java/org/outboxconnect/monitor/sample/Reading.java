@@ -18,7 +18,7 @@ public sealed interface Reading<T> {
     MISSING_PRIVILEGE,
     /** This server is too old to have it. */
     NOT_ON_THIS_VERSION,
-    /** The server refused, or the connection broke; the detail begins with the SQLSTATE. */
+    /** The server refused, or the connection broke. PostgreSQL's SQLSTATE begins the detail. */
     FAILED,
     /** It took longer than a probe may, or something held a lock. */
     TIMED_OUT,
@@ -45,9 +45,19 @@ public sealed interface Reading<T> {
    *
    * @param reason why
    * @param detail what would help: the role to grant, the SQLSTATE with the server's text
+   * @param isUnreachable whether the server is down, refuses the login or has no room
    * @param <T> the type that a value would have
    */
-  record Unknown<T>(Reason reason, String detail) implements Reading<T> {
+  record Unknown<T>(Reason reason, String detail, boolean isUnreachable) implements Reading<T> {
+    /**
+     * It is unreachable after a timeout, or by the class of the SQLSTATE that begins the detail.
+     */
+    public Unknown(Reason reason, String detail) {
+      this(
+          reason,
+          detail,
+          reason == Reason.TIMED_OUT || detail.matches("(?s)(08|28|3D|53|57)\\w{3}: .*"));
+    }
 
     /** Refuses nulls. */
     public Unknown {

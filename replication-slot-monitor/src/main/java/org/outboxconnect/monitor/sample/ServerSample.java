@@ -6,13 +6,13 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What one poll of one server found. Immutable.
  *
  * @param takenAt by the monitor's clock
- * @param version the server's {@code server_version_num}, for example 180004
- * @param position where it stands
+ * @param postgres null for any other database
  * @param slots its slots, temporary ones left out
  * @param around what it shows beside them
  * @param outboxes the watched outboxes of the database that the monitor is connected to
@@ -21,25 +21,47 @@ import java.util.Optional;
  */
 public record ServerSample(
     Instant takenAt,
-    int version,
-    ServerPosition position,
+    @Nullable Postgres postgres,
     List<SlotSample> slots,
     Surroundings around,
     List<OutboxSample> outboxes,
     Map<String, ConnectSample> connectors,
     Discovery discovery) {
 
-  /** The version of any other database. */
+  /** What only PostgreSQL has: its {@code server_version_num}, such as 180004, and its WAL. */
+  public record Postgres(int version, ServerPosition position) {}
+
+  /** What {@link #version} returns for any other database. */
   public static final int NOT_POSTGRESQL = 0;
 
   /** Copies. */
   public ServerSample {
     requireNonNull(takenAt, "takenAt");
-    requireNonNull(position, "position");
+
     requireNonNull(around, "around");
     slots = List.copyOf(slots);
     outboxes = List.copyOf(outboxes);
     connectors = Map.copyOf(connectors);
+  }
+
+  /** A sample of PostgreSQL. */
+  public ServerSample(
+      Instant takenAt,
+      int version,
+      ServerPosition position,
+      List<SlotSample> slots,
+      Surroundings around,
+      List<OutboxSample> outboxes,
+      Map<String, ConnectSample> connectors,
+      Discovery discovery) {
+    this(
+        takenAt,
+        new Postgres(version, requireNonNull(position, "position")),
+        slots,
+        around,
+        outboxes,
+        connectors,
+        discovery);
   }
 
   /** A sample of a database without an outbox schema. */
@@ -56,7 +78,22 @@ public record ServerSample(
 
   /** Otherwise it has neither a version nor a WAL. */
   public boolean isPostgres() {
-    return version != NOT_POSTGRESQL;
+    return postgres != null;
+  }
+
+  /** See {@link Postgres}. */
+  public int version() {
+    return postgres == null ? NOT_POSTGRESQL : postgres.version();
+  }
+
+  /** Where it stands in its WAL. Only if {@link #isPostgres}. */
+  public ServerPosition position() {
+    return requireNonNull(postgres, "Only PostgreSQL has a WAL position").position();
+  }
+
+  /** Whether it is PostgreSQL in recovery. */
+  public boolean isStandby() {
+    return postgres != null && postgres.position().standby();
   }
 
   /** The slot of this name. */
@@ -81,12 +118,11 @@ public record ServerSample(
 
   /** The same sample with only these slots. */
   public ServerSample withSlots(List<SlotSample> kept) {
-    return new ServerSample(
-        takenAt, version, position, kept, around, outboxes, connectors, discovery);
+    return new ServerSample(takenAt, postgres, kept, around, outboxes, connectors, discovery);
   }
 
   /** The same sample with what Kafka Connect says. */
   public ServerSample withConnectors(Map<String, ConnectSample> found) {
-    return new ServerSample(takenAt, version, position, slots, around, outboxes, found, discovery);
+    return new ServerSample(takenAt, postgres, slots, around, outboxes, found, discovery);
   }
 }

@@ -93,7 +93,7 @@ final class Findings {
       return;
     }
     Discovery discovery = look.sample().discovery();
-    boolean standby = look.sample().position().standby();
+    boolean standby = look.sample().isStandby();
     boolean isCovered = !look.outboxes().isEmpty() || (standby && watchesPrimary());
     ServerRules.unknown(discovery, standby, isCovered, !status.outboxes().isEmpty())
         .ifPresent(diagnosis -> add(subject, diagnosis));
@@ -112,6 +112,6 @@ final class Findings {
   private boolean watchesPrimary() {
     return status.servers().stream()
         .flatMap(server -> Stream.ofNullable(server.look()))
-        .anyMatch(look -> !look.sample().position().standby());
+        .anyMatch(look -> !look.sample().isStandby());
   }
 }

@@ -112,7 +112,7 @@ public record Assessor(
     Optional<Duration> roleChanged =
         history.sinceRoleChange().filter(age -> age.compareTo(thresholds.roleChangeGrace()) < 0);
     Optional<Judgement> judgement;
-    if (sample.position().standby()) {
+    if (sample.isStandby()) {
       judgement =
           Judgement.of(FindingKind.STATUS_UNKNOWN, Severity.INFO)
               .because(

@@ -9,6 +9,7 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.RelayStatus;
 import org.outboxconnect.monitor.sample.SlotSample;
+import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
  * Writes the commands in an action with the real addresses and names, and without logins.
@@ -52,6 +53,11 @@ public record Commands(String database, @Nullable ConnectSample connector) {
   /** The same for one outbox. */
   String outboxctl(String command, RelayStatus outbox) {
     return outboxctl(command + " --outbox " + shellWord(outbox.table()) + schema(outbox));
+  }
+
+  /** Other stores have no schemas to choose between. */
+  String inSchema(String name) {
+    return StoreUrl.isStoreUrl(database) ? "" : " --schema " + shellWord(name);
   }
 
   static String schema(@Nullable RelayStatus outbox) {

@@ -102,7 +102,7 @@ public final class ServerRules {
             .map(SlotSample::name)
             .toList();
     return when(
-        !sample.position().standby()
+        !sample.isStandby()
             && !slots.isEmpty()
             && (standbys.matchesConnector() || !chosen.isEmpty()),
         FindingKind.SYNCHRONOUS_STANDBY,
@@ -117,9 +117,7 @@ public final class ServerRules {
   /** The dead letters of one consumer, with their number and age in words. */
   public static Diagnosis deadLetters(
       DeadLetters rows, String count, String age, Commands commands) {
-    String options =
-        " --consumer %s --schema %s"
-            .formatted(shellWord(rows.consumer()), shellWord(rows.schema()));
+    String options = " --consumer " + shellWord(rows.consumer()) + commands.inSchema(rows.schema());
     return Diagnosis.of(
         DEAD_LETTERS,
         Severity.WARNING,

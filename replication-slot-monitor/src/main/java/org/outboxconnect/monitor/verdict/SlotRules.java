@@ -95,7 +95,7 @@ final class SlotRules {
 
   /** Typically left from when the standby was the primary. It also blocks the sync of that slot. */
   static Optional<Judgement> orphaned(Situation now) {
-    if (!now.server().position().standby()
+    if (!now.server().isStandby()
         || !now.isLogical()
         || now.slot().isSyncedCopy()
         || now.isActive()

@@ -55,7 +55,9 @@ class CodeRulesTest {
 
   @Test
   void should_keep_sql_out_of_the_engine() {
-    check("libraries/relay", noClasses().should().dependOnClassesThat().resideInAPackage("java.sql.."));
+    check(
+        "libraries/relay",
+        noClasses().should().dependOnClassesThat().resideInAPackage("java.sql.."));
   }
 
   private static void check(String module, ArchRule rule) {

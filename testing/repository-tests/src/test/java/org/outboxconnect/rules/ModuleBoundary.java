@@ -11,14 +11,23 @@ import java.util.stream.Stream;
  *
  * @param module path of the module in the repository
  * @param own its own packages; no other module has classes there
- * @param known packages of others that it may use; JDK and JSpecify are always allowed
+ * @param known packages of others that it may use; the JDK, JSpecify and the event contract are
+ *     always allowed
  */
 record ModuleBoundary(String module, String own, List<String> known) {
 
   private static final String CONTRACT = "org.outboxconnect.contract..";
-  private static final List<String> PLUGIN_API =
-      List.of(CONTRACT, RECORDS, "org.apache.kafka.connect..", "org.apache.kafka.common..", "org.slf4j..");
   private static final String RECORDS = "org.outboxconnect.records..";
+  private static final String URLS = "org.outboxconnect.internal..";
+  private static final String STORE_SPI = "org.outboxconnect.relay..store";
+  private static final List<String> PLUGIN_API =
+      List.of(
+          CONTRACT,
+          RECORDS,
+          "org.apache.kafka.connect..",
+          "org.apache.kafka.common..",
+          "org.slf4j..");
+
   private static final String RELAY = "org.outboxconnect.relay..";
   private static final String POSTGRESQL_STORE = "org.outboxconnect.postgresql..";
   private static final String SQL = "org.outboxconnect.sql..";
@@ -48,23 +57,21 @@ record ModuleBoundary(String module, String own, List<String> known) {
               JACKSON,
               "org.junit.jupiter.api.."),
           of("libraries/core/event-contract", CONTRACT),
-          of(
-              "libraries/core/event-records",
-              RECORDS,
-              CONTRACT,
-              "org.apache.kafka.common.config.."),
+          of("libraries/core/event-records", RECORDS, "org.apache.kafka.common.config.."),
           // Neither Kafka Connect nor SQL; see CodeRulesTest.
           of(
-              "libraries/relay", RELAY, RECORDS,
-              CONTRACT,
+              "libraries/relay",
+              RELAY,
+              RECORDS,
+              STORE_ADMIN,
               "org.apache.kafka.clients..",
               "org.apache.kafka.common..",
               "org.slf4j.."),
           of(
               "libraries/stores/postgresql",
               POSTGRESQL_STORE,
-              CONTRACT,
-              "org.outboxconnect.relay.store",
+              STORE_ADMIN,
+              STORE_SPI,
               "org.postgresql..",
               "com.zaxxer.hikari",
               "javax.net",
@@ -77,12 +84,12 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.junit.jupiter.api..",
               "org.assertj..",
               "org.awaitility.."),
-          of("libraries/core/store-admin", STORE_ADMIN),
+          of("libraries/core/store-admin", STORE_ADMIN, URLS),
           of("libraries/core/sql-dialects", SQL, STORE_ADMIN),
           of(
               "libraries/stores/sql",
               "org.outboxconnect.sqlstore..",
-              "org.outboxconnect.relay.store",
+              STORE_SPI,
               SQL,
               STORE_ADMIN,
               "org.slf4j.."),
@@ -90,18 +97,17 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "libraries/stores/document",
               DOCUMENT,
               "org.outboxconnect.client",
-              "org.outboxconnect.relay.store",
+              STORE_SPI,
               STORE_ADMIN,
               "org.slf4j.."),
           documentStore("mongodb", "com.mongodb..", "org.bson.."),
           documentStore("dynamodb", "software.amazon.awssdk.."),
           documentStore("firestore", "com.google..", "io.grpc"),
-          of("libraries/core/postgresql-schema", "org.outboxconnect.schema..", "org.outboxconnect.sql"),
+          of("libraries/core/postgresql-schema", "org.outboxconnect.schema..", SQL, STORE_ADMIN),
           // All but jackson-core is optional: the classes that need it stand apart.
           of(
               "libraries/client",
               "org.outboxconnect.client..",
-              CONTRACT,
               JACKSON,
               SQL,
               STORE_ADMIN,
@@ -150,7 +156,6 @@ record ModuleBoundary(String module, String own, List<String> known) {
           of(
               "libraries/integrations/test-kit",
               "org.outboxconnect.test..",
-              CONTRACT,
               "org.outboxconnect.client..",
               "org.outboxconnect.schema..",
               "org.outboxconnect.spring..",
@@ -175,21 +180,25 @@ record ModuleBoundary(String module, String own, List<String> known) {
                           "io.debezium.pipeline..",
                           "io.debezium.service..",
                           "javax.management", // a task reads its producer's metrics
-                          "org.outboxconnect.smt", "org.outboxconnect.smt.internal.plugin", "org.outboxconnect.smt.internal.wal", POSTGRESQL_STORE, RELAY))
+                          "org.outboxconnect.smt",
+                          "org.outboxconnect.smt.internal.plugin",
+                          "org.outboxconnect.smt.internal.wal",
+                          POSTGRESQL_STORE,
+                          RELAY))
                   .toList()),
           of("libraries/core/database-url", "org.outboxconnect.internal.."),
           of("operations/scan", "org.outboxconnect.scan..", "com.github.javaparser.."),
           of(
               "operations",
               "org.outboxconnect.operations..",
-              CONTRACT,
               "org.outboxconnect.client..",
               "org.outboxconnect.connect..",
               "org.outboxconnect.internal..",
               STORE_ADMIN,
               "org.outboxconnect.schema..",
               "org.outboxconnect.smt", // without its internal packages
-              RECORDS, RELAY,
+              RECORDS,
+              RELAY,
               "org.apache.kafka.clients..",
               "org.apache.kafka.common..",
               "org.apache.kafka.connect..",
@@ -208,11 +217,10 @@ record ModuleBoundary(String module, String own, List<String> known) {
           of(
               "replication-slot-monitor",
               "org.outboxconnect.monitor..",
-              "org.outboxconnect.contract.internal..",
               "org.postgresql..",
               "org.outboxconnect.internal..",
               STORE_ADMIN,
-              "org.outboxconnect.schema.internal",
+              "org.outboxconnect.schema.internal..",
               "picocli..",
               "org.snakeyaml.engine..",
               "com.fasterxml.jackson.core..",
@@ -232,9 +240,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
   }
 
   private static ModuleBoundary documentStore(String name, String... sdk) {
-    Stream<String> ours =
-        Stream.of(
-            DOCUMENT, "org.outboxconnect.client", "org.outboxconnect.relay.store", STORE_ADMIN);
+    Stream<String> ours = Stream.of(DOCUMENT, "org.outboxconnect.client", STORE_SPI, STORE_ADMIN);
     return new ModuleBoundary(
         "libraries/stores/" + name,
         "org.outboxconnect.%s..".formatted(name),
@@ -276,7 +282,8 @@ record ModuleBoundary(String module, String own, List<String> known) {
 
   private String[] allowed() {
     return Stream.concat(
-            Stream.of(own, "java..", "javax.sql..", "org.jspecify.annotations.."), known.stream())
+            Stream.of(own, "java..", "javax.sql..", "org.jspecify.annotations..", CONTRACT),
+            known.stream())
         .toArray(String[]::new);
   }
 }

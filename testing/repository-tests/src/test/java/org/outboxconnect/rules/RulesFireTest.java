@@ -75,7 +75,9 @@ class RulesFireTest {
   @Test
   void should_fire_when_a_class_lies_in_a_foreign_package() {
     assertFires(
-        ModuleBoundary.of("libraries/client").staysInItsPackages(), Unmarked.class, "move the class into");
+        ModuleBoundary.of("libraries/client").staysInItsPackages(),
+        Unmarked.class,
+        "move the class into");
   }
 
   @ParameterizedTest

@@ -2,10 +2,10 @@ package org.outboxconnect.connect.internal.cdc;
 
 import java.sql.SQLException;
 import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Daemons;
 
 /** Work that must not delay events. It has its own thread, and reports a failure to the task's. */
 final class BackgroundJob implements AutoCloseable {
@@ -26,16 +26,8 @@ final class BackgroundJob implements AutoCloseable {
             0,
             TimeUnit.SECONDS,
             new ArrayBlockingQueue<>(1),
-            daemon(name),
+            Daemons.named(name),
             new ThreadPoolExecutor.DiscardOldestPolicy());
-  }
-
-  static ThreadFactory daemon(String name) {
-    return work -> {
-      Thread daemon = new Thread(work, name);
-      daemon.setDaemon(true);
-      return daemon;
-    };
   }
 
   /** Runs it after the work in progress, and instead of work that still waits. */

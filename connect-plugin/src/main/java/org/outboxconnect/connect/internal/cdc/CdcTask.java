@@ -54,7 +54,7 @@ public final class CdcTask extends SourceTask {
 
   /** A connection with the connector's login, for its {@code RestartChannel}. */
   public static Connection connect(CdcConfig config) throws SQLException {
-    return CdcDatabase.connect(config, config.driverProperties());
+    return CdcConnection.connect(config, config.driverProperties());
   }
 
   @Override

@@ -77,7 +77,7 @@ public final class CdcValidation {
   }
 
   private static List<Problem> databaseProblems(CdcConfig config) {
-    try (CdcDatabase database = CdcDatabase.open(config)) {
+    try (CdcConnection database = CdcConnection.open(config)) {
       Findings findings = Findings.of(database, config);
       List<Problem> problems = new ArrayList<>(findings.problems);
       problems.addAll(OwnedSettings.filterProblems(config.given(), findings.outboxes));

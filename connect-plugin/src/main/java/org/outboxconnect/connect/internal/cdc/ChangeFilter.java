@@ -14,8 +14,8 @@ import org.apache.kafka.connect.data.SchemaBuilder;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.OutboxMessage;
+import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
 /** Decides what the SMT chain gets for each change. */
 final class ChangeFilter {
@@ -60,7 +60,7 @@ final class ChangeFilter {
    */
   private record MessageWindow(double untilMicros, long knownAtLsn) {}
 
-  private final CdcDatabase database;
+  private final CdcConnection database;
   private final CdcConfig config;
   private final Lookalikes lookalikes;
   private final boolean chainReadsMessages;
@@ -68,7 +68,7 @@ final class ChangeFilter {
   private final IdentityHashMap<Schema, Verdict> verdicts = new IdentityHashMap<>();
   private final Map<String, MessageWindow> windows = new HashMap<>();
 
-  ChangeFilter(CdcDatabase database, CdcConfig config) {
+  ChangeFilter(CdcConnection database, CdcConfig config) {
     this.database = database;
     this.config = config;
     this.lookalikes = new Lookalikes(database, config);

@@ -42,7 +42,7 @@ record Column(boolean isRequired, @Nullable String defaultSql) {
       """;
 
   /** The columns of an outbox, by name. */
-  static Map<String, Column> of(CdcDatabase database, String schema, String table)
+  static Map<String, Column> of(CdcConnection database, String schema, String table)
       throws SQLException {
     Map<String, Column> columns =
         database

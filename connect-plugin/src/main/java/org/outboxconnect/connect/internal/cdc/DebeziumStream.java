@@ -69,7 +69,7 @@ final class DebeziumStream implements ChangeStream {
       CdcConfig config,
       boolean fast,
       SourceTaskContext context,
-      CdcDatabase database,
+      CdcConnection database,
       Position.Origin origin)
       throws SQLException {
     UnrelatedTables unrelated = new UnrelatedTables(database, config);

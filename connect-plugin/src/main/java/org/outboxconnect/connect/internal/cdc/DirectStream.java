@@ -12,6 +12,8 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Daemons;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.outboxconnect.postgresql.internal.Jdbc;
 import org.outboxconnect.postgresql.internal.PeekingSocketFactory;
@@ -64,7 +66,7 @@ final class DirectStream implements ChangeStream {
   }
 
   /** Starts streaming at the slot's position. */
-  static ChangeStream start(CdcConfig config, CdcDatabase database, Position.Origin origin)
+  static ChangeStream start(CdcConfig config, CdcConnection database, Position.Origin origin)
       throws SQLException {
     Properties properties = config.driverProperties();
     // The driver takes a timeout in the middle of a message for an empty socket, and would go on
@@ -73,10 +75,9 @@ final class DirectStream implements ChangeStream {
     if (FastPath.sharesClassLoader("org.postgresql.Driver")) {
       properties.putIfAbsent("socketFactory", PeekingSocketFactory.class.getName());
     }
-    Connection connection = CdcDatabase.connectForReplication(config, properties);
+    Connection connection = CdcConnection.connectForReplication(config, properties);
     ScheduledThreadPoolExecutor timer =
-        new ScheduledThreadPoolExecutor(
-            2, BackgroundJob.daemon("outbox-keep-alive-" + config.slot()));
+        new ScheduledThreadPoolExecutor(2, Daemons.named("outbox-keep-alive-" + config.slot()));
     timer.setRemoveOnCancelPolicy(true);
     try {
       return new DirectStream(config, new PgOutput(config, database, origin), connection, timer);
@@ -90,7 +91,7 @@ final class DirectStream implements ChangeStream {
   /** Returns the server's timeout for this connection, in milliseconds. */
   private long prepare() throws SQLException {
     SESSION.apply(connection);
-    return Jdbc.query(
+    return Queries.query(
             connection,
             "SELECT setting::bigint FROM pg_catalog.pg_settings WHERE name = 'wal_sender_timeout'",
             row -> row.getLong(1))
@@ -113,7 +114,7 @@ final class DirectStream implements ChangeStream {
   }
 
   /** A read that is stuck in a message holds the driver's lock, so it blocks these calls too. */
-  private <T> T watched(CdcDatabase.Work<T> call) throws SQLException {
+  private <T> T watched(CdcConnection.Work<T> call) throws SQLException {
     Future<?> abort = timer.schedule(this::abort, MAX_SILENCE.toMillis(), TimeUnit.MILLISECONDS);
     try {
       return call.run();

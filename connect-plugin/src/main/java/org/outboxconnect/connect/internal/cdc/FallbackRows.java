@@ -33,7 +33,7 @@ final class FallbackRows {
   private static final int MAX_IN_FLIGHT = 1_024;
   private static final int MAX_REMEMBERED = 10_000;
 
-  private final CdcDatabase database;
+  private final CdcConnection database;
   private final Slot slot;
   private final CdcConfig config;
   private final RowReader reader;
@@ -48,7 +48,7 @@ final class FallbackRows {
   /** Every flag that matters to a change before this LSN is known. */
   private long knownUntil;
 
-  FallbackRows(CdcDatabase database, Slot slot, CdcConfig config) {
+  FallbackRows(CdcConnection database, Slot slot, CdcConfig config) {
     this.database = database;
     this.slot = slot;
     this.config = config;
@@ -193,7 +193,7 @@ final class FallbackRows {
       database.run(
           "SELECT %s.outbox_cdc_delivered(outbox, ?::pg_lsn[], ?::bigint[], ?::uuid[]) FROM to_regclass(?) AS outbox WHERE outbox IS NOT NULL"
               .formatted(ofTable.getKey().home()),
-          rows.stream().map(flag -> CdcDatabase.lsnText(flag.lsn())).toArray(String[]::new),
+          rows.stream().map(flag -> CdcConnection.lsnText(flag.lsn())).toArray(String[]::new),
           rows.stream().mapToLong(Flag::position).toArray(),
           rows.stream().map(Flag::id).toArray(String[]::new),
           ofTable.getKey().quotedName());

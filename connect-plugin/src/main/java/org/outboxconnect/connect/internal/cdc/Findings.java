@@ -36,12 +36,12 @@ final class Findings {
    *
    * @throws SQLException also for a standby, which may be promoted at any moment
    */
-  static Findings of(CdcDatabase database, CdcConfig config) throws SQLException {
+  static Findings of(CdcConnection database, CdcConfig config) throws SQLException {
     String server = database.query(SERVER, row -> row.getString(1)).get(0);
     if (server.equals("standby")) {
       throw new SQLException("The server is a standby, but the relay needs the primary", "25006");
     } else if (server.equals("role")) {
-      CdcDatabase.tryReplication(config); // managed services grant it through a role of their own
+      CdcConnection.tryReplication(config); // managed services grant it through a role of their own
     }
     Findings findings = new Findings();
     database.findHomes();
@@ -81,7 +81,7 @@ final class Findings {
     }
   }
 
-  private void requireTables(CdcDatabase database, CdcConfig config) {
+  private void requireTables(CdcConnection database, CdcConfig config) {
     if (database.homes().isEmpty()) {
       problems.add(
           new Problem(

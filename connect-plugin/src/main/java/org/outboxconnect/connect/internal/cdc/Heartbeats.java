@@ -21,7 +21,7 @@ final class Heartbeats {
    */
   private record Sent(long records, long commitMicros) {}
 
-  private final CdcDatabase database;
+  private final CdcConnection database;
   private final String slot;
   private final Duration interval;
   private final SendGate gate;
@@ -30,7 +30,7 @@ final class Heartbeats {
   private long reportedMicros;
   private long nextNanos = System.nanoTime();
 
-  Heartbeats(CdcDatabase database, CdcConfig config, SendGate gate) {
+  Heartbeats(CdcConnection database, CdcConfig config, SendGate gate) {
     this.database = database;
     this.slot = config.slot();
     this.interval = config.heartbeatInterval();

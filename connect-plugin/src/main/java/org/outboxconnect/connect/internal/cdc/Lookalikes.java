@@ -54,11 +54,11 @@ final class Lookalikes {
   private static final String UNREGISTERED =
       " AND NOT EXISTS (SELECT FROM %s.outbox_registry WHERE outbox_table IN (own, root))";
 
-  private final CdcDatabase database;
+  private final CdcConnection database;
   private final CdcConfig config;
   private final Set<String> logged = new HashSet<>();
 
-  Lookalikes(CdcDatabase database, CdcConfig config) {
+  Lookalikes(CdcConnection database, CdcConfig config) {
     this.database = database;
     this.config = config;
   }
@@ -85,7 +85,7 @@ final class Lookalikes {
             String.join("", database.homes().stream().map(UNREGISTERED::formatted).toList()));
     long deadline = System.nanoTime() + MAX_COMMIT_WAIT.toNanos();
     do {
-      CdcDatabase.Both<Boolean, Boolean> found =
+      CdcConnection.Both<Boolean, Boolean> found =
           database.queryBoth(
               sql,
               isCommitting -> isCommitting.getBoolean(1),

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** Turns a session's changes and fallback rows into one ordered sequence of records. */
 final class Merge {
 
-  private final CdcDatabase database;
+  private final CdcConnection database;
   private final ChangeStream stream;
   private final ChangeFilter filter;
   private final FallbackRows fallback;
@@ -28,7 +28,7 @@ final class Merge {
   private Position previous;
 
   Merge(
-      CdcDatabase database,
+      CdcConnection database,
       ChangeStream stream,
       ChangeFilter filter,
       FallbackRows fallback,

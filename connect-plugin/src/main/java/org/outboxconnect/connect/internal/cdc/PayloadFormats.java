@@ -7,9 +7,9 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.records.internal.header.HeaderSet;
+import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.wal.MessageRow;
-import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 
 /** Notes in each record whether its event is binary or a tombstone. See {@link PayloadMarker}. */
 final class PayloadFormats {

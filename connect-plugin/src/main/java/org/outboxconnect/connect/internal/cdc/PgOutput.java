@@ -16,14 +16,14 @@ final class PgOutput {
   private static final String OUTBOX_PREFIX = "outbox.";
 
   private final CdcConfig config;
-  private final CdcDatabase database;
+  private final CdcConnection database;
   private final ChangeEvents events;
   private final Position.Origin origin;
   private final Map<Integer, ChangeEvents.Table> tables = new HashMap<>();
   private Position.Transaction transaction = new Position.Transaction(0, 0, 0);
   private Position position = Position.NONE;
 
-  PgOutput(CdcConfig config, CdcDatabase database, Position.Origin origin) {
+  PgOutput(CdcConfig config, CdcConnection database, Position.Origin origin) {
     this.database = database;
     this.config = config;
     this.events = new ChangeEvents(config);

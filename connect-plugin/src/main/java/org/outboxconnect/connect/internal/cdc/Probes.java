@@ -54,7 +54,7 @@ final class Probes {
 
   private record Attempt(@Nullable String probe, @Nullable String refusal) {}
 
-  private final CdcDatabase database;
+  private final CdcConnection database;
   private final CdcConfig config;
   private final Map<String, Reads> byTable = new ConcurrentHashMap<>();
   private final IdentityHashMap<Schema, Reads> bySchema = new IdentityHashMap<>();
@@ -66,7 +66,7 @@ final class Probes {
 
   private long heartbeatLsn;
 
-  Probes(CdcDatabase database, CdcConfig config) {
+  Probes(CdcConnection database, CdcConfig config) {
     this.database = database;
     this.config = config;
   }
@@ -215,7 +215,7 @@ final class Probes {
     String since =
         reads.commitMicros == 0
             ? "LSN %s, where the connector last connected, or earlier"
-                .formatted(CdcDatabase.lsnText(startLsn))
+                .formatted(CdcConnection.lsnText(startLsn))
             : "the one that was committed at %s"
                 .formatted(Instant.EPOCH.plus(reads.commitMicros, ChronoUnit.MICROS));
     database.run(
@@ -235,9 +235,11 @@ final class Probes {
         "SELECT %s.outbox_cdc_confirm_reads(?::text, ?::pg_lsn, ?::oid[], ?::pg_lsn[])"
             .formatted(home),
         config.slot(),
-        CdcDatabase.lsnText(confirmedLsn),
+        CdcConnection.lsnText(confirmedLsn),
         samples.stream().mapToLong(Sample::oid).toArray(),
-        samples.stream().map(sample -> CdcDatabase.lsnText(sample.reads.lsn)).toArray(String[]::new));
+        samples.stream()
+            .map(sample -> CdcConnection.lsnText(sample.reads.lsn))
+            .toArray(String[]::new));
     return true;
   }
 }

@@ -8,6 +8,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.connect.storage.OffsetStorageReader;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Daemons;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +31,7 @@ public final class RecoveryWatch implements AutoCloseable {
   private final OffsetStorageReader offsets;
   private final Runnable restartTask;
   private final ScheduledExecutorService thread;
-  private @Nullable CdcDatabase database;
+  private @Nullable CdcConnection database;
   private @Nullable Problem blockedBy;
   private int rejectedLogins;
   private @Nullable Map<String, Object> lastOffset;
@@ -41,7 +42,7 @@ public final class RecoveryWatch implements AutoCloseable {
     this.restartTask = restartTask;
     this.thread =
         Executors.newSingleThreadScheduledExecutor(
-            BackgroundJob.daemon("outbox-recovery-watch-" + config.slot()));
+            Daemons.named("outbox-recovery-watch-" + config.slot()));
   }
 
   /** Checks once per heartbeat interval until it is closed. */
@@ -57,7 +58,7 @@ public final class RecoveryWatch implements AutoCloseable {
   private void check() {
     try {
       if (database == null) {
-        database = CdcDatabase.open(config);
+        database = CdcConnection.open(config);
       }
       update(Findings.of(database, config).problems.stream().findFirst().orElse(null));
     } catch (SQLException | RuntimeException e) {

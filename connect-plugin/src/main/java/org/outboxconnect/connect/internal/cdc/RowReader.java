@@ -17,11 +17,11 @@ final class RowReader {
   private record Definition(
       Flag.Table table, List<String> names, List<ColumnType> types, Map<String, Column> columns) {}
 
-  private final CdcDatabase database;
+  private final CdcConnection database;
   private final ChangeEvents events;
   private final Map<Definition, ChangeEvents.Table> tables = new HashMap<>();
 
-  RowReader(CdcDatabase database, CdcConfig config) {
+  RowReader(CdcConnection database, CdcConfig config) {
     this.database = database;
     this.events = new ChangeEvents(config);
   }

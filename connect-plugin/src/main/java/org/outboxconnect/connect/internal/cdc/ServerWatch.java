@@ -5,6 +5,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Daemons;
 
 /**
  * Closes a session's stream when the server shuts down, even if Connect does not poll because the
@@ -24,10 +25,10 @@ final class ServerWatch implements AutoCloseable {
   ServerWatch(CdcConfig config) {
     thread =
         Executors.newSingleThreadScheduledExecutor(
-            BackgroundJob.daemon("outbox-server-watch-" + config.slot()));
+            Daemons.named("outbox-server-watch-" + config.slot()));
   }
 
-  void start(CdcDatabase database, Runnable closeStream) {
+  void start(CdcConnection database, Runnable closeStream) {
     var unused =
         thread.scheduleWithFixedDelay(
             () -> check(database, closeStream),
@@ -36,7 +37,7 @@ final class ServerWatch implements AutoCloseable {
             TimeUnit.SECONDS);
   }
 
-  private void check(CdcDatabase database, Runnable closeStream) {
+  private void check(CdcConnection database, Runnable closeStream) {
     try {
       database.run("SELECT 1");
     } catch (SQLException e) {

@@ -26,14 +26,14 @@ final class Session implements AutoCloseable {
 
   /** Starts the reader that the connector is configured for. */
   interface Reader {
-    ChangeStream start(CdcDatabase database, Position.Origin origin) throws SQLException;
+    ChangeStream start(CdcConnection database, Position.Origin origin) throws SQLException;
   }
 
   private final String id = UUID.randomUUID().toString();
   private final CdcConfig config;
   private final SourceTaskContext context;
   private final Progress progress;
-  private final CdcDatabase database;
+  private final CdcConnection database;
   private final Probes probes;
   private final Slot slot;
   private final FallbackRows fallback;
@@ -52,7 +52,7 @@ final class Session implements AutoCloseable {
     this.config = config;
     this.context = context;
     this.progress = progress;
-    this.database = CdcDatabase.open(config);
+    this.database = CdcConnection.open(config);
     this.probes = new Probes(database, config);
     this.slot = new Slot(database, probes, config);
     this.fallback = new FallbackRows(database, slot, config);
@@ -86,7 +86,7 @@ final class Session implements AutoCloseable {
         "Streaming slot [{}] of {} from LSN {}",
         config.slot(),
         config.address(),
-        CdcDatabase.lsnText(startLsn));
+        CdcConnection.lsnText(startLsn));
   }
 
   private Findings checkAndRegister() throws SQLException {

@@ -30,11 +30,11 @@ final class Slot {
 
   private record Peek(int messages, boolean found) {}
 
-  private final CdcDatabase database;
+  private final CdcConnection database;
   private final Probes probes;
   private final CdcConfig config;
 
-  Slot(CdcDatabase database, Probes probes, CdcConfig config) {
+  Slot(CdcConnection database, Probes probes, CdcConfig config) {
     this.database = database;
     this.probes = probes;
     this.config = config;
@@ -64,7 +64,7 @@ final class Slot {
         LOG.warn(
             "Cannot verify the stored offset, so the events of slot [{}] after LSN {} are sent again: {}. [Hint: to avoid such duplicates, raise that limit for the connector's role]",
             config.slot(),
-            CdcDatabase.lsnText(confirmed),
+            CdcConnection.lsnText(confirmed),
             e.getMessage());
         return stored; // it covers only a transaction with its ID and commit time
       }
@@ -75,7 +75,7 @@ final class Slot {
                   "SELECT pg_replication_slot_advance(?::name, ?::pg_lsn)",
                   row -> row.getString(1),
                   config.slot(),
-                  CdcDatabase.lsnText(stored.commitLsn())));
+                  CdcConnection.lsnText(stored.commitLsn())));
     } else if (stored.isFromDebezium()
         && stored.commitLsn() > 0
         && stored.commitLsn() < confirmed) {
@@ -84,15 +84,15 @@ final class Slot {
           "slot \"%s\" is at %s, beyond the stored offset %s"
               .formatted(
                   config.slot(),
-                  CdcDatabase.lsnText(confirmed),
-                  CdcDatabase.lsnText(stored.commitLsn())));
+                  CdcConnection.lsnText(confirmed),
+                  CdcConnection.lsnText(stored.commitLsn())));
     }
     return stored;
   }
 
   /** The offset's transaction either ends at its commit LSN or is the next one after it. */
   private boolean contains(Position offset) throws SQLException {
-    Peek before = peek(offset, CdcDatabase.lsnText(offset.commitLsn()), 0);
+    Peek before = peek(offset, CdcConnection.lsnText(offset.commitLsn()), 0);
     return before.found || peek(offset, "", before.messages + 1).found;
   }
 
@@ -119,7 +119,9 @@ final class Slot {
         ("the stored offset %s belongs to another WAL history than slot \"%s\" at %s, so a restore or"
                 + " promotion has undone commits that were already published")
             .formatted(
-                CdcDatabase.lsnText(stored.commitLsn()), config.slot(), CdcDatabase.lsnText(confirmed));
+                CdcConnection.lsnText(stored.commitLsn()),
+                config.slot(),
+                CdcConnection.lsnText(confirmed));
     reportGap(reason);
     if (config.requiresExactlyOnce()) {
       throw new ConnectException(
@@ -170,7 +172,7 @@ final class Slot {
       sql.append(" OR EXISTS (SELECT FROM " + home + ".outbox_cdc_fallback(?::text, ?::text, 1))");
       parameters.addAll(List.of(config.slot(), config.publication()));
     }
-    CdcDatabase.Both<Moment, Boolean> found =
+    CdcConnection.Both<Moment, Boolean> found =
         database.queryBoth(
             sql.toString(),
             row -> new Moment(row.getLong(1), row.getLong(2), row.getLong(3)),
@@ -198,7 +200,7 @@ final class Slot {
         database.run(
             "SELECT %s.outbox_cdc_confirm(?::text, ?::pg_lsn)".formatted(home),
             config.slot(),
-            CdcDatabase.lsnText(lsn));
+            CdcConnection.lsnText(lsn));
       }
     }
   }

@@ -29,13 +29,13 @@ final class UnrelatedTables {
       JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace
       """;
 
-  private final CdcDatabase database;
+  private final CdcConnection database;
   private final CdcConfig config;
   private final Set<String> excluded = new HashSet<>();
   private boolean publishesAllTables;
   private Slot.Moment verifiedAt = new Slot.Moment(0, 0, 0);
 
-  UnrelatedTables(CdcDatabase database, CdcConfig config) {
+  UnrelatedTables(CdcConnection database, CdcConfig config) {
     this.database = database;
     this.config = config;
   }

@@ -16,9 +16,10 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.source.SourceTaskContext;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.delivery.RestartRequest.Reason;
+import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
-import org.outboxconnect.relay.internal.engine.Refusal;
 import org.outboxconnect.records.internal.guard.ExistingTopics;
+import org.outboxconnect.relay.internal.engine.Refusal;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -92,11 +93,7 @@ public final class Delivery implements AutoCloseable {
     this.threads =
         Executors.newScheduledThreadPool(
             3, // the probe and the report block during an outage
-            work -> {
-              Thread thread = new Thread(work, "outbox-stall-watch-" + settings.get("name"));
-              thread.setDaemon(true);
-              return thread;
-            });
+            Daemons.named("outbox-stall-watch-" + settings.get("name")));
     watch(context);
   }
 

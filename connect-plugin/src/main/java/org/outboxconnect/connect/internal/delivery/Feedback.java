@@ -3,6 +3,7 @@ package org.outboxconnect.connect.internal.delivery;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.postgresql.internal.Reports;
 import org.outboxconnect.relay.store.OutboxStore;
 
@@ -67,8 +68,7 @@ public final class Feedback {
 
   /** Waits only briefly, because Connect is stopping the task. */
   void writeLast() {
-    Thread writer = new Thread(write, "outbox-reports");
-    writer.setDaemon(true);
+    Thread writer = Daemons.named("outbox-reports").newThread(write);
     writer.start();
     try {
       writer.join(LAST_REPORT_MILLIS);

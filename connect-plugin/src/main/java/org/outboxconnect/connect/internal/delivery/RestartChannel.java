@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.outboxconnect.postgresql.internal.Connections;
 import org.postgresql.PGConnection;
@@ -124,9 +125,7 @@ public final class RestartChannel implements AutoCloseable {
   }
 
   private void start(Runnable work) {
-    Thread thread = new Thread(work, "outbox-restarts-" + connector);
-    thread.setDaemon(true);
-    thread.start();
+    Daemons.named("outbox-restarts-" + connector).newThread(work).start();
   }
 
   @Override

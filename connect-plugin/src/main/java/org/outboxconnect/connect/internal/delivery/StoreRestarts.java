@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreException;
 import org.slf4j.Logger;
@@ -79,9 +80,7 @@ public final class StoreRestarts implements AutoCloseable {
   }
 
   private void start(Runnable work) {
-    Thread thread = new Thread(work, "outbox-restarts-" + connector);
-    thread.setDaemon(true);
-    thread.start();
+    Daemons.named("outbox-restarts-" + connector).newThread(work).start();
   }
 
   @Override

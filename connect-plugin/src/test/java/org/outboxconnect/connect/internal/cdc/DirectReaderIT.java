@@ -88,7 +88,7 @@ class DirectReaderIT {
           new CdcConfig(
               database.settings(
                   "database.port", "" + proxy.port(), "status.update.interval.ms", "100"));
-      try (CdcDatabase catalog = CdcDatabase.open(new CdcConfig(database.settings()));
+      try (CdcConnection catalog = CdcConnection.open(new CdcConfig(database.settings()));
           ChangeStream stream =
               DirectStream.start(config, catalog, new Position.Origin("", "", 0))) {
         Wait.require(

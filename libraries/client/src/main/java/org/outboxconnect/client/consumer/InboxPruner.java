@@ -18,7 +18,7 @@ import org.outboxconnect.client.consumer.internal.KafkaVersion;
 import org.outboxconnect.client.consumer.internal.SafeListener;
 import org.outboxconnect.client.consumer.internal.pruning.PruneChecker;
 import org.outboxconnect.client.consumer.internal.pruning.PruneTerms;
-import org.outboxconnect.client.consumer.internal.tables.InboxTable;
+import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.client.internal.InboxSchema;
 
 /**
@@ -43,7 +43,8 @@ public final class InboxPruner {
 
   private static final System.Logger LOG = System.getLogger(InboxPruner.class.getName());
 
-  private final InboxTable table;
+  private final DataSource dataSource;
+  private final InboxSchema schema;
   private final PruneChecker checker;
   private final Duration keep;
   private final Duration pause;
@@ -56,7 +57,8 @@ public final class InboxPruner {
     this.batchSize = builder.batch;
     this.listener = new SafeListener<>(builder.listener);
     this.keep = requireNonNull(builder.keep);
-    this.table = new InboxTable(requireNonNull(builder.dataSource), builder.schema);
+    this.dataSource = requireNonNull(builder.dataSource);
+    this.schema = builder.schema;
     this.checker =
         new PruneChecker(
             Map.copyOf(builder.kafka),
@@ -80,12 +82,15 @@ public final class InboxPruner {
    * @throws SQLException if the database cannot be queried
    */
   public PruneCheck check() throws SQLException {
-    return check(table.cutoff(keep));
+    return check(Backend.inAutoCommit(dataSource, backend -> backend.ago(schema, keep)));
   }
 
   private PruneCheck check(OffsetDateTime cutoff) throws SQLException {
     return new PruneCheck(
-        cutoff.toInstant(), checker.reasons(table.consumers(), cutoff.toInstant()));
+        cutoff.toInstant(),
+        checker.reasons(
+            Backend.inAutoCommit(dataSource, backend -> backend.consumers(schema)),
+            cutoff.toInstant()));
   }
 
   /**
@@ -96,7 +101,7 @@ public final class InboxPruner {
    * @throws SQLException if the database fails; the next run continues after the deleted batches
    */
   public PruneReport prune() throws SQLException {
-    OffsetDateTime cutoff = table.cutoff(keep);
+    OffsetDateTime cutoff = Backend.inAutoCommit(dataSource, backend -> backend.ago(schema, keep));
     PruneCheck check = check(cutoff);
     if (!check.allowed()) {
       check.reasons().forEach(reason -> LOG.log(Level.WARNING, reason.message()));
@@ -108,10 +113,13 @@ public final class InboxPruner {
   private PruneReport deleteAll(PruneCheck check, OffsetDateTime cutoff) throws SQLException {
     long deleted = 0;
     int batches = 0;
-    OffsetDateTime after = InboxTable.OLDEST;
+    OffsetDateTime after = OffsetDateTime.MIN; // the driver writes it as -infinity
     while (!isStopped(batches == 0 ? Duration.ZERO : pause)) {
       long began = System.nanoTime();
-      InboxTable.Batch batch = table.prune(cutoff, after, batchSize);
+      OffsetDateTime from = after;
+      Backend.Pruned batch =
+          Backend.inAutoCommit(
+              dataSource, backend -> backend.prune(schema, cutoff, from, batchSize));
       if (batch.deleted() == 0) {
         return new PruneReport(check, deleted, batches, true);
       }

@@ -2,15 +2,18 @@ package org.outboxconnect.client.consumer;
 
 import static java.util.Objects.requireNonNull;
 
+import org.outboxconnect.contract.internal.Hinted;
+
 /**
  * Why nothing is deleted. Immutable.
  *
  * @param kind what it is about
  * @param consumer name in the inbox
  * @param topic its topic; empty if it isn't about one
- * @param message what was expected, what was found and what to do
+ * @param problem what was expected and what was found
+ * @param hint what to do; may be empty
  */
-public record PruneReason(Kind kind, String consumer, String topic, String message) {
+public record PruneReason(Kind kind, String consumer, String topic, String problem, String hint) {
 
   /** What a reason is about. */
   public enum Kind {
@@ -62,6 +65,17 @@ public record PruneReason(Kind kind, String consumer, String topic, String messa
     requireNonNull(kind, "kind");
     requireNonNull(consumer, "consumer");
     requireNonNull(topic, "topic");
-    requireNonNull(message, "message");
+    requireNonNull(problem, "problem");
+    requireNonNull(hint, "hint");
+  }
+
+  /** With a message that has no separate hint. */
+  public PruneReason(Kind kind, String consumer, String topic, String message) {
+    this(kind, consumer, topic, message, "");
+  }
+
+  /** The problem with its hint. */
+  public String message() {
+    return hint.isEmpty() ? problem : new Hinted(problem, hint).message();
   }
 }

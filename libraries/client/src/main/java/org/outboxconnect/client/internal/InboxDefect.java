@@ -1,11 +1,6 @@
 package org.outboxconnect.client.internal;
 
-import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
-import java.sql.SQLException;
-import java.util.Optional;
-import org.outboxconnect.sql.internal.Sql;
+import org.outboxconnect.contract.internal.Hinted;
 
 /** A definition of table {@code inbox} under which it cannot detect duplicates correctly. */
 public enum InboxDefect {
@@ -38,7 +33,7 @@ public enum InboxDefect {
    * Locks no partition. A unique index on added columns only, such as a surrogate key, is accepted.
    * {@code OFFSET 0} keeps each lookup an index scan.
    */
-  private static final String QUERY =
+  static final String QUERY =
       """
       SELECT CASE
           WHEN (SELECT count(*) FROM pg_catalog.pg_attribute
@@ -74,21 +69,13 @@ public enum InboxDefect {
     this.remedy = remedy;
   }
 
-  /** Examines the table that an INSERT on this connection would find. */
-  public static Optional<InboxDefect> find(Connection connection, InboxSchema schema)
-      throws SQLException {
-    if (Sql.of(connection).isPresent()) {
-      return Optional.empty(); // elsewhere, the inserts check the table
-    }
-    try (PreparedStatement statement = schema.prepare(connection, QUERY);
-        ResultSet row = statement.executeQuery()) {
-      row.next();
-      return Optional.ofNullable(row.getString(1)).map(InboxDefect::valueOf);
-    }
+  /** The cause and the remedy. */
+  public Hinted hinted() {
+    return new Hinted("table inbox " + problem, remedy);
   }
 
   /** The cause and the remedy, to follow a colon in an error message. */
   public String explanation() {
-    return "table inbox %s. [Hint: %s]".formatted(problem, remedy);
+    return hinted().message();
   }
 }

@@ -43,12 +43,19 @@ public final class InboxSchema {
 
   /** Prepares one of the client's constant statements, with the inbox's objects qualified. */
   public PreparedStatement prepare(Connection connection, String sql) throws SQLException {
-    return connection.prepareStatement(
-        prefix.isEmpty() ? sql : qualified.computeIfAbsent(sql, this::qualify));
+    return connection.prepareStatement(qualify(sql));
   }
 
-  private String qualify(String sql) {
-    return OBJECT.matcher(sql).replaceAll(prefix).replace("inbox_record(", "inbox_record_local(");
+  String qualify(String sql) {
+    return prefix.isEmpty()
+        ? sql
+        : qualified.computeIfAbsent(
+            sql,
+            plain ->
+                OBJECT
+                    .matcher(plain)
+                    .replaceAll(prefix)
+                    .replace("inbox_record(", "inbox_record_local("));
   }
 
   /** Table {@code inbox} on a database other than PostgreSQL. */

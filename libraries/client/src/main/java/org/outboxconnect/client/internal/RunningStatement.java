@@ -7,6 +7,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Map;
+import org.outboxconnect.contract.internal.Daemons;
 
 /** The statement that another thread waits for. */
 public final class RunningStatement {
@@ -31,8 +32,7 @@ public final class RunningStatement {
    */
   public static void cancel(Connection connection) {
     // A separate thread, because the drivers open a second connection, which may hang.
-    Thread thread = new Thread(() -> cancelNow(connection), "inbox-cancel");
-    thread.setDaemon(true);
+    Thread thread = Daemons.named("inbox-cancel").newThread(() -> cancelNow(connection));
     thread.start();
     try {
       thread.join(TIMEOUT_MILLIS);

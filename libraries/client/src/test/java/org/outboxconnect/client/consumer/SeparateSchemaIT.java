@@ -6,8 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Duration;
+import java.time.OffsetDateTime;
+import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayNameGeneration;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.Inbox;
-import org.outboxconnect.client.consumer.internal.tables.InboxTable;
+import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.schema.SchemaScripts;
 import org.postgresql.ds.PGSimpleDataSource;
@@ -69,9 +70,17 @@ class SeparateSchemaIT {
 
     assertThat(redriven).isEqualTo(new RedriveResult(2, 0, 0, 0));
     assertThat(stack.query("SELECT subject FROM app.inbox")).containsExactly("-1", "2", "3");
-    InboxTable table = new InboxTable(application, InboxSchema.named(SCHEMA));
-    assertThat(table.consumers()).isEqualTo(Set.of(scene.name()));
-    assertThat(table.prune(table.cutoff(Duration.ZERO), InboxTable.OLDEST, 10).deleted())
+    InboxSchema schema = InboxSchema.named(SCHEMA);
+    List<String> consumers =
+        Backend.inAutoCommit(application, backend -> backend.consumers(schema));
+    assertThat(consumers).containsExactly(scene.name());
+    assertThat(
+            Backend.inAutoCommit(
+                    application,
+                    backend ->
+                        backend.prune(
+                            schema, backend.ago(schema, Duration.ZERO), OffsetDateTime.MIN, 10))
+                .deleted())
         .isEqualTo(3);
   }
 

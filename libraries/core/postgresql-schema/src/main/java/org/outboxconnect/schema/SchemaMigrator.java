@@ -41,7 +41,8 @@ public final class SchemaMigrator {
               "outbox_adoption_held",
               "outbox_allow_untyped",
               "outbox_align_owners",
-              "outbox_adoption_warn_order"),
+              "outbox_adoption_warn_order",
+              "outbox_discarded"),
           SchemaScripts.INBOX,
           List.of(
               "inbox_consumer_not_blank",
@@ -105,7 +106,8 @@ public final class SchemaMigrator {
         scripts == SchemaScripts.INBOX
             ? SqlMigrator.migrateInbox(dataSource, schema)
             : SqlMigrator.migrateOutbox(dataSource, schema == null ? "outbox" : schema + ".outbox");
-    return new Result(from, SqlMigrator.VERSION);
+    return new Result(
+        from, scripts == SchemaScripts.INBOX ? SqlMigrator.INBOX_VERSION : SqlMigrator.VERSION);
   }
 
   /**

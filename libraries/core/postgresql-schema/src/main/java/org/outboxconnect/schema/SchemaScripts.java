@@ -35,7 +35,8 @@ public enum SchemaScripts {
       "V13__adoption_checks.sql",
       "V14__driver_types.sql",
       "V15__owners.sql",
-      "V16__adoption_order.sql"),
+      "V16__adoption_order.sql",
+      "V17__discarded_events.sql"),
 
   /** Table {@code inbox}, its housekeeping and the tables of the consumer, for its database. */
   INBOX(

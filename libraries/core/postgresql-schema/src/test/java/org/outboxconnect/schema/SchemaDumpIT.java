@@ -54,7 +54,9 @@ class SchemaDumpIT {
           outbox.subList(outboxVersion, outbox.size()),
           inbox.subList(inboxVersion, inbox.size()));
 
-      for (String row : database.texts(Readme.text("libraries/core/postgresql-schema/src/test/resources/schema-dump.sql"))) {
+      for (String row :
+          database.texts(
+              Readme.text("libraries/core/postgresql-schema/src/test/resources/schema-dump.sql"))) {
         String[] topicAndText = row.split("\\|", 2);
         Path file = GENERATED.resolve(topicAndText[0] + ".sql");
         assertCurrent(file, TOPIC_HEADER + topicAndText[1]);
@@ -108,7 +110,8 @@ class SchemaDumpIT {
     String handWritten = page.substring(0, page.indexOf('\n', page.indexOf("<!-- Generated")) + 1);
     try (TestDatabase database = TestDatabase.withOutboxAndSlot(18)) {
       SchemaScripts.INBOX.apply(database.admin());
-      String query = Readme.text("libraries/core/postgresql-schema/src/test/resources/sql-reference.sql");
+      String query =
+          Readme.text("libraries/core/postgresql-schema/src/test/resources/sql-reference.sql");
 
       assertCurrent(reference, handWritten + database.texts(query).get(0));
     }

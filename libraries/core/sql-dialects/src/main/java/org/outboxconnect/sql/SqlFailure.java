@@ -9,7 +9,7 @@ import java.sql.SQLTransientConnectionException;
 public enum SqlFailure {
   /** A primary or unique key has rejected a row. */
   DUPLICATE_KEY("23505"),
-  /** The table or index to create exists. */
+  /** The table, column or index to create exists. */
   ALREADY_EXISTS("42P07"),
   /** The table does not exist. */
   MISSING_TABLE("42P01"),
@@ -52,7 +52,7 @@ public enum SqlFailure {
       }
     }
     return switch (state) {
-      case "42S01", "42S11" -> ALREADY_EXISTS;
+      case "42S01", "42S11", "42S21" -> ALREADY_EXISTS;
       case "42S02" -> MISSING_TABLE;
       case "42S22" -> MISSING_COLUMN;
       default ->

@@ -17,8 +17,11 @@ import org.outboxconnect.sql.internal.Table;
  */
 public final class SqlMigrator {
 
-  /** The version that both methods install. */
-  public static final int VERSION = Installation.VERSION;
+  /** The version of an outbox. */
+  public static final int VERSION = Installation.OUTBOX_VERSION;
+
+  /** The version of the inbox. */
+  public static final int INBOX_VERSION = Installation.INBOX_VERSION;
 
   private SqlMigrator() {}
 
@@ -30,7 +33,7 @@ public final class SqlMigrator {
   }
 
   /**
-   * Installs an outbox, and returns the earlier version; 0 for none.
+   * Installs or upgrades an outbox, and returns the earlier version; 0 for none.
    *
    * @param table {@code table} or {@code schema.table}, in ASCII letters, digits and _
    */

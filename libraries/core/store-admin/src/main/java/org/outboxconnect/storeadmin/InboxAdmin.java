@@ -20,6 +20,11 @@ public interface InboxAdmin extends Installable {
   /** The topics of each consumer that has recorded its progress. */
   Map<String, List<String>> topics();
 
+  /** Whether it is known to have no rows. */
+  default boolean isEmpty() {
+    return false;
+  }
+
   /** For {@code InboxPruner}; empty if the store expires its inbox itself. */
   Optional<DataSource> dataSource();
 

@@ -18,7 +18,10 @@ public interface Installable {
     return installation().map(Change::script).orElse("");
   }
 
-  /** What removes it with all its data; empty if nothing of it exists. */
+  /**
+   * What removes it with all its data; empty if nothing of it exists. PostgreSQL refuses, because
+   * only {@code outboxctl uninstall} also removes slots and roles.
+   */
   Optional<Change> removal();
 
   /** The number of events or dead letters that a removal would lose. */

@@ -14,7 +14,10 @@ import java.util.ServiceLoader;
  */
 public interface StoreAdmin extends AutoCloseable {
 
-  /** Finds the store by the URL's scheme, and does not connect yet. */
+  /**
+   * Finds the store by the URL's scheme, and does not connect yet. PostgreSQL's is in {@code
+   * outbox-schema}.
+   */
   static StoreAdmin of(StoreUrl url, Duration timeout) {
     try {
       for (StoreAdminProvider provider :
@@ -24,16 +27,18 @@ public interface StoreAdmin extends AutoCloseable {
           return admin.get();
         }
       }
+    } catch (IllegalArgumentException invalid) {
+      throw new StoreAdminException(invalid);
     } catch (ServiceConfigurationError | NoClassDefFoundError e) {
       throw new StoreAdminException(
           StoreAdminException.Kind.INPUT,
-          "Cannot load a store: %s. [Hint: copy all jars of the store's archive into the folder lib]"
-              .formatted(requireNonNullElse(e.getCause(), e)));
+          "Cannot load a store: " + requireNonNullElse(e.getCause(), e),
+          "copy all jars of the store's archive into the folder lib");
     }
     throw new StoreAdminException(
         StoreAdminException.Kind.INPUT,
-        "No store supports the URL scheme [%s]. [Hint: use postgres://, mysql://, mariadb:// or a JDBC URL; for mongodb://, dynamodb:// and firestore://, copy the jars of the store's archive into the folder lib]"
-            .formatted(url.scheme()));
+        "No store supports the URL scheme [%s]".formatted(url.scheme()),
+        "use postgres://, mysql://, mariadb:// or a JDBC URL; for mongodb://, dynamodb:// and firestore://, copy the jars of the store's archive into the folder lib");
   }
 
   /** The names of the installed outboxes. */

@@ -1,8 +1,9 @@
 package org.outboxconnect.storeadmin;
 
+import org.outboxconnect.contract.internal.Hinted;
+
 /** A failed administrative operation. The message has a hint, and neither payloads nor secrets. */
 public final class StoreAdminException extends RuntimeException {
-
   private static final long serialVersionUID = 1L;
 
   /** What has failed. */
@@ -18,15 +19,39 @@ public final class StoreAdminException extends RuntimeException {
   }
 
   private final Kind kind;
+  private final Hinted hinted;
 
-  /** Creates it. */
+  /** Creates it with a complete message. */
   public StoreAdminException(Kind kind, String message) {
     super(message);
     this.kind = kind;
+    this.hinted = new Hinted(message, "");
+  }
+
+  /** Creates it with a problem and what to do about it. */
+  public StoreAdminException(Kind kind, String problem, String hint) {
+    super(new Hinted(problem, hint).message());
+    this.kind = kind;
+    this.hinted = new Hinted(problem, hint);
+  }
+
+  /** Creates it for an invalid URL or name. */
+  public StoreAdminException(IllegalArgumentException invalid) {
+    this(Kind.INPUT, Hinted.of(invalid).problem(), Hinted.of(invalid).hint());
   }
 
   /** What has failed. */
   public Kind kind() {
     return kind;
+  }
+
+  /** The message without its hint. */
+  public String problem() {
+    return hinted.problem();
+  }
+
+  /** What to do; empty if that is unknown. */
+  public String hint() {
+    return hinted.hint();
   }
 }

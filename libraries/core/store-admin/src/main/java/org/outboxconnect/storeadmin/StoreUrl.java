@@ -9,6 +9,8 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.InvalidInputException;
+import org.outboxconnect.internal.url.DatabaseUrl;
 
 /**
  * The address of a store, with the login separated from it. Only {@link #password} reveals the
@@ -34,14 +36,17 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
 
   /**
    * Reads {@code scheme://user:password@host/database}, or the parameters {@code user} and {@code
-   * password} of a JDBC URL.
+   * password} of a JDBC URL. A {@code postgres://} URL becomes a JDBC URL.
    *
    * @param user takes precedence over the URL's, as does the password
    * @throws IllegalArgumentException if a part of the password could be taken for the address
    */
   public static StoreUrl parse(String text, @Nullable String user, @Nullable String password) {
-    Map<String, String> login = new HashMap<>();
     String url = text.strip();
+    if (url.matches("(?s)postgres(ql)?://.*")) {
+      return of(new DatabaseUrl(url, null, Map.of()), user, password);
+    }
+    Map<String, String> login = new HashMap<>();
     Matcher inFront = LOGIN.matcher(url);
     if (inFront.matches()) {
       login.put("user", decode(inFront.group(2).replace("+", "%2B")));
@@ -63,6 +68,24 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
         password == null ? login.get("password") : password);
   }
 
+  /**
+   * Like {@link #parse}, for a tool. The environment supplies what the URL lacks: {@code PG*}
+   * variables and the password file for PostgreSQL, and {@link #completedFrom} for other stores.
+   */
+  public static StoreUrl resolve(
+      String text, @Nullable String user, Map<String, String> environment) {
+    return isStoreUrl(text)
+        ? parse(text, user, null).completedFrom(environment)
+        : of(new DatabaseUrl(text, user, environment), null, null);
+  }
+
+  private static StoreUrl of(DatabaseUrl url, @Nullable String user, @Nullable String password) {
+    return new StoreUrl(
+        url.jdbcUrl(),
+        user == null ? url.user() : user,
+        password == null ? url.password() : password);
+  }
+
   private static String withoutLoginParameters(String url, Map<String, String> login) {
     Matcher name = PARAMETER.matcher(url);
     if (!name.find()) {
@@ -71,8 +94,8 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
     boolean isQuery = !name.group(1).equals(";");
     int next = url.indexOf(isQuery ? '&' : ';', name.end());
     String value = url.substring(name.end(), next < 0 ? url.length() : next);
-    // Of the drivers with such parameters, only MySQL's decodes them.
-    boolean isEncoded = url.startsWith("jdbc:mysql:") || !url.startsWith("jdbc:");
+    // Of the drivers with such parameters, only these decode them.
+    boolean isEncoded = url.matches("(?s)jdbc:(mysql|postgresql):.*") || !url.startsWith("jdbc:");
     login.put(name.group(2).toLowerCase(Locale.ROOT), isEncoded ? decode(value) : value);
     return withoutLoginParameters(
         url.substring(0, name.start()) + (next < 0 ? "" : name.group(1) + url.substring(next + 1)),
@@ -88,8 +111,9 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
   }
 
   private static IllegalArgumentException malformed() {
-    return new IllegalArgumentException(
-        "The database URL is malformed. [Hint: use the form mysql://user:password@host:3306/database, and percent-encode @ / ? ; & % in the user and password]");
+    return new InvalidInputException(
+        "The database URL is malformed",
+        "use the form mysql://user:password@host:3306/database, and percent-encode @ / ? ; & % in the user and password");
   }
 
   /**
@@ -109,6 +133,9 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
 
   /** An equivalent URL that can be printed. It omits the parameters if one may be a secret. */
   public String withoutPassword() {
+    if (url.startsWith("jdbc:postgresql:")) {
+      return new DatabaseUrl(url, user, Map.of()).withoutPassword();
+    }
     String safe = url.matches("(?is).*[?;].*(passw|pwd|secret|token).*") ? toString() : url;
     if (user == null) {
       return safe;

@@ -1,6 +1,4 @@
-/**
- * What outboxctl and the monitor need from a store other than PostgreSQL. It needs no Kafka client.
- */
+/** What outboxctl, the monitor and the starter need from a store. It needs no Kafka client. */
 @NullMarked
 package org.outboxconnect.storeadmin;
 

@@ -78,7 +78,10 @@ public interface StoreSession extends AutoCloseable {
   void unpark(List<Event> events) throws StoreException;
 
   /** Waits for a commit, and returns whether one came. Only if {@link StoreSettings#listens}. */
-  boolean awaitCommit(long maxMillis) throws StoreException, InterruptedException;
+  default boolean awaitCommit(long maxMillis) throws StoreException, InterruptedException {
+    throw new IllegalStateException(
+        "A store that cannot signal commits must refuse settings that listen");
+  }
 
   /**
    * Tells a store with a change feed what to call, from any thread, when events may have arrived.

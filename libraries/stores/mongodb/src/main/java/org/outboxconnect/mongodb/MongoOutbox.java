@@ -11,13 +11,18 @@ import com.mongodb.client.MongoDatabase;
 import com.mongodb.client.model.FindOneAndUpdateOptions;
 import com.mongodb.client.model.ReturnDocument;
 import com.mongodb.client.model.Updates;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
 import org.bson.Document;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.contract.internal.InvalidInputException;
+import org.outboxconnect.document.internal.Metadata;
+import org.outboxconnect.document.internal.Retention;
 import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.mongodb.internal.MongoEvents;
 import org.outboxconnect.mongodb.internal.MongoStore;
@@ -77,9 +82,23 @@ public final class MongoOutbox {
 
   /** Creates the collections and indexes that are missing, as {@code outboxctl install} does. */
   public void install() {
-    if (!outbox.isComplete()) {
-      outbox.create();
+    if (!Metadata.isCurrent(outbox)) {
+      Metadata.install(outbox);
     }
+  }
+
+  /**
+   * Stores how long published events are kept. Within a minute, relays apply it to the events that
+   * they publish, unless {@code retentionDays} in their URL is longer. A change needs the relay's
+   * privileges on the state collection.
+   *
+   * @param retention null leaves it to the relays, whose default is seven days
+   */
+  public void keepPublishedEvents(@Nullable Duration retention) {
+    if (retention != null && (retention.isNegative() || retention.toDays() > 9_999)) {
+      throw new InvalidInputException("The retention is " + retention, "use 0 to 9999 days");
+    }
+    Retention.store(outbox, retention);
   }
 
   /** Appends one event; see {@link #appendAll}. */

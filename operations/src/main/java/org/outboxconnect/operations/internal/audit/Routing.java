@@ -53,11 +53,16 @@ public final class Routing {
   /** Reads the connector's settings if {@code --connect} is given. A pattern overrides them. */
   public static Routing of(Context context, Outbox outbox, @Nullable String pattern) {
     List<Connector> connectors = context.hasConnect() ? context.connectorsOf(outbox) : List.of();
-    ConnectorModel connector =
-        connectors.isEmpty() ? new ConnectorModel(Map.of()) : connectors.get(0).model();
     if (connectors.isEmpty() && context.hasConnect()) {
       context.output().warning("No connector relays %s.".formatted(outbox.table()));
     }
+    return of(connectors, pattern);
+  }
+
+  /** Reads the settings of the first connector, if there is one. A pattern overrides them. */
+  public static Routing of(List<Connector> connectors, @Nullable String pattern) {
+    ConnectorModel connector =
+        connectors.isEmpty() ? new ConnectorModel(Map.of()) : connectors.get(0).model();
     if (pattern != null) {
       return new Routing(
           connector, new ConnectorModel(Map.of("topic.pattern", pattern)), "--topic-pattern");

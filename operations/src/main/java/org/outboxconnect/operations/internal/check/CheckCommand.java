@@ -122,9 +122,7 @@ public final class CheckCommand extends Subcommand {
                     .forEach(finding -> rows.add(Row.of(source, finding)));
           } catch (UnreadableConnectorException e) {
             throw CommandException.usage(
-                "[%s]: %s"
-                    .formatted(
-                        source, String.valueOf(e.getMessage()).replaceFirst(" \\[Hint: .*", "")),
+                "[%s]: %s".formatted(source, e.hinted().problem()),
                 "write one JSON object of up to 1,000 keys, without comments or trailing commas");
           }
         });

@@ -3,9 +3,7 @@ package org.outboxconnect.operations.internal.cleanup;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.client.OutboxHousekeeping;
 import org.outboxconnect.operations.internal.cli.ChangeOptions;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
@@ -14,10 +12,9 @@ import org.outboxconnect.operations.internal.cli.Failures;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.cli.Subcommand;
 import org.outboxconnect.operations.internal.cli.Times;
-import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.InboxOptions;
-import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.OutboxOption;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.StoreAdmin;
 import picocli.CommandLine.Command;
@@ -69,8 +66,6 @@ public final class CleanupCommand extends Subcommand {
     }
     Round first = plan(context, retention);
     Plan plan = first.asPlan();
-    Instant cutoff = context.terminal().clock().instant().minus(retention);
-    plan.note("--keep %s keeps the events that were published since %s.".formatted(keep, cutoff));
     if (interval == null) {
       change.apply(plan);
       first.reportCompleted();
@@ -100,68 +95,54 @@ public final class CleanupCommand extends Subcommand {
   }
 
   private Round plan(Context context, Duration retention) throws SQLException {
-    if (context.hasStore()) {
-      return planStore(context, retention);
-    }
-    PostgresDatabase database = context.database();
-    Round round = new Round(context);
-    boolean hasInbox = database.locate("inbox_progress").isPresent();
-    for (Outbox outbox : hasInbox ? selected.allIfInstalled(database) : selected.all(database)) {
-      addOutbox(round, database, outbox, retention);
-      List<String> sources =
-          adopted ? database.query(ADOPTED, row -> row.getString(1), outbox.table()) : List.of();
-      sources.forEach(source -> addAdopted(round, database, source, retention));
-    }
-    if (hasInbox) {
-      InboxPruning.addTo(round, context, inbox);
-    }
-    return round;
-  }
-
-  private Round planStore(Context context, Duration retention) throws SQLException {
-    allowOnStore(
-        "--keep", "--every", "--outbox", "--inbox-keep", "--inbox-source", "--trust-offsets");
     StoreAdmin store = context.store();
     Round round = new Round(context);
-    boolean hasInbox = store.inbox().isInstalled();
-    for (OutboxAdmin outbox : hasInbox ? selected.allIfInstalled(store) : selected.all(store)) {
-      round.add(
-          outbox.name(),
-          "deleted",
-          "Delete the rows of %s that were published more than %s ago"
-              .formatted(outbox.name(), Times.format(retention)),
-          () -> outbox.cleanUp(retention));
+    for (OutboxAdmin outbox : selected.allBesideInbox(store)) {
+      addOutbox(round, outbox, retention);
+      if (adopted) {
+        PostgresDatabase database = context.database();
+        database
+            .query(ADOPTED, row -> row.getString(1), outbox.name())
+            .forEach(source -> addAdopted(round, database, source, retention));
+      }
+      Instant cutoff = context.terminal().clock().instant().minus(retention);
+      outbox
+          .expiry()
+          .ifPresentOrElse(
+              setting ->
+                  round.skip(
+                      "The database deletes the published events of %s by itself, whatever --keep is. [Hint: to keep them longer, raise %s]"
+                          .formatted(outbox.name(), setting)),
+              () ->
+                  round.note(
+                      "--keep %s keeps the events of %s that were published since %s."
+                          .formatted(keep, outbox.name(), cutoff)));
     }
-    if (hasInbox && store.inbox().dataSource().isPresent()) {
+    if (store.inbox().isInstalled() && store.inbox().dataSource().isPresent()) {
       InboxPruning.addTo(round, context, inbox);
     }
     return round;
   }
 
-  private static void addOutbox(Round round, PostgresDatabase database, Outbox outbox, Duration retention)
-      throws SQLException {
-    String table = outbox.table();
-    OutboxHousekeeping jobs =
-        OutboxHousekeeping.of(database.dataSource()).table(table).retention(retention);
-    if (!outbox.relay().equals("polling")) {
+  private static void addOutbox(Round round, OutboxAdmin outbox, Duration retention) {
+    String table = outbox.name();
+    if (outbox.needsMarking()) {
       round.add(
           table,
           "marked",
           "Mark the delivered rows of %s as published".formatted(table),
-          jobs::markPublished);
+          outbox::markPublished);
     }
-    boolean partitioned =
-        database.holds(
-            "SELECT relkind = 'p' FROM pg_catalog.pg_class WHERE oid = ?::regclass", table);
-    String description =
-        partitioned
-            ? "Create the next partitions of %s, and drop those published more than %s ago"
-            : "Delete the rows of %s that were published more than %s ago";
     round.add(
-        table, "deleted", description.formatted(table, Times.format(retention)), jobs::cleanUp);
+        table,
+        "deleted",
+        "Delete the rows of %s that were published more than %s ago"
+            .formatted(table, Times.format(retention)),
+        () -> outbox.cleanUp(retention));
   }
 
-  private static void addAdopted(Round round, PostgresDatabase database, String table, Duration retention) {
+  private static void addAdopted(
+      Round round, PostgresDatabase database, String table, Duration retention) {
     round.add(
         table,
         "deleted",

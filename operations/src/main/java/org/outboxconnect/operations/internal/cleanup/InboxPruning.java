@@ -1,6 +1,5 @@
 package org.outboxconnect.operations.internal.cleanup;
 
-import java.sql.SQLException;
 import org.outboxconnect.client.consumer.InboxPruner;
 import org.outboxconnect.client.consumer.PruneReason;
 import org.outboxconnect.client.consumer.PruneReport;
@@ -14,7 +13,7 @@ final class InboxPruning {
 
   private InboxPruning() {}
 
-  static void addTo(Round round, Context context, InboxOptions options) throws SQLException {
+  static void addTo(Round round, Context context, InboxOptions options) {
     String keep = Times.format(options.keep());
     if (!context.hasKafka()) {
       round.skip("The inbox is not pruned. [Hint: add --bootstrap-server]");
@@ -28,8 +27,7 @@ final class InboxPruning {
           "Delete the inbox rows older than %s, if Kafka cannot redeliver their records"
               .formatted(keep),
           () -> deleted(pruner.prune()));
-    } else if (context.hasStore()
-        || context.database().holds("SELECT EXISTS (SELECT FROM inbox)")) {
+    } else if (!context.store().inbox().isEmpty()) {
       round.skip(
           "The inbox is not pruned, because its topics are unknown. [Hint: add --inbox-source]");
     }
@@ -41,7 +39,7 @@ final class InboxPruning {
     }
     PruneReason reason = report.check().reasons().get(0);
     // The library's hints name builder methods.
-    String problem = "Nothing was pruned. " + reason.message().replaceFirst("(?s) ?\\[Hint.*", "");
+    String problem = "Nothing was pruned. " + reason.problem();
     throw switch (reason.kind()) {
       case KAFKA_UNREADABLE ->
           CommandException.unreachable(problem, "check --bootstrap-server and --command-config");
@@ -50,7 +48,7 @@ final class InboxPruning {
       case CONSUMER_UNKNOWN, TOPIC_MISSING, NO_OFFSETS ->
           CommandException.refused(problem, "name the group and topics with --inbox-source");
       case RESET_REACHES_BACK, GROUP_BEHIND, TIMESTAMPS_UNBOUNDED ->
-          CommandException.refused(reason.message(), "");
+          CommandException.refused(problem, reason.hint());
     };
   }
 }

@@ -27,6 +27,7 @@ final class Round {
   private final Context context;
   private final Output output;
   private final List<Job> jobs = new ArrayList<>();
+  private final List<String> notes = new ArrayList<>();
   private final List<String> skipped = new ArrayList<>();
   private final List<Result> results = new ArrayList<>();
   private final List<String> completed = new ArrayList<>();
@@ -41,6 +42,10 @@ final class Round {
     jobs.add(new Job(table, outcome, description, work));
   }
 
+  void note(String text) {
+    notes.add(text);
+  }
+
   void skip(String reason) {
     skipped.add(reason);
   }
@@ -48,6 +53,7 @@ final class Round {
   Plan asPlan() {
     Plan plan = new Plan(context);
     jobs.forEach(job -> plan.step(job.description(), () -> run(job)));
+    notes.forEach(plan::note);
     skipped.forEach(plan::warn);
     return plan;
   }

@@ -6,7 +6,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
-import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.operations.internal.server.ConnectClient;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.storeadmin.StoreUrl;
@@ -57,9 +56,7 @@ final class Advice {
       if (root.url != null) {
         options.put(
             "--url",
-            StoreUrl.isStoreUrl(root.url)
-                ? StoreUrl.parse(root.url, null, null).withoutPassword()
-                : new DatabaseUrl(root.url, null, root.terminal.environment()).withoutPassword());
+            StoreUrl.resolve(root.url, null, root.terminal.environment()).withoutPassword());
       }
       if (root.connect != null) {
         options.put("--connect", ConnectClient.withoutLogin(root.connect));

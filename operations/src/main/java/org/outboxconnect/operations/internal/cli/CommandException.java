@@ -1,5 +1,6 @@
 package org.outboxconnect.operations.internal.cli;
 
+import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.TerminalText;
 
 /** Ends a command with one line on standard error. The text must contain no payload or secret. */
@@ -9,8 +10,8 @@ public final class CommandException extends RuntimeException {
 
   private final ExitCode exitCode;
 
-  private CommandException(ExitCode exitCode, String problem, String hint) {
-    super(problem.replaceFirst("[.\\s]*$", ".") + (hint.isEmpty() ? "" : " [Hint: " + hint + "]"));
+  CommandException(ExitCode exitCode, String problem, String hint) {
+    super(new Hinted(problem, hint).message());
     this.exitCode = exitCode;
   }
 
@@ -27,13 +28,6 @@ public final class CommandException extends RuntimeException {
   /** A server did not answer, or rejected the login. */
   public static CommandException unreachable(String problem, String hint) {
     return new CommandException(ExitCode.UNREACHABLE, problem, hint);
-  }
-
-  /** From a library's message, which has its hint already. */
-  static CommandException hinted(ExitCode exitCode, String message) {
-    String[] parts = message.replaceFirst("]$", "").split(" \\[Hint: ", 2);
-    return new CommandException(
-        exitCode, parts.length == 2 ? parts[0] : message, parts.length == 2 ? parts[1] : "");
   }
 
   /** The message on one line. */

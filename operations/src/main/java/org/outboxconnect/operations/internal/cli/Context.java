@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.internal.url.DatabaseUrl;
-import org.outboxconnect.internal.url.InvalidUrlException;
 import org.outboxconnect.operations.internal.server.ConnectClient;
 import org.outboxconnect.operations.internal.server.Connector;
-import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Kafka;
 import org.outboxconnect.operations.internal.server.Outbox;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Roles;
+import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.storeadmin.StoreAdmin;
 import org.outboxconnect.storeadmin.StoreUrl;
 
@@ -63,21 +63,16 @@ public final class Context implements AutoCloseable {
       throw CommandException.usage(
           "No database is given", "add --url postgres://user@host:5432/database, or set PGHOST");
     }
-    if (hasStore()) {
+    if (!isPostgres()) {
       throw CommandException.usage(
           "This command needs PostgreSQL",
           "docs/guides/other-sql-databases.md lists the commands for other databases");
     }
     if (database == null) {
-      String url = options.valueOf("url", options.url).orElse(DatabaseUrl.FROM_ENVIRONMENT);
-      try {
-        database =
-            new PostgresDatabase(
-                new DatabaseUrl(url, null, terminal().environment()), schema().orElse(null));
-        output.advice.database = database;
-      } catch (InvalidUrlException invalid) {
-        throw CommandException.usage("The database URL has " + invalid.found(), invalid.hint());
-      }
+      database =
+          new PostgresDatabase(
+              new DatabaseUrl(url(), null, terminal().environment()), schema().orElse(null));
+      output.advice.database = database;
     }
     return database;
   }
@@ -94,29 +89,32 @@ public final class Context implements AutoCloseable {
     }
   }
 
-  /** Whether {@code --url} names a database other than PostgreSQL. */
-  public boolean hasStore() {
-    return options.valueOf("url", options.url).filter(StoreUrl::isStoreUrl).isPresent();
+  /** The only place that decides the kind of store. Without {@code --url} it is PostgreSQL. */
+  boolean isPostgres() {
+    return !StoreUrl.isStoreUrl(url());
   }
 
-  /** Its address and login. */
+  private String url() {
+    return options.valueOf("url", options.url).orElse(DatabaseUrl.FROM_ENVIRONMENT);
+  }
+
+  /** The address and login of the database, of any kind. */
   public StoreUrl storeUrl() {
-    if (schema().isPresent()) {
+    if (isPostgres()) {
+      DatabaseUrl url = database().url();
+      return new StoreUrl(url.jdbcUrl(), url.user(), url.password());
+    } else if (schema().isPresent()) {
       throw CommandException.usage(
           "--schema needs PostgreSQL", "name the database or schema in --url");
     }
-    try {
-      return StoreUrl.parse(options.valueOf("url", options.url).orElseThrow(), null, null)
-          .completedFrom(terminal().environment());
-    } catch (IllegalArgumentException invalid) {
-      throw CommandException.hinted(ExitCode.USAGE, String.valueOf(invalid.getMessage()));
-    }
+    return StoreUrl.resolve(url(), null, terminal().environment());
   }
 
   /** Its outboxes and its inbox. */
   public StoreAdmin store() {
     if (store == null) {
-      store = StoreAdmin.of(storeUrl(), STORE_TIMEOUT);
+      store =
+          isPostgres() ? new PostgresAdmin(database()) : StoreAdmin.of(storeUrl(), STORE_TIMEOUT);
     }
     return store;
   }

@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.outboxconnect.contract.internal.InvalidInputException;
 import org.outboxconnect.storeadmin.StoreAdminException;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
@@ -20,14 +21,17 @@ public final class Failures {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof CommandException known) {
         return known;
-      } else if (cause instanceof StoreAdminException store) {
+      } else if (cause instanceof InvalidInputException invalid) {
+        return CommandException.usage(invalid.hinted().problem(), invalid.hinted().hint());
+      } else if (cause instanceof StoreAdminException store
+          && !(cause.getCause() instanceof PSQLException)) {
         ExitCode code =
             switch (store.kind()) {
               case INPUT -> ExitCode.USAGE;
               case UNREACHABLE, LOGIN -> ExitCode.UNREACHABLE;
               case REFUSED -> ExitCode.FINDINGS;
             };
-        return CommandException.hinted(code, String.valueOf(store.getMessage()));
+        return new CommandException(code, store.problem(), store.hint());
       } else if (cause instanceof SQLException sql) {
         return explain(sql, context);
       } else if (cause instanceof TimeoutException || cause instanceof AuthenticationException) {

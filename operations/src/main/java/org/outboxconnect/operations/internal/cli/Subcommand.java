@@ -21,6 +21,11 @@ public abstract class Subcommand implements Callable<Integer> {
   /** Does the work of the command. */
   protected abstract ExitCode run(Context context) throws Exception;
 
+  /** The same for a command that does more on PostgreSQL, where there are slots and roles. */
+  protected ExitCode runOnPostgres(Context context) throws Exception {
+    return run(context);
+  }
+
   /** Outside PostgreSQL, refuses the command's own options except these. */
   protected final void allowOnStore(String... allowed) {
     for (OptionSpec option : requireNonNull(spec).commandLine().getParseResult().matchedOptions()) {
@@ -42,7 +47,7 @@ public abstract class Subcommand implements Callable<Integer> {
     Context context = new Context(root, output);
     try (context) {
       try {
-        return run(context).code();
+        return (context.isPostgres() ? runOnPostgres(context) : run(context)).code();
       } catch (Exception failure) {
         return report(failure, context); // while the database can still name its roles
       }

@@ -1,29 +1,21 @@
 package org.outboxconnect.operations.internal.doctor;
 
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.operations.internal.install.Registration;
-import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.ServerRisk;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.internal.OutboxProblem;
-import org.outboxconnect.schema.internal.RelayInstance;
+import org.outboxconnect.schema.internal.admin.PostgresAdmin;
+import org.outboxconnect.storeadmin.Finding;
 
-/** The outboxes, as {@code outbox_status} describes them, and their slots. */
+/** The checks of every store, and those of PostgreSQL's slots, grants and adoptions. */
 final class DatabaseChecks {
-
-  private static final String STATUS =
-      """
-      SELECT *, extract(epoch FROM relay_delay)::bigint AS delay_seconds, extract(epoch FROM fallback_age)::bigint AS fallback_seconds,
-        CASE WHEN last_publish_error_at >= now() - relay_delay THEN last_publish_error END AS blocking_error
-      FROM outbox_status WHERE outbox_table = ?
-      """;
 
   /** PostgreSQL 16 and older have no column failover. */
   private static final String WITHOUT_FAILOVER =
@@ -41,14 +33,6 @@ final class DatabaseChecks {
       WHERE format('%I.%I', schemaname, tablename) = ? AND pubname <> ? AND NOT puballtables ORDER BY 1
       """;
 
-  /**
-   * Debezium's class confirms heartbeats with the worker's offset flush, by default once a minute.
-   */
-  private static final long MAX_DELAY_SECONDS = 180;
-
-  /** As in status and the monitor. */
-  private static final long MAX_POLLING_DELAY_SECONDS = 60;
-
   private static final String WAITING = "Events are not delivered";
 
   private final PostgresDatabase database;
@@ -65,7 +49,7 @@ final class DatabaseChecks {
       withoutRegistry();
       return List.of();
     }
-    Registry.requireOneOwner(database);
+    new PostgresAdmin(database).requireOneOwner();
     List<Outbox> outboxes = Registry.all(database);
     String home = Registry.home(database);
     for (String other : database.schemasWith("outbox_registry")) {
@@ -81,11 +65,16 @@ final class DatabaseChecks {
           database.url().database(),
           "No outbox is registered",
           WAITING,
-          Registry.EMPTY);
+          PostgresAdmin.EMPTY);
       return outboxes;
     }
-    for (Outbox outbox : outboxes) {
-      database.query(STATUS, row -> status(outbox, row), outbox.table());
+    for (Finding found : StoreChecks.of(new PostgresAdmin(database))) {
+      String fix =
+          found.rule().equals("outbox-problem")
+              ? remedy(Registry.get(database, found.subject()), found.fix())
+              : found.fix();
+      report.add(
+          found.isError(), found.rule(), found.subject(), found.problem(), found.impact(), fix);
     }
     if (outboxes.stream()
         .noneMatch(
@@ -111,11 +100,7 @@ final class DatabaseChecks {
     String name = database.url().database();
     for (ServerRisk risk :
         slots.isEmpty() ? List.<ServerRisk>of() : ServerRisk.of(database, slots)) {
-      if (risk.isHarmful()) {
-        report.error(risk.rule(), name, risk.problem(), risk.impact(), risk.fix());
-      } else {
-        report.warn(risk.rule(), name, risk.problem(), risk.impact(), risk.fix());
-      }
+      report.add(risk.isHarmful(), risk.rule(), name, risk.problem(), risk.impact(), risk.fix());
     }
   }
 
@@ -127,13 +112,8 @@ final class DatabaseChecks {
           "The outbox migrations are older than this version",
           "Nothing checks that writers, slot and connector agree, and OutboxCdcSource cannot run",
           "run `outboxctl install`");
-    } else if (database.locate(InboxChecks.MARKER).isEmpty()) {
-      report.error(
-          "not-installed",
-          database.url().database(),
-          "The database has neither an outbox nor an inbox",
-          "Writers and relays fail",
-          "check --url and --schema, or run `outboxctl install`");
+    } else {
+      StoreChecks.of(new PostgresAdmin(database)).forEach(report::add);
     }
   }
 
@@ -154,94 +134,13 @@ final class DatabaseChecks {
         "run `outboxctl install --connect URL`");
   }
 
-  private String status(Outbox outbox, ResultSet row) throws SQLException {
-    String table = outbox.table();
-    OutboxProblem problem = OutboxProblem.read(row);
-    if (problem != null) {
-      problem(outbox, problem);
-    } else if (row.getLong("delay_seconds")
-        > (outbox.isPolled() ? MAX_POLLING_DELAY_SECONDS : MAX_DELAY_SECONDS)) {
-      delayed(outbox, row);
-    } else if (row.getLong("fallback_rows") > 0
-        && (!row.getString("relay").equals("cdc")
-            || row.getLong("fallback_seconds") > MAX_DELAY_SECONDS)) {
-      report.error(
-          "fallback-rows",
-          table,
-          row.getLong("fallback_rows") + " events were written while no slot worked",
-          "They stay in the table until they are resent",
-          "run `outboxctl recover`");
-    }
-    if (row.getString("possible_gap") != null) {
-      report.error(
-          "possible-gap",
-          table,
-          row.getString("possible_gap"),
-          "Events may have been lost",
-          "write the lost events again (docs/operations/slot-recovery.md#what-can-still-be-lost), then run `%s`"
-              .formatted(Outbox.clearGap(database, table)));
-    }
-    undeliverable(table, row);
-    return table;
-  }
-
-  private void problem(Outbox outbox, OutboxProblem problem) throws SQLException {
-    boolean mayBeNew = !outbox.hadSlot() && problem.code().equals("slot_missing");
-    report.error(
-        "outbox-problem",
-        outbox.table(),
-        problem.text(),
-        "Some or all events are not delivered",
-        outbox.original(database) != null
-            ? Registration.remedyForCopy(database)
-            : problem.remedy()
-                + (mayBeNew ? ", or `outboxctl install` if it never had a slot" : ""));
-  }
-
-  /** The delay includes the events that wait behind parked ones. */
-  private void delayed(Outbox outbox, ResultSet row) throws SQLException {
-    List<RelayInstance> instances = outbox.instances(database);
-    String holders =
-        instances.isEmpty()
-            ? " No relay is polling it."
-            : " It is polled by %s.".formatted(instances);
-    report.error(
-        "relay-delayed",
-        outbox.table(),
-        "The relay is %d s behind.%s Last publish error in that time: %s"
-            .formatted(
-                row.getLong("delay_seconds"),
-                outbox.isPolled() ? holders : "",
-                Objects.requireNonNullElse(row.getString("blocking_error"), "none")),
-        "Events arrive late or not at all",
-        row.getLong("parked_events") > 0
-            ? "resolve the parked events first, because later events of their aggregates wait for them"
-            : "fix the findings on its connector and topics, or read the worker's log"
-                + (outbox.isPolled()
-                    ? "; for an embedded relay, start the application or read its log"
-                    : ""));
-  }
-
-  private void undeliverable(String table, ResultSet row) throws SQLException {
-    if (row.getLong("parked_events") > 0) {
-      report.error(
-          "parked-events",
-          table,
-          "%d events are parked, the first because of: %s"
-              .formatted(row.getLong("parked_events"), row.getString("parked_reason")),
-          "They and the later events of their aggregates wait",
-          "see `outboxctl parked list --outbox %s`, then retry or discard them"
-              .formatted(TerminalText.shellWord(table)));
-    }
-    if (row.getLong("quarantined_events") > 0) {
-      report.warn(
-          "quarantined-events",
-          table,
-          row.getLong("quarantined_events") + " events were quarantined",
-          "Consumers have not received them",
-          "see `outboxctl quarantine list --outbox %s`, then retry or discard them"
-              .formatted(TerminalText.shellWord(table)));
-    }
+  private String remedy(Outbox outbox, String usual) throws SQLException {
+    OutboxProblem problem = outbox.problem(database);
+    boolean mayBeNew =
+        !outbox.hadSlot() && problem != null && problem.code().equals("slot_missing");
+    return outbox.original(database) != null
+        ? Registration.remedyForCopy(database)
+        : usual + (mayBeNew ? ", or `outboxctl install` if it never had a slot" : "");
   }
 
   private void slots(Outbox state) throws SQLException {

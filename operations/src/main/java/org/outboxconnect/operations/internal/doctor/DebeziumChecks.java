@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.config.ConfigValue;
 import org.outboxconnect.connect.internal.cdc.CdcValidation;
+import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
@@ -45,7 +46,7 @@ final class DebeziumChecks {
         report.error(
             "outbox-filtered",
             subject,
-            Report.Hinted.of(filter.errorMessages().get(0), "").text(),
+            Hinted.parse(filter.errorMessages().get(0)).problem(),
             LOST,
             "let %s select every outbox, or switch to OutboxCdcSource with `outboxctl install`"
                 .formatted(filter.name()));

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
@@ -11,6 +12,8 @@ import org.outboxconnect.operations.internal.cli.Subcommand;
 import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.InboxOptions;
 import org.outboxconnect.operations.internal.server.Outbox;
+import org.outboxconnect.operations.internal.server.Rules;
+import org.outboxconnect.storeadmin.Finding;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -40,48 +43,77 @@ public final class DoctorCommand extends Subcommand {
 
   @Mixin private InboxOptions inboxOptions = new InboxOptions();
 
+  private final List<Outbox> outboxes = new ArrayList<>();
+  private final List<Connector> connectors = new ArrayList<>();
+  private final List<Relay> relays = new ArrayList<>();
+
   @Override
-  protected ExitCode run(Context context) throws Exception {
+  protected ExitCode run(Context context) {
+    InboxChecks inbox = new InboxChecks(inboxOptions);
+    Report report = new Report(context);
+    boolean database =
+        report.attempt(
+            "The database",
+            () -> {
+              for (Finding found : StoreChecks.of(context.store())) {
+                String rule =
+                    found.rule().equals(Rules.PARKED) ? Report.EVENTS_PARKED : found.rule();
+                report.add(
+                    found.isError(),
+                    rule,
+                    found.subject(),
+                    found.problem(),
+                    found.impact(),
+                    found.fix());
+              }
+            });
+    checkConnect(context, report, false);
+    return finish(context, report, database ? inbox : null);
+  }
+
+  @Override
+  protected ExitCode runOnPostgres(Context context) {
     if (!context.hasDatabase() && !context.hasConnect() && !context.hasKafka()) {
       throw CommandException.usage(
           "No server is given", "add --url, --connect or --bootstrap-server, or all three");
     }
     InboxChecks inbox = new InboxChecks(inboxOptions);
     Report report = new Report(context);
-    List<Outbox> outboxes = new ArrayList<>();
-    List<Connector> connectors = new ArrayList<>();
-    List<Relay> relays = new ArrayList<>();
-    if (context.hasStore()) {
-      report.attempt("The database", () -> StoreChecks.run(context.store(), report));
-    }
     boolean database =
-        !context.hasStore()
-            && report.server(
-                "The database",
-                context.hasDatabase(),
-                "--url",
-                () -> outboxes.addAll(new DatabaseChecks(context.database(), report).run()));
-    boolean connect =
         report.server(
-            "Kafka Connect",
-            context.hasConnect(),
-            "--connect",
-            () -> {
-              connectors.addAll(context.connect().connectors());
-              relays.addAll(new RelayChecks(context, report).run(outboxes, connectors, database));
-            });
+            "The database",
+            context.hasDatabase(),
+            "--url",
+            () -> outboxes.addAll(new DatabaseChecks(context.database(), report).run()));
+    boolean connect = checkConnect(context, report, database);
     if (database) {
       report.attempt(
           "Neighbours",
           () -> new NeighbourChecks(context, report, connect).run(outboxes, connectors, relays));
+      report.attempt("The inbox", () -> InboxChecks.definition(context.database(), report));
     }
+    return finish(context, report, database ? inbox : null);
+  }
+
+  private boolean checkConnect(Context context, Report report, boolean hasRegistry) {
+    return report.server(
+        "Kafka Connect",
+        context.hasConnect(),
+        "--connect",
+        () -> {
+          connectors.addAll(context.connect().connectors());
+          relays.addAll(new RelayChecks(context, report).run(outboxes, connectors, hasRegistry));
+        });
+  }
+
+  private ExitCode finish(Context context, Report report, @Nullable InboxChecks inbox) {
     boolean kafka =
         report.server(
             "Kafka",
             context.hasKafka(),
             "--bootstrap-server",
             () -> new TopicChecks(context, report).run(relays, topics));
-    if (database) {
+    if (inbox != null) {
       report.attempt("The inbox", () -> inbox.run(context, report, kafka));
     }
     return report.print(ignored);

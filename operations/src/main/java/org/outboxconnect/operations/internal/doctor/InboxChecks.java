@@ -4,19 +4,22 @@ import java.sql.SQLException;
 import java.util.Optional;
 import org.outboxconnect.client.consumer.InboxPruner;
 import org.outboxconnect.client.consumer.PruneReason;
+import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.client.internal.InboxDefect;
 import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Times;
-import org.outboxconnect.operations.internal.doctor.Report.Hinted;
-import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.InboxOptions;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import org.outboxconnect.operations.internal.server.Rules;
+import org.outboxconnect.storeadmin.InboxAdmin;
+import org.outboxconnect.storeadmin.StoreAdminException;
 
-/** The definition of the inbox, and its retention compared with that of the topics. */
+/**
+ * The dead letters of the inbox, its definition, and its retention compared with that of the
+ * topics.
+ */
 final class InboxChecks {
-
-  /** An application may have its own table named inbox. */
-  static final String MARKER = "inbox_progress";
 
   private final InboxOptions options;
   private final String keep;
@@ -27,65 +30,80 @@ final class InboxChecks {
   }
 
   void run(Context context, Report report, boolean hasKafka) throws Exception {
-    PostgresDatabase database = context.database();
-    Optional<String> schema = database.locate(MARKER);
-    if (schema.isEmpty()) {
+    InboxAdmin inbox = context.store().inbox();
+    if (!inbox.isInstalled()) {
       report.unchecked(
           "The inbox", "this database has none. Run doctor with each consumer's --url too.");
       return;
     }
+    try {
+      inbox.backlogs().forEach(backlog -> report.add(Rules.of(backlog)));
+    } catch (StoreAdminException e) {
+      if (e.kind() != StoreAdminException.Kind.REFUSED) {
+        throw e;
+      }
+      report.unchecked("Dead letters", e.hint() + ".");
+    }
+    if (hasKafka && inbox.dataSource().isPresent()) {
+      report.ifPermitted("Inbox pruning", () -> retention(context, report));
+    }
+  }
+
+  /** The other stores check their tables in {@code StoreAdmin.check}. */
+  static void definition(PostgresDatabase database, Report report) throws SQLException {
+    Optional<String> schema = database.locate("inbox_progress");
+    if (schema.isEmpty()) {
+      return;
+    }
     // The client cannot name other schemas, so their consumers rely on the search path too.
     Optional<String> named = schema.filter(name -> name.matches("[\\w-]{1,63}"));
-    InboxDefect.find(
-            database.connection(), named.map(InboxSchema::named).orElse(InboxSchema.SEARCH_PATH))
-        .map(defect -> Hinted.of(defect.explanation(), ""))
+    Backend.of(database.connection())
+        .findDefect(named.map(InboxSchema::named).orElse(InboxSchema.SEARCH_PATH))
+        .map(InboxDefect::hinted)
         .ifPresent(
             defect ->
                 report.error(
                     "inbox-definition",
                     "inbox",
-                    defect.text(),
+                    defect.problem(),
                     "Consumers refuse to apply events",
                     defect.hint()));
-    if (hasKafka) {
-      report.ifPermitted("Inbox pruning", () -> retention(context, report));
-    }
   }
 
   private void retention(Context context, Report report) throws SQLException {
     Optional<InboxPruner> pruner = options.pruner(context);
     if (pruner.isPresent()) {
       pruner.get().check().reasons().forEach(reason -> add(report, reason));
-    } else if (context.database().holds("SELECT EXISTS (SELECT FROM inbox)")) {
+    } else if (!context.store().inbox().isEmpty()) {
       report.unchecked(
           "Inbox pruning", "the topics of its consumers are unknown. Add --inbox-source.");
     }
   }
 
   private void add(Report report, PruneReason reason) {
-    Hinted message = Hinted.of(reason.message(), "");
+
     String impact =
         "Pruning after %s could let an event be applied twice, so outboxctl cleanup refuses, and the inbox grows"
             .formatted(keep);
     switch (reason.kind()) {
       case OFFSETS_EXPIRE -> {} // always accompanies OFFSETS_SET_BACK here
       case CONSUMER_UNKNOWN, KAFKA_UNREADABLE, NO_OFFSETS ->
-          report.unchecked("Inbox pruning", message.text());
+          report.unchecked("Inbox pruning", reason.problem());
       // The library's hint names builder methods.
       case OFFSETS_SET_BACK ->
           report.warn(
               "inbox-retention",
               "consumer " + reason.consumer(),
-              message.text(),
+              reason.problem(),
               impact,
               "raise --inbox-keep, lower the topic's retention.ms, or see --trust-offsets");
       default ->
           report.warn(
               "inbox-retention",
               "consumer " + reason.consumer(),
-              message.text(),
+              reason.problem(),
               impact,
-              message.hint());
+              reason.hint());
     }
   }
 }

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.Traces;
 import org.outboxconnect.operations.config.ConnectorCheck;
@@ -17,7 +18,6 @@ import org.outboxconnect.operations.config.Finding;
 import org.outboxconnect.operations.config.Severity;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
-import org.outboxconnect.operations.internal.doctor.Report.Hinted;
 import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
 
@@ -162,14 +162,14 @@ final class RelayChecks {
     String state = connector.state();
     if (state.equals("FAILED")) {
       Hinted error =
-          Hinted.of(
-              Traces.cause(connector.traces()),
-              "read the trace with %s, and correct its cause"
-                  .formatted(context.connect().curl("GET", connector.name(), "/status")));
+          Hinted.parse(Traces.cause(connector.traces()))
+              .orHint(
+                  "read the trace with %s, and correct its cause"
+                      .formatted(context.connect().curl("GET", connector.name(), "/status")));
       report.error(
           "connector-failed",
           Relay.subject(connector),
-          "It has failed: " + error.text(),
+          "It has failed: " + error.problem(),
           WAITING,
           error.hint()
               + "; then, if it stays failed, run "
@@ -198,11 +198,11 @@ final class RelayChecks {
       for (JsonNode message : entry.at("/value/errors")) {
         // Some versions of Debezium object to the slot that the connector itself is reading.
         if (!reported.contains(key) && !message.asText().contains("already exists and is active")) {
-          Hinted error = Hinted.of(message.asText(), "correct " + key);
+          Hinted error = Hinted.parse(message.asText()).orHint("correct " + key);
           report.error(
               "connector-invalid",
               Relay.subject(connector),
-              error.text().startsWith(key) ? error.text() : key + ": " + error.text(),
+              error.problem().startsWith(key) ? error.problem() : key + ": " + error.problem(),
               "The task fails, at the latest when it restarts",
               error.hint());
         }

@@ -1,13 +1,13 @@
 package org.outboxconnect.operations.internal.doctor;
 
 import java.sql.SQLException;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.outboxconnect.operations.config.Finding;
 import org.outboxconnect.operations.config.Severity;
@@ -16,6 +16,8 @@ import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Failures;
 import org.outboxconnect.operations.internal.cli.Output;
+import org.outboxconnect.operations.internal.server.Rules;
+import org.outboxconnect.storeadmin.StoreAdminException;
 
 /** Collects the findings, and what could not be checked. */
 final class Report {
@@ -29,21 +31,22 @@ final class Report {
    * One finding.
    *
    * @param subject the outbox, connector, topic or slot
+   * @param aliases other names of the rule
    */
   record Diagnosis(
-      String severity, String rule, String subject, String problem, String impact, String fix) {}
+      String severity,
+      String rule,
+      String subject,
+      String problem,
+      String impact,
+      String fix,
+      List<String> aliases) {}
 
-  /** A sentence and the advice that follows it. */
-  record Hinted(String text, String hint) {
-    private static final Pattern HINT = Pattern.compile("(?s)(.*?) ?\\[Hint: (.*)].*");
+  /** The name of {@link Rules#PARKED} that was released for the stores other than PostgreSQL. */
+  static final String EVENTS_PARKED = "events-parked";
 
-    static Hinted of(String message, String fallback) {
-      Matcher parts = HINT.matcher(message);
-      return parts.matches()
-          ? new Hinted(parts.group(1), parts.group(2))
-          : new Hinted(message, fallback);
-    }
-  }
+  private static final Map<String, List<String>> ALIASES =
+      Map.of(Rules.PARKED, List.of(EVENTS_PARKED), EVENTS_PARKED, List.of(Rules.PARKED));
 
   private final Context context;
   private final Output output;
@@ -58,11 +61,34 @@ final class Report {
   }
 
   void error(String rule, String subject, String problem, String impact, String fix) {
-    findings.add(new Diagnosis("error", rule, subject, problem, impact, output.advice(fix)));
+    add(true, rule, subject, problem, impact, fix);
   }
 
   void warn(String rule, String subject, String problem, String impact, String fix) {
-    findings.add(new Diagnosis("warning", rule, subject, problem, impact, output.advice(fix)));
+    add(false, rule, subject, problem, impact, fix);
+  }
+
+  void add(
+      boolean isError, String rule, String subject, String problem, String impact, String fix) {
+    findings.add(
+        new Diagnosis(
+            isError ? "error" : "warning",
+            rule,
+            subject,
+            problem,
+            impact,
+            output.advice(fix),
+            ALIASES.getOrDefault(rule, List.of())));
+  }
+
+  void add(org.outboxconnect.storeadmin.Finding found) {
+    add(
+        found.isError(),
+        found.rule(),
+        found.subject(),
+        found.problem(),
+        found.impact(),
+        found.fix());
   }
 
   /** Adds a finding of the connector check. */
@@ -72,14 +98,7 @@ final class Report {
         isError
             ? "Events can be lost, corrupted, reordered or blocked"
             : "Delivery is at risk under some conditions";
-    findings.add(
-        new Diagnosis(
-            isError ? "error" : "warning",
-            finding.rule(),
-            subject,
-            finding.message(),
-            impact,
-            output.advice(finding.hint())));
+    add(isError, finding.rule(), subject, finding.message(), impact, finding.hint());
   }
 
   boolean hasError(String subject) {
@@ -103,8 +122,9 @@ final class Report {
   void ifPermitted(String what, Check check) throws Exception {
     try {
       check.run();
-    } catch (SQLException e) {
-      if (!"42501".equals(e.getSQLState())) {
+    } catch (SQLException | StoreAdminException e) {
+      if (!((e instanceof SQLException ? e : e.getCause()) instanceof SQLException sql
+          && "42501".equals(sql.getSQLState()))) {
         throw e;
       }
       unchecked(what, "connect as a member of %s.".formatted(context.role("owner")));
@@ -132,7 +152,10 @@ final class Report {
   ExitCode print(Set<String> ignored) {
     List<Diagnosis> shown =
         findings.stream()
-            .filter(found -> !ignored.contains(found.rule()))
+            .filter(
+                found ->
+                    !ignored.contains(found.rule())
+                        && Collections.disjoint(ignored, found.aliases()))
             .sorted(Comparator.comparing(Diagnosis::severity))
             .toList();
     output.field("findings", shown);

@@ -96,7 +96,8 @@ record History(String table, boolean isFlyway) {
   }
 
   /** Whether it has the versions or IDs of the install guide, so that the next ones are known. */
-  private boolean isDocumented(PostgresDatabase database, Migrations migrations) throws SQLException {
+  private boolean isDocumented(PostgresDatabase database, Migrations migrations)
+      throws SQLException {
     return database.holds(
         isFlyway
             ? "SELECT bool_and((%s) IS TRUE) AND bool_or(version = '1') FROM %s WHERE version IS NOT NULL AND type <> 'BASELINE'"
@@ -104,7 +105,8 @@ record History(String table, boolean isFlyway) {
             : "SELECT true FROM %s WHERE %s".formatted(table, changeSet(migrations, 1)));
   }
 
-  private boolean has(PostgresDatabase database, Migrations migrations, int version) throws SQLException {
+  private boolean has(PostgresDatabase database, Migrations migrations, int version)
+      throws SQLException {
     return database.holds(
         "SELECT EXISTS (SELECT FROM " + table + " WHERE " + condition(migrations, version) + ")");
   }

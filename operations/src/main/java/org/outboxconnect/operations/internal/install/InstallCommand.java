@@ -110,11 +110,14 @@ public final class InstallCommand extends Subcommand {
 
   @Override
   protected ExitCode run(Context context) throws Exception {
-    if (context.hasStore()) {
-      allowOnStore("--outbox", "--inbox", "--inbox-only", "--print-sql");
-      return new StoreInstallation(context, change)
-          .install(inboxOnly ? null : requireNonNullElse(options.table, "outbox"), inbox, printSql);
-    }
+
+    allowOnStore("--outbox", "--inbox", "--inbox-only", "--print-sql");
+    return new StoreInstallation(context, change)
+        .install(inboxOnly ? null : requireNonNullElse(options.table, "outbox"), inbox, printSql);
+  }
+
+  @Override
+  protected ExitCode runOnPostgres(Context context) throws Exception {
     Control control = new Control(context, Times.duration("--timeout", timeout));
     checkInput(context.database());
     Plan plan = new Plan(context);

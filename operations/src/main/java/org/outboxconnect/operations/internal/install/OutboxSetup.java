@@ -13,8 +13,8 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.render.ConnectorOptions;
 import org.outboxconnect.operations.internal.render.Relay;
-import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.Sql;
@@ -71,7 +71,8 @@ final class OutboxSetup {
   }
 
   private static @Nullable String named(
-      PostgresDatabase database, Migrations migrations, ConnectorOptions options) throws SQLException {
+      PostgresDatabase database, Migrations migrations, ConnectorOptions options)
+      throws SQLException {
     return options.table == null
         ? null
         : database.text(QUALIFY, migrations.schema(), options.table);

@@ -6,11 +6,12 @@ import java.util.stream.Collectors;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.render.ConnectorOptions;
-import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.Sql;
+import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 
 /** Corrects a registry that does not describe this database. Every other plan derives from it. */
 public final class Registration {
@@ -29,7 +30,7 @@ public final class Registration {
   /** Gives the objects of an installation one owner again. Until then, its functions fail. */
   static void planOwners(Plan plan) throws SQLException {
     PostgresDatabase database = plan.context().database();
-    if (Registry.hasSplitOwners(database)) {
+    if (new PostgresAdmin(database).hasSplitOwners()) {
       plan.sql(
           "Give the outbox's tables and functions the same owner again",
           Sql.files(Registry.home(database) + ".outbox", OutboxSetup.ROLES));

@@ -22,7 +22,8 @@ final class ServerCheck {
 
   /** With {@code printSql}, another role runs the steps later, so only the encoding is checked. */
   static void requireOutboxSupport(
-      PostgresDatabase database, Target target, Platform platform, boolean printSql) throws SQLException {
+      PostgresDatabase database, Target target, Platform platform, boolean printSql)
+      throws SQLException {
     require(
         database,
         "current_setting('server_encoding') = 'UTF8'",
@@ -58,7 +59,8 @@ final class ServerCheck {
     }
   }
 
-  private static void require(PostgresDatabase database, String condition, String problem, String hint)
+  private static void require(
+      PostgresDatabase database, String condition, String problem, String hint)
       throws SQLException {
     if (!database.holds("SELECT " + condition)) {
       throw CommandException.refused(problem, hint);

@@ -7,8 +7,8 @@ import java.util.Locale;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.render.ConnectorOptions;
 import org.outboxconnect.operations.internal.render.Relay;
-import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Readers;
 import org.outboxconnect.operations.internal.server.Sql;
 
@@ -96,7 +96,8 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
   }
 
   /** Every row was written while no relay existed, and none has been published since. */
-  private static boolean isFirstInstallation(PostgresDatabase database, Outbox outbox) throws SQLException {
+  private static boolean isFirstInstallation(PostgresDatabase database, Outbox outbox)
+      throws SQLException {
     return database.holds("SELECT to_regclass('outbox_fallback') IS NOT NULL")
         && database.holds(
             "SELECT NOT EXISTS (SELECT FROM %s AS event WHERE published_at IS NOT NULL OR NOT EXISTS (SELECT FROM outbox_fallback AS flag WHERE flag.outbox_table = %s::regclass AND flag.position = event.position))"

@@ -18,8 +18,8 @@ import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.cli.Subcommand;
 import org.outboxconnect.operations.internal.cli.Times;
 import org.outboxconnect.operations.internal.server.Control;
-import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Readers;
 import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Sql;
@@ -69,10 +69,13 @@ public final class UninstallCommand extends Subcommand {
 
   @Override
   protected ExitCode run(Context context) throws Exception {
-    if (context.hasStore()) {
-      allowOnStore("--inbox-only", "--discard-undelivered");
-      return new StoreInstallation(context, change).uninstall(inboxOnly, discard);
-    }
+
+    allowOnStore("--inbox-only", "--discard-undelivered");
+    return new StoreInstallation(context, change).uninstall(inboxOnly, discard);
+  }
+
+  @Override
+  protected ExitCode runOnPostgres(Context context) throws Exception {
     Control control = new Control(context, Times.duration("--timeout", timeout));
     adoption.resolve(context.database(), inboxOnly || discard);
     Migrations migrations =
@@ -105,7 +108,8 @@ public final class UninstallCommand extends Subcommand {
     return ExitCode.OK;
   }
 
-  private void planInbox(Plan plan, PostgresDatabase database, Migrations migrations) throws Exception {
+  private void planInbox(Plan plan, PostgresDatabase database, Migrations migrations)
+      throws Exception {
     Plan.Action check =
         () ->
             Undelivered.requireNone(
@@ -157,7 +161,8 @@ public final class UninstallCommand extends Subcommand {
                 }));
   }
 
-  private List<Outbox> withSlots(PostgresDatabase database, List<Outbox> outboxes) throws SQLException {
+  private List<Outbox> withSlots(PostgresDatabase database, List<Outbox> outboxes)
+      throws SQLException {
     if (!discard && database.holds(UNFORWARDED)) {
       throw CommandException.refused(
           "An adopted table has events that were not forwarded; outboxctl status names it",

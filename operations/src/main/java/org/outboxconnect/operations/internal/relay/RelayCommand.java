@@ -4,13 +4,12 @@ import java.sql.SQLException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.internal.url.DatabaseUrl;
+import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Subcommand;
 import org.outboxconnect.operations.internal.server.OutboxOption;
-import org.outboxconnect.postgresql.internal.Jdbc;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.storeadmin.StoreAdminException;
 import org.outboxconnect.storeadmin.StoreUrl;
@@ -54,14 +53,8 @@ public final class RelayCommand extends Subcommand {
     if (settings.containsKey("table")) {
       throw CommandException.usage("--set cannot choose the table", "use --outbox");
     }
-    OutboxRelay.Builder builder = OutboxRelay.builder();
-    if (context.hasStore()) {
-      StoreUrl url = context.storeUrl();
-      builder.url(url.url(), url.user(), url.password());
-    } else {
-      DatabaseUrl url = context.database().url();
-      builder.url(url.jdbcUrl(), url.user(), url.password());
-    }
+    StoreUrl url = context.storeUrl();
+    OutboxRelay.Builder builder = OutboxRelay.builder().url(url.url(), url.user(), url.password());
     builder.kafka(context.kafka().settings());
     settings.forEach(builder::setting);
     try (HealthEndpoint endpoint = new HealthEndpoint(listen);
@@ -98,16 +91,12 @@ public final class RelayCommand extends Subcommand {
   private String awaitTable(Context context) throws SQLException, InterruptedException {
     for (boolean isFirst = true; ; isFirst = false) {
       try {
-        return context.hasStore()
-            ? selected.one(context.store()).name()
-            : selected.one(context.database()).table();
-      } catch (SQLException | StoreAdminException e) {
-        if (!(e instanceof StoreAdminException store
-            ? store.kind() == StoreAdminException.Kind.UNREACHABLE
-            : Jdbc.isTransient((SQLException) e))) {
+        return selected.one(context.store()).name();
+      } catch (StoreAdminException e) {
+        if (e.kind() != StoreAdminException.Kind.UNREACHABLE) {
           throw e;
         } else if (isFirst) {
-          context.output().warning("Waiting for the database: " + e.getMessage());
+          context.output().warning("Waiting for the database: " + e.problem());
         }
       } finally {
         context.disconnect();
@@ -120,14 +109,10 @@ public final class RelayCommand extends Subcommand {
     try {
       return (instance == null ? builder : builder.instanceName(instance)).start();
     } catch (IllegalArgumentException | IllegalStateException e) {
-      String[] parts = String.valueOf(e.getMessage()).split("\\.? \\[Hint: |]$", -1);
-      String hint =
-          parts.length > 1 && !parts[1].isEmpty()
-              ? parts[1]
-              : "check --set, --url and --command-config";
+      Hinted failure = Hinted.of(e).orHint("check --set, --url and --command-config");
       throw e instanceof IllegalArgumentException
-          ? CommandException.usage(parts[0], hint)
-          : CommandException.refused(parts[0], hint);
+          ? CommandException.usage(failure.problem(), failure.hint())
+          : CommandException.refused(failure.problem(), failure.hint());
     }
   }
 }

@@ -58,32 +58,49 @@ public final class RenderCommand extends Subcommand {
   private String cluster = "outbox-connect";
 
   @Override
-  protected ExitCode run(Context context) throws SQLException {
-    if (context.hasStore()) {
-      allowOnStore(
-          "--relay",
-          "--name",
-          "--outbox",
-          "--topic-pattern",
-          "--preset",
-          "--db-user",
-          "--db-password-ref",
-          "--set",
-          "--format",
-          "--strimzi-cluster");
-      if (options.relay == Relay.CDC) {
-        throw CommandException.usage("CDC needs PostgreSQL", "omit --relay");
-      }
+  protected ExitCode run(Context context) {
+    allowOnStore(
+        "--relay",
+        "--name",
+        "--outbox",
+        "--topic-pattern",
+        "--preset",
+        "--db-user",
+        "--db-password-ref",
+        "--set",
+        "--format",
+        "--strimzi-cluster");
+    if (options.relay == Relay.CDC) {
+      throw CommandException.usage("CDC needs PostgreSQL", "omit --relay");
     }
-    Relay relay = requireNonNullElse(options.relay, context.hasStore() ? Relay.POLLING : Relay.CDC);
+    StoreUrl url = context.storeUrl();
+    Map<String, String> address = new HashMap<>();
+    address.put(ConnectorOptions.URL, new StoreUrl(url.url(), null, null).withoutPassword());
+    address.compute("database.user", (key, none) -> url.user());
+    return print(context, Relay.POLLING, address);
+  }
+
+  @Override
+  protected ExitCode runOnPostgres(Context context) throws SQLException {
+    return print(
+        context,
+        requireNonNullElse(options.relay, Relay.CDC),
+        context.hasUrl() ? ConnectorOptions.addressOf(context.database()) : new HashMap<>());
+  }
+
+  private ExitCode print(Context context, Relay relay, Map<String, String> defaults) {
+    if (format == Format.STRIMZI) { // it mounts secrets only below /mnt
+      String reference =
+          requireNonNull(Presets.of(relay, List.of()).get(ConnectorOptions.PASSWORD));
+      defaults.put(ConnectorOptions.PASSWORD, reference.replace(":/etc/", ":/mnt/"));
+    }
     options.check(relay);
     Outbox names = options.names(Outbox.unregistered(requireNonNullElse(options.table, "outbox")));
     if (!names.publication().contains("${")) {
       names.requireUsablePublication();
     }
     String name = context.connectorName().orElse(options.name(relay));
-    List<Rendered> connectors =
-        select(options.render(relay, name, names, defaults(context, relay)));
+    List<Rendered> connectors = select(options.render(relay, name, names, defaults));
     connectors.forEach(Rendered::requireUsableNames);
     context
         .output()
@@ -100,25 +117,6 @@ public final class RenderCommand extends Subcommand {
       context.output().warning("For CDC on this platform, " + options.platform.cdcHint() + ".");
     }
     return ExitCode.OK;
-  }
-
-  /** Strimzi mounts secrets only below /mnt. */
-  private Map<String, String> defaults(Context context, Relay relay) throws SQLException {
-    Map<String, String> defaults =
-        context.hasUrl() && !context.hasStore()
-            ? ConnectorOptions.addressOf(context.database())
-            : new HashMap<>();
-    if (context.hasStore()) {
-      StoreUrl url = context.storeUrl();
-      defaults.put(ConnectorOptions.URL, new StoreUrl(url.url(), null, null).withoutPassword());
-      defaults.compute("database.user", (key, none) -> url.user());
-    }
-    if (format == Format.STRIMZI) {
-      String reference =
-          requireNonNull(Presets.of(relay, List.of()).get(ConnectorOptions.PASSWORD));
-      defaults.put(ConnectorOptions.PASSWORD, reference.replace(":/etc/", ":/mnt/"));
-    }
-    return defaults;
   }
 
   private List<Rendered> select(List<Rendered> all) {

@@ -17,10 +17,14 @@ import org.outboxconnect.operations.internal.cli.Output;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.cli.Progress;
 import org.outboxconnect.operations.internal.cli.Subcommand;
-import org.outboxconnect.operations.internal.replay.Replays.Replay;
 import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.OutboxOption;
+import org.outboxconnect.operations.internal.server.Registry;
+import org.outboxconnect.schema.internal.admin.PostgresReplays;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.Replays;
+import org.outboxconnect.storeadmin.Replays.Run;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -86,50 +90,150 @@ public final class ReplayCommand extends Subcommand {
   /** The selected events of one topic. */
   record Topic(String topic, long events) {}
 
+  /** The selected events of one aggregate type. */
+  record Type(String aggregateType, long events) {}
+
   @Override
   protected ExitCode run(Context context) throws Exception {
     checkOptions();
-    if (context.hasStore()) {
-      allowOnStore(
-          "--id",
-          "--aggregate-type",
-          "--aggregate-id",
-          "--event-type",
-          "--since",
-          "--until",
-          "--all",
-          "--for-consumer",
-          "--rate",
-          "--again",
-          "--outbox");
-      Plan plan =
-          new StoreReplay(context, selection, consumer, rate)
-              .plan(outboxOption.one(context.store()), again);
-      if (!plan.isEmpty()) {
+    OutboxAdmin outbox = outboxOption.one(context.store());
+    if (outbox.installation().isPresent()) {
+      context
+          .output()
+          .warning(
+              "The outbox has an older version, so a repeat of this command can send newer events. [Hint: run outboxctl install]");
+    }
+    return replay(context, outbox, Routing.of(List.of(), topicPattern), events -> {});
+  }
+
+  /** Under CDC, the connector names the topics, and may be unable to carry bytes. */
+  @Override
+  protected ExitCode runOnPostgres(Context context) throws Exception {
+    checkOptions();
+    OutboxAdmin outbox = outboxOption.one(context.store());
+    Outbox registered = Registry.get(context.database(), outbox.name());
+    Routing routing =
+        resume || cancel
+            ? Routing.of(List.of(), null)
+            : Routing.of(context, registered, topicPattern);
+    return replay(context, outbox, routing, events -> requireCarried(context, registered, events));
+  }
+
+  /** Refuses events that the relay cannot send. Null stands for those of the unfinished replay. */
+  private interface Precondition {
+    void require(OutboxAdmin.@Nullable Selection events) throws SQLException;
+  }
+
+  private static void requireCarried(
+      Context context, Outbox outbox, OutboxAdmin.@Nullable Selection events) throws SQLException {
+    boolean carriesBytes =
+        outbox.acceptsBinary(context.database())
+            && (!context.hasConnect()
+                || context.connectorsOf(outbox).stream()
+                    .allMatch(each -> each.model().carriesBytes()));
+    long binary =
+        carriesBytes
+            ? 0
+            : new PostgresReplays(context.database(), outbox.table()).countBinary(events);
+    if (binary > 0) {
+      throw CommandException.refused(
+          "%d of the events have a binary payload or are tombstones, and the relay would stop at the first one"
+              .formatted(binary),
+          "start a connector with value.converter=%s, or select other events"
+              .formatted(Connector.CONVERTER));
+    }
+  }
+
+  private ExitCode replay(
+      Context context, OutboxAdmin outbox, Routing routing, Precondition precondition)
+      throws Exception {
+    Replays replays = outbox.replays();
+    Output output = context.output();
+    Plan plan = new Plan(context);
+    Run running = replays.running().orElse(null);
+    Run earlier =
+        resume || cancel ? running : replays.latest(selection.label(), consumer).orElse(null);
+    if (running != null) {
+      output.details("replay", running);
+      if (earlier == null || !earlier.id().equals(running.id())) {
+        throw CommandException.refused(
+            "Another replay of %s has not finished".formatted(outbox.name()),
+            "run outboxctl replay --resume, or outboxctl replay --cancel");
+      }
+      planUnfinished(plan, replays, running, precondition);
+    } else if (resume || cancel) {
+      plan.note("%s has no unfinished replay.".formatted(outbox.name()));
+    } else if (!again && earlier != null && earlier.state().equals("completed")) {
+      plan.note(
+          "The same command replayed %d events at %s. Add --again to replay once more."
+              .formatted(earlier.sent(), earlier.startedAt()));
+    } else {
+      OutboxAdmin.Selection events = selection.resolve(context.terminal().clock(), output::message);
+      Replays.Prepared prepared = replays.prepare(events, selection.label(), consumer, again);
+      precondition.require(events);
+      // An earlier release has left its replays only in the events.
+      if (prepared.events().isEmpty()
+          && !replays.prepare(events, selection.label(), consumer, true).events().isEmpty()) {
+        plan.note(
+            "The same command has replayed all matching events. Add --again to replay them once more.");
+      } else {
+        long total = show(output, routing, prepared);
+        plan.step(
+            "Publish %d events of %s again, %s".formatted(total, outbox.name(), pace()),
+            () -> send(output, replays, prepared.start().get()));
         warn(plan, consumer);
       }
-      change.apply(plan);
-      return ExitCode.OK;
-    }
-    Outbox outbox = outboxOption.one(context.database());
-    if (!context.database().holds("SELECT to_regclass('outbox_replays') IS NOT NULL")) {
-      throw CommandException.refused("The outbox schema is too old", "run outboxctl install");
-    }
-    Replays replays = new Replays(context.database(), outbox.table());
-    Plan plan = new Plan(context);
-    Optional<Replay> running = replays.running();
-    if (running.isPresent()) {
-      if (!cancel && !carriesBytes(context, outbox)) {
-        refuseBinary(replays.countBinary());
-      }
-      planUnfinished(plan, context.output(), replays, running.get());
-    } else if (resume || cancel) {
-      plan.note("%s has no unfinished replay.".formatted(outbox.table()));
-    } else {
-      planNew(plan, context, outbox, replays);
     }
     change.apply(plan);
     return ExitCode.OK;
+  }
+
+  private void planUnfinished(Plan plan, Replays replays, Run run, Precondition precondition)
+      throws SQLException {
+    long left = run.events() - run.sent();
+    if (cancel) {
+      plan.step(
+          "Cancel replay %s, leaving %d events unsent".formatted(run.id(), left),
+          () -> replays.cancel(run));
+    } else {
+      precondition.require(null);
+      plan.step(
+          "Resume replay %s: publish its last %d events, %s".formatted(run.id(), left, pace()),
+          () -> send(plan.context().output(), replays, run));
+      warn(plan, run.forConsumer());
+    }
+  }
+
+  /** Returns the number of events. */
+  private long show(Output output, Routing routing, Replays.Prepared prepared) {
+    output.field("discarded", prepared.discarded());
+    if (prepared.discarded() > 0) {
+      output.warning(
+          "The replay omits %d discarded event(s). [Hint: to send one, select it with --id]"
+              .formatted(prepared.discarded()));
+    }
+    long total = prepared.events().values().stream().mapToLong(Long::longValue).sum();
+    if (total == 0) {
+      throw CommandException.refused("No retained event matches", NOT_RETAINED);
+    } else if (total < selection.distinctIds()) {
+      throw CommandException.refused(
+          "Only %d of the %d IDs match a retained event".formatted(total, selection.distinctIds()),
+          NOT_RETAINED);
+    }
+    Map<String, Long> topics = new TreeMap<>();
+    prepared
+        .events()
+        .forEach((type, events) -> topics.merge(routing.topicOf(type), events, Long::sum));
+    output.message(routing.describe());
+    output.table(
+        "topics",
+        topics.entrySet().stream().map(each -> new Topic(each.getKey(), each.getValue())).toList());
+    output.field(
+        "aggregate_types",
+        prepared.events().entrySet().stream()
+            .map(each -> new Type(each.getKey(), each.getValue()))
+            .toList());
+    return total;
   }
 
   private void checkOptions() {
@@ -152,97 +256,6 @@ public final class ReplayCommand extends Subcommand {
     }
   }
 
-  private void planUnfinished(Plan plan, Output output, Replays replays, Replay replay)
-      throws SQLException {
-    output.details("replay", replay);
-    long left = replay.events() - replay.sent();
-    if (cancel) {
-      plan.step(
-          "Cancel replay %s, leaving %d events unsent".formatted(replay.id(), left),
-          () -> replays.cancel(replay));
-    } else if (resume
-        || replays
-            .latest(selection.label(), consumer)
-            .map(Replay::id)
-            .equals(Optional.of(replay.id()))) {
-      plan.step(
-          "Resume replay %s: publish its last %d events, %s".formatted(replay.id(), left, pace()),
-          () -> send(output, replays, replay));
-      warn(plan, replay.forConsumer());
-    } else {
-      throw CommandException.refused(
-          "Another replay of %s has not finished".formatted(replays.table()),
-          "run outboxctl replay --resume, or outboxctl replay --cancel");
-    }
-  }
-
-  private void planNew(Plan plan, Context context, Outbox outbox, Replays replays)
-      throws SQLException {
-    Selection.Resolved events = selection.resolve(context.terminal().clock(), replays.now());
-    Replay earlier = replays.latest(selection.label(), consumer).orElse(null);
-    if (!again && earlier != null && earlier.state().equals("completed")) {
-      plan.note(
-          "The same command replayed %d events at %s. Add --again to replay once more."
-              .formatted(earlier.sent(), earlier.startedAt()));
-      return;
-    }
-    String obstacle = replays.obstacle();
-    if (obstacle != null) {
-      throw CommandException.refused(
-          "Cannot replay events of %s, because %s".formatted(outbox.table(), obstacle),
-          "get the relay working first; see outboxctl doctor");
-    }
-    if (!carriesBytes(context, outbox)) {
-      refuseBinary(replays.countBinary(events));
-    }
-    events.readings().forEach(context.output()::message);
-    long total =
-        showTopics(context, Routing.of(context, outbox, topicPattern), replays.count(events));
-    plan.step(
-        "Publish %d events of %s again, %s".formatted(total, outbox.table(), pace()),
-        () -> send(context.output(), replays, replays.start(events, consumer, selection.label())));
-    warn(plan, consumer);
-  }
-
-  private static boolean carriesBytes(Context context, Outbox outbox) throws SQLException {
-    return outbox.acceptsBinary(context.database())
-        && (!context.hasConnect()
-            || context.connectorsOf(outbox).stream().allMatch(each -> each.model().carriesBytes()));
-  }
-
-  private static void refuseBinary(long events) {
-    if (events > 0) {
-      throw CommandException.refused(
-          "%d of the events have a binary payload or are tombstones, and the relay would stop at the first one"
-              .formatted(events),
-          "start a connector with value.converter=%s, or select other events"
-              .formatted(Connector.CONVERTER));
-    }
-  }
-
-  private long showTopics(Context context, Routing routing, List<Replays.Count> counts) {
-    Map<String, Long> topics = new TreeMap<>();
-    counts.forEach(
-        count -> topics.merge(routing.topicOf(count.aggregateType()), count.events(), Long::sum));
-    long total = counts.stream().mapToLong(Replays.Count::events).sum();
-    if (total == 0) {
-      throw CommandException.refused("No retained event matches", NOT_RETAINED);
-    } else if (total < selection.distinctIds()) {
-      throw CommandException.refused(
-          "Only %d of the %d IDs match a retained event".formatted(total, selection.distinctIds()),
-          NOT_RETAINED);
-    }
-    context.output().message(routing.describe());
-    context
-        .output()
-        .table(
-            "topics",
-            topics.entrySet().stream()
-                .map(each -> new Topic(each.getKey(), each.getValue()))
-                .toList());
-    return total;
-  }
-
   private String pace() {
     return rate == 0 ? "without a rate limit" : "at most %d per second".formatted(rate);
   }
@@ -261,36 +274,33 @@ public final class ReplayCommand extends Subcommand {
             + " topic.");
   }
 
-  private void send(Output output, Replays replays, Replay replay)
-      throws SQLException, InterruptedException {
+  private void send(Output output, Replays replays, Run started) throws InterruptedException {
     int batch = rate == 0 ? MAX_BATCH : Math.max(1, Math.min(MAX_BATCH, rate / 10));
-    try (Progress progress = output.progress("Replay", replay.events() - replay.sent())) {
-      long taken;
-      do {
+    Run run = started;
+    try (Progress progress = output.progress("Replay", run.events() - run.sent())) {
+      while (run.state().equals("running")) {
         long start = System.nanoTime();
-        taken = replays.step(replay, batch);
-        progress.advance(taken);
-        if (rate > 0) {
+        long before = run.sent();
+        run = replays.advance(run, batch);
+        progress.advance(run.sent() - before);
+        if (rate > 0) { // the first step of a resumed replay also counts earlier events
           TimeUnit.NANOSECONDS.sleep(
-              TimeUnit.SECONDS.toNanos(taken) / rate - (System.nanoTime() - start));
+              TimeUnit.SECONDS.toNanos(Math.min(batch, run.sent() - before)) / rate
+                  - (System.nanoTime() - start));
         }
-      } while (taken > 0);
+      }
     }
-    report(output, replays.get(replay.id()));
-  }
-
-  private static void report(Output output, Replay replay) {
-    output.field("replay", replay);
-    if (!replay.state().equals("completed")) {
+    output.field("replay", run);
+    if (!run.state().equals("completed")) {
       throw CommandException.refused(
-          "Replay %s was cancelled after %d events".formatted(replay.id(), replay.sent()), "");
-    } else if (replay.sent() < replay.events()) {
+          "Replay %s was cancelled after %d events".formatted(run.id(), run.sent()), "");
+    } else if (run.sent() < run.events()) {
       output.warning(
           "%d events were deleted before they could be replayed."
-              .formatted(replay.events() - replay.sent()));
+              .formatted(run.events() - run.sent()));
     }
     output.message(
         "Replay %s has handed %d events to the relay. outboxctl status shows the relay's delay."
-            .formatted(replay.id(), replay.sent()));
+            .formatted(run.id(), run.sent()));
   }
 }

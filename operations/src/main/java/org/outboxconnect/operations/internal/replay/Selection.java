@@ -1,5 +1,7 @@
 package org.outboxconnect.operations.internal.replay;
 
+import static java.util.Objects.requireNonNullElse;
+
 import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -7,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.CommandException;
@@ -16,10 +19,6 @@ import picocli.CommandLine.Option;
 
 /** The options that select events. An event must match all of them. */
 final class Selection {
-
-  /** The leading parameters of outbox_replay_events and outbox_replay_start. */
-  static final String PARAMETERS =
-      "?::uuid[], ?::text, ?::text, ?::text, ?::timestamptz, ?::timestamptz";
 
   @Option(
       names = "--id",
@@ -67,9 +66,6 @@ final class Selection {
   @Option(names = "--all", order = 7, description = "All retained events.")
   private boolean all;
 
-  /** The options with their times resolved. */
-  record Resolved(List<@Nullable Object> arguments, List<String> readings) {}
-
   boolean isEmpty() {
     return !all && label().isEmpty();
   }
@@ -108,43 +104,30 @@ final class Selection {
     return text.strip().toLowerCase(Locale.ROOT);
   }
 
-  /** Without {@code --until}, the selection ends now, so that it does not grow after the plan. */
-  Resolved resolve(Clock clock, Instant databaseNow) {
+  /** Tells how it has read each time. */
+  OutboxAdmin.Selection resolve(Clock clock, Consumer<String> readings) {
     if (all && !label().isEmpty()) {
       throw CommandException.usage("--all contradicts the other selections", "remove one of them");
     }
-    List<String> readings = new ArrayList<>();
     Instant from = since == null ? null : read("--since", since, clock, readings);
-    Instant to = until == null ? databaseNow : read("--until", until, clock, readings);
-    if (from != null && !from.isBefore(to)) {
+    Instant to = until == null ? null : read("--until", until, clock, readings);
+    Instant end = requireNonNullElse(to, Instant.now());
+    if (from != null && !from.isBefore(end)) {
       throw CommandException.usage(
-          "The range from %s to %s is empty".formatted(from, to), "give an earlier --since");
+          "The range from %s to %s is empty".formatted(from, end), "give an earlier --since");
     }
-    List<@Nullable Object> arguments = new ArrayList<>();
-    arguments.add(ids.isEmpty() ? null : sortedIds().toArray(String[]::new));
-    arguments.add(aggregateType);
-    arguments.add(aggregateId);
-    arguments.add(eventType);
-    arguments.add(from == null ? null : from.toString());
-    arguments.add(to.toString());
-    return new Resolved(arguments, readings);
-  }
-
-  /** For another store, whose replay ends at the events that exist when it begins. */
-  OutboxAdmin.Selection forStore(Clock clock, List<String> readings) {
-    var unused = resolve(clock, Instant.MAX); // rejects contradictions
     return new OutboxAdmin.Selection(
         ids.isEmpty() ? null : List.copyOf(sortedIds()),
         aggregateType,
         aggregateId,
         eventType,
-        since == null ? null : read("--since", since, clock, readings),
-        until == null ? null : read("--until", until, clock, readings));
+        from,
+        to);
   }
 
-  private static Instant read(String option, String text, Clock clock, List<String> readings) {
+  private static Instant read(String option, String text, Clock clock, Consumer<String> readings) {
     Times.Time time = Times.time(option, text, clock);
-    readings.add(time.reading());
+    readings.accept(time.reading());
     return time.instant();
   }
 }

@@ -3,6 +3,7 @@ package org.outboxconnect.operations.internal.server;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.Traces;
 import org.outboxconnect.operations.internal.cli.CommandException;
@@ -103,10 +104,13 @@ public record Control(Context context, Duration timeout) {
           "resume it with %s, or set spec.state: running under Strimzi"
               .formatted(context.connect().curl("PUT", connector.name(), "/resume")));
     }
-    String cause = Traces.cause(connector.traces());
+    Hinted cause = Hinted.parse(Traces.cause(connector.traces())).orHint("run `outboxctl doctor`");
     return CommandException.refused(
         "Connector [%s] is %s%s"
-            .formatted(connector.name(), connector.state(), cause.isEmpty() ? "" : ": " + cause),
-        cause.contains("[Hint:") ? "" : "run `outboxctl doctor`");
+            .formatted(
+                connector.name(),
+                connector.state(),
+                cause.problem().isEmpty() ? "" : ": " + cause.problem()),
+        cause.hint());
   }
 }

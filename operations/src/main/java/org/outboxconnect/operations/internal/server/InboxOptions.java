@@ -1,6 +1,5 @@
 package org.outboxconnect.operations.internal.server;
 
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,9 +21,6 @@ public final class InboxOptions {
 
   private static final Pattern SOURCE =
       Pattern.compile("([^=]+?)(?:@([^=@]+))?=([\\w.-]+(?:,[\\w.-]+)*)");
-
-  private static final String KNOWN_SOURCES =
-      "SELECT consumer, array_agg(DISTINCT topic) FROM inbox_progress GROUP BY 1";
 
   @Option(
       names = "--inbox-keep",
@@ -57,18 +53,15 @@ public final class InboxOptions {
     return Times.duration("--inbox-keep", keep);
   }
 
-  /** The pruner for the inbox on the search path; empty if no consumer's topics are known. */
-  public Optional<InboxPruner> pruner(Context context) throws SQLException {
+  /** The pruner for the inbox; empty if no consumer's topics are known. */
+  public Optional<InboxPruner> pruner(Context context) {
     Map<String, InboxSource> sources = sources(context);
     if (sources.isEmpty()) {
       return Optional.empty();
     }
     InboxPruner.Builder pruner =
         InboxPruner.builder()
-            .dataSource(
-                context.hasStore()
-                    ? context.store().inbox().dataSource().orElseThrow()
-                    : context.database().dataSource())
+            .dataSource(context.store().inbox().dataSource().orElseThrow())
             .kafka(context.kafka().settings())
             .keep(keep());
     sources.values().forEach(pruner::source);
@@ -78,24 +71,15 @@ public final class InboxOptions {
     return Optional.of(pruner.build());
   }
 
-  private Map<String, InboxSource> sources(Context context) throws SQLException {
+  private Map<String, InboxSource> sources(Context context) {
     Map<String, InboxSource> sources = new TreeMap<>();
-    if (context.hasStore()) {
-      context
-          .store()
-          .inbox()
-          .topics()
-          .forEach(
-              (consumer, topics) ->
-                  sources.put(consumer, source(consumer, null, topics.toArray(String[]::new))));
-    } else {
-      context
-          .database()
-          .query(
-              KNOWN_SOURCES,
-              row -> source(row.getString(1), null, (String[]) row.getArray(2).getArray()))
-          .forEach(source -> sources.put(source.consumer(), source));
-    }
+    context
+        .store()
+        .inbox()
+        .topics()
+        .forEach(
+            (consumer, topics) ->
+                sources.put(consumer, source(consumer, null, topics.toArray(String[]::new))));
     for (String text : given) {
       Matcher parts = SOURCE.matcher(text.strip());
       if (!parts.matches()) {

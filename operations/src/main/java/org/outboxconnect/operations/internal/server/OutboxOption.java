@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.CommandException;
+import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.StoreAdmin;
 import picocli.CommandLine.Option;
@@ -26,30 +27,20 @@ public final class OutboxOption {
     return name != null;
   }
 
-  /** The named outbox, or all. */
+  /** The named outbox or all, as PostgreSQL has registered them. */
   public List<Outbox> all(PostgresDatabase database) throws SQLException {
-    return Registry.find(database, name);
+    List<String> tables = all(new PostgresAdmin(database)).stream().map(OutboxAdmin::name).toList();
+    return Registry.all(database).stream().filter(each -> tables.contains(each.table())).toList();
   }
 
-  /** Like {@link #all}, but empty for a database that has no outbox, such as a consumer's. */
-  public List<Outbox> allIfInstalled(PostgresDatabase database) throws SQLException {
-    // Every version has outbox_marks, so one that needs an upgrade is not overlooked.
-    return name == null && database.locate("outbox_marks").isEmpty() ? List.of() : all(database);
-  }
-
-  /** The named outbox, or the only one. */
+  /** The named outbox or the only one, as PostgreSQL has registered it. */
   public Outbox one(PostgresDatabase database) throws SQLException {
-    List<Outbox> all = all(database);
-    if (all.size() > 1) {
-      throw CommandException.usage(
-          "The database has several outboxes", "add --outbox with one of " + Registry.tables(all));
-    }
-    return all.get(0);
+    return Registry.get(database, one(new PostgresAdmin(database)).name());
   }
 
-  /** The named outbox of another store, or all. */
+  /** The named outbox, or all. */
   public List<OutboxAdmin> all(StoreAdmin store) {
-    List<OutboxAdmin> found = allIfInstalled(store);
+    List<OutboxAdmin> found = find(store);
     if (found.isEmpty()) {
       throw CommandException.refused(
           "The database has no outbox", "check --url, or run outboxctl install");
@@ -57,17 +48,22 @@ public final class OutboxOption {
     return found;
   }
 
-  /** The same, but empty for a store without any. */
-  public List<OutboxAdmin> allIfInstalled(StoreAdmin store) {
+  /** The same, but empty for a consumer's database, which has only an inbox. */
+  public List<OutboxAdmin> allBesideInbox(StoreAdmin store) {
+    return store.inbox().isInstalled() ? find(store) : all(store);
+  }
+
+  private List<OutboxAdmin> find(StoreAdmin store) {
+    List<String> installed = store.outboxes();
     if (name != null && !store.outbox(name).isInstalled()) {
       throw CommandException.usage(
           "The database has no outbox [%s]".formatted(name),
-          "choose one of %s, or run outboxctl install --outbox".formatted(store.outboxes()));
+          "choose one of %s, or run outboxctl install --outbox".formatted(installed));
     }
-    return (name == null ? store.outboxes() : List.of(name)).stream().map(store::outbox).toList();
+    return (name == null ? installed : List.of(name)).stream().map(store::outbox).toList();
   }
 
-  /** The named outbox of another store, or the only one. */
+  /** The named outbox, or the only one. */
   public OutboxAdmin one(StoreAdmin store) {
     List<OutboxAdmin> all = all(store);
     if (all.size() > 1) {

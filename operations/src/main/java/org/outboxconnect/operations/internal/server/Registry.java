@@ -2,15 +2,9 @@ package org.outboxconnect.operations.internal.server;
 
 import java.sql.SQLException;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
-import org.outboxconnect.operations.internal.cli.CommandException;
 
 /** Reads the outboxes of the installation on the search path. */
 public final class Registry {
-
-  /** The hint for a registry without rows. */
-  public static final String EMPTY =
-      "run `outboxctl recover`, which registers the outboxes again after a TRUNCATE";
 
   private static final String OUTBOXES =
       """
@@ -64,30 +58,7 @@ public final class Registry {
       HAVING bool_or(strpos(prosrc, format('coalesce(given.id, %I.outbox_uuidv7()', current_schema())) > 0)
       """;
 
-  /** It reads the list of names from the function's text, because few roles may call it. */
-  private static final String HAS_SPLIT_OWNERS =
-      """
-      SELECT true FROM pg_class AS class, pg_proc AS list
-      WHERE list.oid = to_regproc('outbox_object_names') AND relnamespace = list.pronamespace AND relkind IN ('r', 'v')
-        AND relname = ANY (substring(list.prosrc FROM '[{].*[}]')::name[]) AND NOT pg_has_role(list.proowner, relowner, 'USAGE')
-        AND NOT EXISTS (SELECT FROM pg_proc WHERE pronamespace = relnamespace AND proname = relname)
-      """;
-
   private Registry() {}
-
-  /** Whether the functions cannot use some of their tables, which belong to another role. */
-  public static boolean hasSplitOwners(PostgresDatabase database) throws SQLException {
-    return database.holds(HAS_SPLIT_OWNERS);
-  }
-
-  /** Refuses if {@link #hasSplitOwners}. */
-  public static void requireOneOwner(PostgresDatabase database) throws SQLException {
-    if (hasSplitOwners(database)) {
-      throw CommandException.refused(
-          "The outbox's functions and tables have different owners, so writes fail. The admin/1_roles.sql of an earlier release causes that",
-          "run `outboxctl install`, which repairs the owners");
-    }
-  }
 
   /** The registered outboxes. Only a role that can read the marks learns of every former slot. */
   public static List<Outbox> all(PostgresDatabase database) throws SQLException {
@@ -96,6 +67,14 @@ public final class Registry {
         database,
         REGISTERED.formatted(
             seesMarks ? "outbox_table IN (SELECT outbox_table FROM outbox_marks)" : "false"));
+  }
+
+  /** The registered outbox of a table, which is given with its schema. */
+  public static Outbox get(PostgresDatabase database, String table) throws SQLException {
+    return all(database).stream()
+        .filter(each -> each.table().equals(table))
+        .findFirst()
+        .orElseThrow();
   }
 
   /** The outboxes of a schema version, which may be older than the registry. */
@@ -114,41 +93,10 @@ public final class Registry {
     return database.query(OUTBOXES.replace("SOURCE", source), Outbox::read);
   }
 
-  /**
-   * The outbox with this name, or all outboxes for null. Puts our functions on the search path.
-   *
-   * @throws CommandException if there is none
-   */
-  public static List<Outbox> find(PostgresDatabase database, @Nullable String name) throws SQLException {
-    if (database.locate("outbox_registry").isEmpty()) {
-      throw CommandException.refused(
-          "Database [%s] has no outbox, or one of an older version".formatted(database.url()),
-          "check --url and --schema, or run `outboxctl install`");
-    }
-    requireOneOwner(database);
-    List<Outbox> all = all(database);
-    if (all.isEmpty()) {
-      throw CommandException.refused("No outbox is registered", EMPTY);
-    } else if (name == null) {
-      return all;
-    }
-    String table = database.qualify(name);
-    List<Outbox> found = all.stream().filter(outbox -> outbox.table().equals(table)).toList();
-    if (found.isEmpty()) {
-      throw CommandException.usage(
-          "[%s] is not a registered outbox".formatted(name), "use one of " + tables(all));
-    }
-    return found;
-  }
-
   /** The schema of its functions, quoted for SQL. */
   public static String home(PostgresDatabase database) throws SQLException {
     return String.valueOf(
         database.text(
             "SELECT relnamespace::regnamespace FROM pg_class WHERE oid = 'outbox_registry'::regclass"));
-  }
-
-  static List<String> tables(List<Outbox> outboxes) {
-    return outboxes.stream().map(Outbox::table).toList();
   }
 }

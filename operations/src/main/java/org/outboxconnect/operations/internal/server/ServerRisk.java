@@ -32,7 +32,8 @@ public record ServerRisk(
   }
 
   /** The risks of the server behind a connection, for the connectors of these slots. */
-  public static List<ServerRisk> of(PostgresDatabase database, List<String> slots) throws SQLException {
+  public static List<ServerRisk> of(PostgresDatabase database, List<String> slots)
+      throws SQLException {
     List<ServerRisk> risks = new ArrayList<>(ofStandbys(database, slots));
     int version = (int) database.number("SHOW server_version_num");
     int major = version / 10_000;

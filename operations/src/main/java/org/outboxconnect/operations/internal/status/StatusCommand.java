@@ -1,8 +1,5 @@
 package org.outboxconnect.operations.internal.status;
 
-import static org.outboxconnect.operations.internal.status.StatusReport.option;
-
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,14 +12,13 @@ import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Subcommand;
 import org.outboxconnect.operations.internal.cli.Times;
 import org.outboxconnect.operations.internal.server.Connector;
-import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.OutboxOption;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Readers;
-import org.outboxconnect.operations.internal.status.StatusReport.ConsumerRow;
-import org.outboxconnect.operations.internal.status.StatusReport.OutboxRow;
-import org.outboxconnect.schema.internal.OutboxProblem;
-import org.outboxconnect.schema.internal.RelayInstance;
+import org.outboxconnect.operations.internal.server.Registry;
+import org.outboxconnect.storeadmin.Finding;
+import org.outboxconnect.storeadmin.StoreAdmin;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -36,29 +32,20 @@ import picocli.CommandLine.Option;
     })
 public final class StatusCommand extends Subcommand {
 
-  private static final String STATUS =
-      """
-      SELECT *, (extract(epoch FROM relay_delay) * 1000)::bigint AS delay_ms,
-        CASE WHEN last_publish_error_at >= now() - coalesce(relay_delay, '5 minutes') THEN last_publish_error END AS blocking_error
-      FROM outbox_status WHERE outbox_table = ?
-      """;
-
   private static final String MAY_READ =
       """
       SELECT has_schema_privilege(relnamespace, 'USAGE') AND has_table_privilege(pg_class.oid, 'SELECT')
       FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE relname = 'outbox_registry' AND nspname = ?
       """;
 
-  private static final String DEAD_LETTERS =
-      "SELECT consumer, count(*), min(parked_at) FROM inbox_parked GROUP BY 1 ORDER BY 1";
-
   @Mixin private OutboxOption selected = new OutboxOption();
 
   @Option(
       names = "--max-delay",
       paramLabel = "DURATION",
-      description = "The longest delay that is fine. Default: 60s.")
-  private String maxDelay = "60s";
+      description =
+          "The longest delay that is fine. Default: 60s, or 3m with Debezium's own connector class.")
+  private @Nullable String maxDelay;
 
   private final StatusReport report = new StatusReport();
   private boolean isEmbeddedOnly = true;
@@ -67,28 +54,32 @@ public final class StatusCommand extends Subcommand {
 
   @Override
   protected ExitCode run(Context context) throws SQLException {
-    Duration limit = Times.duration("--max-delay", maxDelay);
-    if (context.hasStore()) {
-      return new StoreStatus(context, report).print(selected, limit);
-    }
+    StoreAdmin store = context.store();
+    report.addOutboxes(selected.allBesideInbox(store), limit(), outbox -> List.of());
+    report.addInbox(store.inbox());
+    store.check().stream().filter(Finding::isError).forEach(report::add);
+    return report.print(
+        context.output(),
+        context.hasConnect() ? " Connect was not asked: the instances include its tasks." : "");
+  }
+
+  /** It adds the connectors, and the installations in other schemas. */
+  @Override
+  protected ExitCode runOnPostgres(Context context) throws SQLException {
+    Duration limit = limit();
     PostgresDatabase database = context.database();
     database.requirePrimary();
-    boolean hasInbox = database.locate("inbox_parked").isPresent();
-    List<ConsumerRow> consumers = hasInbox ? consumers(context) : List.of();
+    StoreAdmin store = context.store();
+    report.addInbox(store.inbox());
     List<String> homes = selected.isGiven() ? List.of() : database.schemasWith("outbox_registry");
-    List<OutboxRow> outboxes = new ArrayList<>();
     if (homes.size() < 2) {
-      outboxes.addAll(
-          rows(
-              context,
-              hasInbox ? selected.allIfInstalled(database) : selected.all(database),
-              limit));
+      report.addOutboxes(selected.allBesideInbox(store), limit, outbox -> inspect(context, outbox));
     }
     for (String home : homes.size() < 2 ? List.<String>of() : homes) {
       if (database.holds(MAY_READ, home)) {
         database.prefer(home);
         report.schemaOption = " --schema " + TerminalText.shellWord(home);
-        outboxes.addAll(rows(context, selected.all(database), limit));
+        report.addOutboxes(selected.all(store), limit, outbox -> inspect(context, outbox));
       } else {
         context
             .output()
@@ -97,60 +88,34 @@ public final class StatusCommand extends Subcommand {
                     .formatted(home));
       }
     }
-    if (homes.size() > 1 && outboxes.isEmpty()) {
+    if (homes.size() > 1 && report.isEmpty()) {
       throw CommandException.refused(
           "No outbox can be read", "grant %s to this role".formatted(context.role("monitor")));
     }
     String unchecked =
         context.hasConnect() || isEmbeddedOnly ? "" : " Add --connect to check the connectors too.";
-    ExitCode code =
-        report.print(
-            context.output(), outboxes, consumers, connectFailure == null ? unchecked : null);
+    ExitCode code = report.print(context.output(), connectFailure == null ? unchecked : null);
     if (connectFailure != null) {
       throw connectFailure;
     }
     return code;
   }
 
-  private List<ConsumerRow> consumers(Context context) throws SQLException {
-    if (context
-        .database()
-        .holds("SELECT has_column_privilege('inbox_parked', 'parked_at', 'SELECT')")) {
-      return context.database().query(DEAD_LETTERS, this::read);
-    }
-    report.add("Dead letters cannot be counted. [Hint: grant pg_monitor to this role]");
-    return List.of();
+  private @Nullable Duration limit() {
+    return maxDelay == null ? null : Times.duration("--max-delay", maxDelay);
   }
 
-  private List<OutboxRow> rows(Context context, List<Outbox> outboxes, Duration limit)
-      throws SQLException {
-    PostgresDatabase database = context.database();
-    List<OutboxRow> rows = new ArrayList<>();
-    for (Outbox outbox : outboxes) {
-      boolean isSpare = !outbox.isInUse() && outboxes.stream().anyMatch(Outbox::isInUse);
-      List<String> connectors =
-          context.hasConnect() && !isSpare ? connectors(context, outbox) : List.of();
-      List<RelayInstance> holders = outbox.instances(database);
-      List<String> instances = holders.stream().map(Object::toString).toList();
-      if (outbox.isPolled() && instances.isEmpty() && !context.hasConnect()) {
-        report.noteNoRelay(outbox.table());
-      }
-      isEmbeddedOnly &= isSpare || holders.stream().anyMatch(RelayInstance::isEmbedded);
-      rows.addAll(
-          database.query(
-              STATUS,
-              row ->
-                  read(
-                      database, outbox.table(), connectors, instances, row, isSpare ? null : limit),
-              outbox.table()));
-      boolean replaying = database.holds("SELECT outbox_is_replaying(?::regclass)", outbox.table());
+  /** An unfinished replay keeps cleanup from deleting its rows. Returns the connectors. */
+  private List<String> inspect(Context context, String table) throws SQLException {
+    Outbox outbox = Registry.get(context.database(), table);
+    isEmbeddedOnly &= outbox.hasEmbeddedRelay(context.database());
+    if (context.database().holds("SELECT outbox_is_replaying(?::regclass)", table)) {
       report.note(
-          replaying,
-          outbox.table(),
-          "a replay is running or was interrupted",
-          "replay --resume" + option(outbox.table()));
+          table,
+          "A replay is running or was interrupted",
+          "run `outboxctl replay --resume --outbox %s`".formatted(TerminalText.shellWord(table)));
     }
-    return rows;
+    return context.hasConnect() ? connectors(context, outbox) : List.of();
   }
 
   /** The database's state does not wait for a worker that does not answer. */
@@ -178,69 +143,24 @@ public final class StatusCommand extends Subcommand {
     } else if (connectors.isEmpty() && outbox.hasEmbeddedRelay(context.database())) {
       return List.of();
     } else if (connectors.isEmpty() && !readers.unconfirmed().isEmpty()) {
-      report.add(
-          "%s: no connector is known to relay it. %s. [Hint: if one does, name it with --connector]"
-              .formatted(outbox.table(), readers.doubt()));
-    } else {
       report.note(
-          connectors.isEmpty(),
+          outbox.table(),
+          "no connector is known to relay it. " + readers.doubt(),
+          "if one does, name it with --connector");
+    } else if (connectors.isEmpty()) {
+      report.note(
           outbox.table(),
           "no connector relays it",
-          "install" + option(outbox.table()));
+          "run `outboxctl install --outbox %s`".formatted(TerminalText.shellWord(outbox.table())));
     }
     for (Connector each : connectors) {
-      String problem = "connector %s is %s".formatted(each.name(), each.state());
-      report.note(!each.state().equals("RUNNING"), outbox.table(), problem, "doctor");
+      if (!each.state().equals("RUNNING")) {
+        report.note(
+            outbox.table(),
+            "connector %s is %s".formatted(each.name(), each.state()),
+            "run `outboxctl doctor`");
+      }
     }
     return connectors.stream().map(each -> "%s (%s)".formatted(each.name(), each.state())).toList();
-  }
-
-  private OutboxRow read(
-      PostgresDatabase database,
-      String table,
-      List<String> connectors,
-      List<String> instances,
-      ResultSet row,
-      @Nullable Duration limit)
-      throws SQLException {
-    OutboxProblem problem = OutboxProblem.read(row);
-    OutboxRow status =
-        new OutboxRow(
-            table,
-            row.getString("relay"),
-            connectors,
-            instances,
-            row.getObject("delay_ms") == null ? null : Duration.ofMillis(row.getLong("delay_ms")),
-            row.getLong("fallback_rows"),
-            row.getLong("parked_events"),
-            row.getLong("quarantined_events"),
-            problem == null ? null : problem.code());
-    if (limit != null) {
-      report.noteDelay(status, limit);
-    }
-    report.note(
-        status.fallback() > 0, table, "events were written without a working slot", "recover");
-    report.note(status.parked() > 0, table, "events are parked", "parked list" + option(table));
-    report.note(
-        status.quarantined() > 0,
-        table,
-        "events are quarantined (listing them needs --bootstrap-server)",
-        "quarantine list" + option(table));
-    if (problem != null) {
-      report.note(true, table, problem.text(), "doctor");
-    }
-    String gap = row.getString("possible_gap");
-    if (gap != null) {
-      report.add(
-          "%s: events may be lost: %s. [Hint: unless you have already, run `outboxctl recover%s`; write the lost events again, then run `%s`]"
-              .formatted(table, gap, report.schemaOption, Outbox.clearGap(database, table)));
-    }
-    report.noteError(status, row.getString("blocking_error"));
-    return status;
-  }
-
-  private ConsumerRow read(ResultSet row) throws SQLException {
-    report.note(true, row.getString(1), "records are dead-lettered", "dead-letters list");
-    return new ConsumerRow(row.getString(1), row.getLong(2), row.getTimestamp(3).toInstant());
   }
 }

@@ -1,14 +1,21 @@
 package org.outboxconnect.operations.internal.status;
 
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.contract.internal.TerminalText;
+import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Output;
-import org.outboxconnect.operations.internal.cli.Times;
+import org.outboxconnect.operations.internal.server.Rules;
+import org.outboxconnect.storeadmin.Finding;
+import org.outboxconnect.storeadmin.InboxAdmin;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.StoreAdminException;
 
 /** The rows and findings that {@code status} prints for any database. */
 final class StatusReport {
@@ -17,6 +24,8 @@ final class StatusReport {
   String schemaOption = "";
 
   private final List<String> findings = new ArrayList<>();
+  private final List<OutboxRow> outboxes = new ArrayList<>();
+  private final List<ConsumerRow> consumers = new ArrayList<>();
 
   record OutboxRow(
       String outbox,
@@ -31,52 +40,79 @@ final class StatusReport {
 
   record ConsumerRow(String consumer, long deadLetters, Instant oldest) {}
 
-  static String option(String table) {
-    return " --outbox " + TerminalText.shellWord(table);
+  void note(String subject, String problem, String hint) {
+    findings.add(
+        subject
+            + ": "
+            + new Hinted(
+                    problem,
+                    hint.replaceAll(
+                        "(`outboxctl [^`]*)`", "$1" + Matcher.quoteReplacement(schemaOption) + "`"))
+                .message());
   }
 
-  void add(String finding) {
-    findings.add(finding);
+  void add(Finding finding) {
+    note(finding.subject(), finding.problem(), finding.fix());
   }
 
-  void note(boolean applies, String subject, String problem, String command) {
-    if (applies) {
-      add(
-          "%s: %s. [Hint: `outboxctl %s%s`]"
-              .formatted(subject, problem.replaceFirst("\\.$", ""), command, schemaOption));
+  void addInbox(InboxAdmin inbox) {
+    try {
+      for (InboxAdmin.Backlog backlog :
+          inbox.isInstalled() ? inbox.backlogs() : List.<InboxAdmin.Backlog>of()) {
+        consumers.add(new ConsumerRow(backlog.consumer(), backlog.deadLetters(), backlog.oldest()));
+        add(Rules.of(backlog));
+      }
+    } catch (StoreAdminException e) {
+      if (e.kind() != StoreAdminException.Kind.REFUSED) {
+        throw e;
+      }
+      note("inbox", e.problem(), e.hint());
     }
   }
 
-  void noteNoRelay(String table) {
-    add(
-        "%s: no relay is polling it. [Hint: start the application that relays it, outboxctl relay, or the connector]"
-            .formatted(table));
+  /** Finds the connectors of an outbox. */
+  interface Connectors {
+    List<String> of(String outbox) throws SQLException;
   }
 
-  /** The delay includes the events that wait behind parked ones. */
-  void noteDelay(OutboxRow status, Duration limit) {
-    Duration delay = status.delay();
-    String table = status.outbox();
-    if (delay == null) {
-      note(true, table, "the delay is unknown, because no relay reports its progress", "doctor");
-    } else if (delay.compareTo(limit) > 0 && status.parked() > 0) {
-      String waiting = "events have waited for %s, possibly behind the parked ones";
-      note(true, table, waiting.formatted(Times.format(delay)), "parked list" + option(table));
-    } else if (delay.compareTo(limit) > 0) {
-      note(true, table, "the relay is %s behind".formatted(Times.format(delay)), "doctor");
+  void addOutboxes(List<OutboxAdmin> all, @Nullable Duration maxDelay, Connectors connectors)
+      throws SQLException {
+    List<OutboxAdmin.Status> states = all.stream().map(OutboxAdmin::status).toList();
+    for (int i = 0; i < all.size(); i++) {
+      String name = all.get(i).name();
+      OutboxAdmin.Status status = states.get(i);
+      OutboxAdmin.Relay relay = status.relay();
+      // The migrations always create table outbox, also where only other outboxes are used.
+      boolean isSpare =
+          !relay.isSetUp() && states.stream().anyMatch(other -> other.relay().isSetUp());
+      outboxes.add(
+          new OutboxRow(
+              name,
+              relay.kind(),
+              isSpare ? List.of() : connectors.of(name),
+              status.instances().stream().map(Object::toString).toList(),
+              relay.reportsProgress() ? status.delay().truncatedTo(ChronoUnit.MILLIS) : null,
+              relay.fallbackRows(),
+              status.parked(),
+              relay.quarantined(),
+              relay.problemCode()));
+      List<Finding> found = Rules.of(name, status, maxDelay);
+      found.forEach(this::add);
+      if (!relay.reportsProgress() && !isSpare) {
+        note(
+            name,
+            "The delay is unknown, because no relay reports its progress",
+            "run `outboxctl doctor`");
+      }
+      String error = Rules.blockingError(status);
+      if (error != null && found.stream().noneMatch(each -> each.rule().equals("relay-delayed"))) {
+        note(name, "The last publish error was: " + error, "run `outboxctl doctor`");
+      }
     }
   }
 
-  /** Under polling, the error that parked an event blocks only that event's aggregate. */
-  void noteError(OutboxRow status, @Nullable String error) {
-    note(
-        error != null,
-        status.outbox(),
-        (status.parked() > 0
-                ? "the last publish error was: "
-                : "the relay is blocked by a publish error: ")
-            + error,
-        status.parked() > 0 ? "parked list" + option(status.outbox()) : "doctor");
+  boolean isEmpty() {
+    return outboxes.isEmpty();
   }
 
   /**
@@ -84,11 +120,7 @@ final class StatusReport {
    *
    * @param unchecked follows the message that nothing needs attention; null omits that message
    */
-  ExitCode print(
-      Output output,
-      List<OutboxRow> outboxes,
-      List<ConsumerRow> consumers,
-      @Nullable String unchecked) {
+  ExitCode print(Output output, @Nullable String unchecked) {
     findings.replaceAll(output::advice);
     output.table("outboxes", outboxes);
     output.table("consumers", consumers);

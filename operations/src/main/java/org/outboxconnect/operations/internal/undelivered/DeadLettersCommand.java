@@ -1,6 +1,5 @@
 package org.outboxconnect.operations.internal.undelivered;
 
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,10 +48,8 @@ public final class DeadLettersCommand {
     @Option(names = "--consumer", paramLabel = "NAME", description = "Only this consumer.")
     private @Nullable String consumer;
 
-    DeadLetters select(Context context, @Nullable List<String> ids) throws SQLException {
-      if (!context.hasStore()) {
-        return new DeadLetterTable(context.database(), consumer, ids);
-      } else if (!context.store().inbox().isInstalled()) {
+    DeadLetters select(Context context, @Nullable List<String> ids) {
+      if (!context.store().inbox().isInstalled()) {
         throw CommandException.refused(
             "The database has no inbox", "give --url of the consumer's database");
       }
@@ -65,7 +62,7 @@ public final class DeadLettersCommand {
     @Mixin private Listing listing = new Listing();
 
     @Override
-    protected ExitCode run(Context context) throws SQLException {
+    protected ExitCode run(Context context) {
       List<DeadLetter> letters = select(context, null).list(listing.fetchSize());
       return listing.print(context.output(), "dead_letters", letters, "There are no dead letters.");
     }
@@ -82,7 +79,7 @@ public final class DeadLettersCommand {
     private @Nullable String topic;
 
     @Override
-    protected ExitCode run(Context context) throws SQLException {
+    protected ExitCode run(Context context) {
       DeadLetter letter = one.first(select(context, List.of(one.id())).list(1), STATE);
       context.output().details("dead_letter", letter);
       Content content =
@@ -124,11 +121,8 @@ public final class DeadLettersCommand {
     @Mixin private Selection selection = new Selection();
     @Mixin ChangeOptions change = new ChangeOptions();
 
-    DeadLetters select(Context context, Plan plan) throws SQLException {
+    DeadLetters select(Context context, Plan plan) {
       DeadLetters table = select(context, selection.isAll() ? null : selection.ids());
-      if (table instanceof DeadLetterTable postgres) {
-        postgres.requireRetryColumn();
-      }
       if (!selection.isAll()) {
         selection.warnOfMissing(
             table.list(Integer.MAX_VALUE).stream().map(DeadLetter::id).toList(), STATE, plan);

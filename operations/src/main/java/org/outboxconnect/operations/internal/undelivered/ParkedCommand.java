@@ -1,6 +1,5 @@
 package org.outboxconnect.operations.internal.undelivered;
 
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -11,7 +10,6 @@ import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.cli.Subcommand;
-import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.OutboxOption;
 import org.outboxconnect.records.internal.header.HeaderSet;
 import org.outboxconnect.storeadmin.OutboxAdmin;
@@ -36,14 +34,8 @@ public final class ParkedCommand {
 
   private ParkedCommand() {}
 
-  private static List<ParkedEvents> of(Context context, OutboxOption outboxes) throws SQLException {
-    if (context.hasStore()) {
-      return outboxes.all(context.store()).stream().map(OutboxAdmin::parked).toList();
-    }
-    PostgresDatabase database = context.database();
-    return outboxes.all(database).stream()
-        .<ParkedEvents>map(outbox -> new PostgresParkedEvents(database, outbox.table()))
-        .toList();
+  private static List<ParkedEvents> of(Context context, OutboxOption outboxes) {
+    return outboxes.all(context.store()).stream().map(OutboxAdmin::parked).toList();
   }
 
   @Command(name = "list", description = "List the parked events, oldest first.")
@@ -52,7 +44,7 @@ public final class ParkedCommand {
     @Mixin private Listing listing = new Listing();
 
     @Override
-    protected ExitCode run(Context context) throws SQLException {
+    protected ExitCode run(Context context) {
       List<Parked> parked =
           of(context, outboxes).stream()
               .flatMap(events -> events.list(null, listing.fetchSize()).stream())
@@ -73,7 +65,7 @@ public final class ParkedCommand {
     @Mixin private OutboxOption outboxes = new OutboxOption();
 
     @Override
-    protected ExitCode run(Context context) throws SQLException {
+    protected ExitCode run(Context context) {
       List<String> id = List.of(one.id());
       ParkedEvents events =
           one.first(

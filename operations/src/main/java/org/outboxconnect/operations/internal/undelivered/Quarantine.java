@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
-import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.records.internal.header.HeaderSet;
 
 /** The records of the quarantine topic that belong to one outbox and are not resolved. */

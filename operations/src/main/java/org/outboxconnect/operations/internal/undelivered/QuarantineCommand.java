@@ -15,9 +15,9 @@ import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.cli.Subcommand;
-import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.OutboxOption;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.undelivered.Quarantine.Entry;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -175,7 +175,11 @@ public final class QuarantineCommand {
     }
 
     private static void resolve(
-        PostgresDatabase database, Quarantine quarantine, List<Entry> entries, boolean retry, Action action)
+        PostgresDatabase database,
+        Quarantine quarantine,
+        List<Entry> entries,
+        boolean retry,
+        Action action)
         throws SQLException {
       Connection connection = database.connection();
       connection.setAutoCommit(false); // closing the connection rolls back after a failure

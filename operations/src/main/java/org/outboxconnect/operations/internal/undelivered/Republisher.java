@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.TextFile;
-import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Outbox;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.undelivered.Quarantine.Entry;
 import org.outboxconnect.records.internal.header.HeaderSet;
 import picocli.CommandLine.Option;
@@ -72,7 +72,8 @@ final class Republisher {
   }
 
   /** Replaces a retained row, which also has the values that were too large for the record. */
-  static void write(PostgresDatabase database, Outbox outbox, Entry entry, Map<String, byte[]> corrections)
+  static void write(
+      PostgresDatabase database, Outbox outbox, Entry entry, Map<String, byte[]> corrections)
       throws SQLException {
     if (!Selection.isUuid(entry.id())) {
       throw CommandException.refused(

@@ -3,10 +3,10 @@ package org.outboxconnect.smt.internal.guard;
 import java.util.Base64;
 import org.apache.kafka.connect.connector.ConnectRecord;
 import org.outboxconnect.records.internal.guard.Violation;
-import org.outboxconnect.smt.internal.wal.LogicalMessage;
-import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 import org.outboxconnect.records.internal.row.Column;
+import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 import org.outboxconnect.smt.internal.row.CapturedRow;
+import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
 /**
  * Takes events aside that can't be sent: flat records of texts that any converter for text writes,

@@ -4,10 +4,10 @@ import org.apache.kafka.connect.connector.ConnectRecord;
 import org.apache.kafka.connect.data.Field;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.Struct;
+import org.outboxconnect.smt.internal.row.LastFew;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.wal.MessageRow;
 import org.outboxconnect.smt.internal.wal.MessageTable;
-import org.outboxconnect.smt.internal.row.LastFew;
 
 /**
  * Makes the change record that an insert of the same event into the outbox table gives.

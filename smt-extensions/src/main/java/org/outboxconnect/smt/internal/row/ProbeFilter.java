@@ -1,8 +1,8 @@
 package org.outboxconnect.smt.internal.row;
 
 import java.util.concurrent.atomic.LongAdder;
-import org.outboxconnect.smt.internal.plugin.PluginCounters;
 import org.outboxconnect.records.internal.row.Column;
+import org.outboxconnect.smt.internal.plugin.PluginCounters;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

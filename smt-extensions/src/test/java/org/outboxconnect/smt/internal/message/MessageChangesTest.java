@@ -7,8 +7,8 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
-import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.row.LastFew;
+import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class MessageChangesTest {

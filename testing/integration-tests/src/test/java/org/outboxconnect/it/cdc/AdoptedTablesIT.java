@@ -78,7 +78,8 @@ class AdoptedTablesIT {
           created_at timestamp DEFAULT now(), published_at timestamp)""",
         "INSERT INTO app.events (aggregate_id, payload, published_at) VALUES (gen_random_uuid(), '0', now())",
         "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots");
-    ConnectorFile polling = PIPELINE.packagedConnector("outbox-polling.json").named(CdcPipeline.CONNECTOR);
+    ConnectorFile polling =
+        PIPELINE.packagedConnector("outbox-polling.json").named(CdcPipeline.CONNECTOR);
     PIPELINE.create(polling);
 
     try (PlainWriters writers =
@@ -111,7 +112,8 @@ class AdoptedTablesIT {
         "CREATE PUBLICATION dbz_publication FOR ALL TABLES",
         "SELECT pg_create_logical_replication_slot('debezium', 'pgoutput')");
     PIPELINE.create(
-        PIPELINE.debeziumConnector()
+        PIPELINE
+            .debeziumConnector()
             .named(CdcPipeline.CONNECTOR)
             .without("table.exclude.list")
             .without("heartbeat.action.query")
@@ -125,7 +127,8 @@ class AdoptedTablesIT {
             .with("publication.name", "dbz_publication")
             .with("key.converter", JSON));
     ConnectorFile ours =
-        PIPELINE.packagedConnector()
+        PIPELINE
+            .packagedConnector()
             .with("slot.name", "debezium")
             .with("publication.name", "dbz_publication")
             .with("transforms.outbox.route.topic.replacement", "outbox.event.${routedByValue}")

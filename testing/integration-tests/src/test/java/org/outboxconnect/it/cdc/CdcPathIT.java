@@ -75,7 +75,8 @@ class CdcPathIT {
         TopicReader reader = PIPELINE.reader("Rapid.events")) {
       for (int t = 0; t < transactions; t++) {
         int first = t * perTransaction;
-        PIPELINE.writer()
+        PIPELINE
+            .writer()
             .appendAll(
                 service,
                 IntStream.range(first, first + perTransaction)
@@ -118,9 +119,11 @@ class CdcPathIT {
   @Test
   void should_give_the_remedy_when_the_worker_hides_the_error_of_a_provided_value()
       throws Exception {
-    Files.writeString(PIPELINE.stack().secretsFolder().resolve("wrong-password"), "not-the-password");
+    Files.writeString(
+        PIPELINE.stack().secretsFolder().resolve("wrong-password"), "not-the-password");
     ConnectorFile connector =
-        PIPELINE.packagedConnector()
+        PIPELINE
+            .packagedConnector()
             .named("rejected")
             .with(
                 "database.password",

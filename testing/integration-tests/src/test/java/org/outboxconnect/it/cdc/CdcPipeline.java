@@ -28,8 +28,8 @@ import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 
 /**
- * The pipeline of one test class, for a static field with {@code @RegisterExtension}: servers, schema,
- * roles and the packaged files, up to the moment before the connector is created.
+ * The pipeline of one test class, for a static field with {@code @RegisterExtension}: servers,
+ * schema, roles and the packaged files, up to the moment before the connector is created.
  */
 public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, TestWatcher {
 

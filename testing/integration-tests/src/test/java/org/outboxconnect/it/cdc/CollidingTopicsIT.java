@@ -31,7 +31,8 @@ class CollidingTopicsIT {
       events.await(1);
       PIPELINE.reconfigure(PIPELINE.packagedConnector()); // the task starts after that event
       faults.append("order_item", "a", 2, 2, 10);
-      assertThat(PIPELINE.awaitFailure()).contains("[order.item.events]", "on.violation=quarantine");
+      assertThat(PIPELINE.awaitFailure())
+          .contains("[order.item.events]", "on.violation=quarantine");
 
       PIPELINE.reconfigure(PIPELINE.packagedConnector().with(POLICY, "quarantine"));
       faults.append("older.type", "a", 3, 3, 10);

@@ -36,7 +36,8 @@ class DatabaseTlsIT {
     assertThat(PIPELINE.texts("SELECT DISTINCT auth_method FROM pg_hba_file_rules"))
         .containsExactly("scram-sha-256");
     assertThat(
-            PIPELINE.texts("SELECT rolpassword FROM pg_authid WHERE rolname = '" + CdcPipeline.RELAY + "'"))
+            PIPELINE.texts(
+                "SELECT rolpassword FROM pg_authid WHERE rolname = '" + CdcPipeline.RELAY + "'"))
         .singleElement()
         .asString()
         .startsWith("SCRAM-SHA-256$");
@@ -68,7 +69,8 @@ class DatabaseTlsIT {
     PIPELINE.removeRelay();
     PIPELINE.run("GRANT outbox_poller TO " + CdcPipeline.RELAY, "SELECT outbox_notify(true)");
     PIPELINE.create(
-        PIPELINE.packagedConnector("outbox-polling.json")
+        PIPELINE
+            .packagedConnector("outbox-polling.json")
             .with("database.sslmode", "require")
             .with("notify.enabled", "true")
             .with("poll.interval.ms", "60000"));

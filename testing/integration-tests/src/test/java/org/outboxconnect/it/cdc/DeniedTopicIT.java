@@ -131,7 +131,8 @@ class DeniedTopicIT {
     faults.append("Aborted", "a", 2, 3, 10);
     try (Admin admin = faults.admin();
         FurtherWorker worker =
-            new FurtherWorker(PIPELINE, "aborted", Map.of("exactly.once.source.support", "enabled"));
+            new FurtherWorker(
+                PIPELINE, "aborted", Map.of("exactly.once.source.support", "enabled"));
         ConnectCluster exactlyOnce = worker.start();
         TopicReader reader = PIPELINE.reader("Aborted.polled")) {
       deny(admin, "Aborted.polled", AclOperation.WRITE);

@@ -37,7 +37,8 @@ class EventRouterTrapsIT {
     ConnectorFile captured = PIPELINE.debeziumConnector().with("skipped.operations", "none");
     PIPELINE.run("ALTER PUBLICATION outbox SET (publish = 'insert, truncate')");
     // The control: EventRouter alone.
-    PIPELINE.reconfigure(captured.with("transforms", "outbox").without("transforms.outbox.predicate"));
+    PIPELINE.reconfigure(
+        captured.with("transforms", "outbox").without("transforms.outbox.predicate"));
 
     PIPELINE.run(
         "TRUNCATE outbox", "TRUNCATE outbox", "ALTER PUBLICATION outbox SET (publish = 'insert')");

@@ -9,8 +9,8 @@ import org.outboxconnect.stack.process.StackException;
 import org.outboxconnect.stack.process.WorkFolder;
 
 /**
- * One more worker on the servers of a pipeline, alone in its group and with a folder of its own: what
- * it has stored and logged is nobody else's.
+ * One more worker on the servers of a pipeline, alone in its group and with a folder of its own:
+ * what it has stored and logged is nobody else's.
  */
 public final class FurtherWorker implements AutoCloseable {
 

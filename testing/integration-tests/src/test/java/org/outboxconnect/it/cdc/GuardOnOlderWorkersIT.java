@@ -55,7 +55,8 @@ class GuardOnOlderWorkersIT {
   private static void requireCountedQuarantine(CdcPipeline pipeline) throws Exception {
     HostileRows rows = new HostileRows(pipeline);
     rows.dropConstraints();
-    pipeline.reconfigure(pipeline.packagedConnector().with("transforms.guard.on.violation", "quarantine"));
+    pipeline.reconfigure(
+        pipeline.packagedConnector().with("transforms.guard.on.violation", "quarantine"));
     String id = rows.insert("my order/v1", "{}");
     rows.insert("Good", "{}");
 

@@ -39,7 +39,8 @@ class HeadersOnWorkerIT {
   @BeforeAll
   static void createConnector() {
     ConnectorFile connector =
-        PIPELINE.packagedConnector()
+        PIPELINE
+            .packagedConnector()
             .without("transforms.headers.predicate")
             .with("heartbeat.interval.ms", "500");
     PIPELINE.rest().create(connector);
@@ -202,12 +203,16 @@ class HeadersOnWorkerIT {
     ConnectorFile good = PIPELINE.idleConnector();
     PIPELINE.rest().create(good.with("transforms.headers.headers.exclud", "x"));
     Wait.require(
-        "the end of its task", CdcPipeline.GENEROUS, () -> PIPELINE.rest().status(good.name()).failed());
+        "the end of its task",
+        CdcPipeline.GENEROUS,
+        () -> PIPELINE.rest().status(good.name()).failed());
 
     PIPELINE.rest().put(good);
 
     Wait.require(
-        "the corrected task", CdcPipeline.GENEROUS, () -> PIPELINE.rest().status(good.name()).running());
+        "the corrected task",
+        CdcPipeline.GENEROUS,
+        () -> PIPELINE.rest().status(good.name()).running());
     try (WorkerMetrics worker = WorkerMetrics.of(PIPELINE.stack().connect().worker(0))) {
       assertThat(worker.of(good.name(), "guard", "start"))
           .as("the control: what was left behind, and the names beside it")
@@ -220,7 +225,9 @@ class HeadersOnWorkerIT {
   private static String failureOf(ConnectorFile accepted) {
     PIPELINE.rest().create(accepted.named("refused"));
     Wait.require(
-        "the end of its task", CdcPipeline.GENEROUS, () -> PIPELINE.rest().status("refused").failed());
+        "the end of its task",
+        CdcPipeline.GENEROUS,
+        () -> PIPELINE.rest().status("refused").failed());
     ConnectorStatus status = PIPELINE.rest().status("refused");
     PIPELINE.rest().delete("refused");
     return status.traces();

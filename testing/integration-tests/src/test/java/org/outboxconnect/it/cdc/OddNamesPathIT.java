@@ -78,7 +78,9 @@ class OddNamesPathIT {
   private static void write(OutboxMode mode) throws SQLException {
     try (Connection service =
         DriverManager.getConnection(
-            PIPELINE.stack().postgres().jdbcUrl(DATABASE), CdcPipeline.SERVICE, CdcPipeline.PASSWORD)) {
+            PIPELINE.stack().postgres().jdbcUrl(DATABASE),
+            CdcPipeline.SERVICE,
+            CdcPipeline.PASSWORD)) {
       service.setAutoCommit(false);
       OutboxWriter.builder()
           .table(OUTBOX)
@@ -90,7 +92,9 @@ class OddNamesPathIT {
   }
 
   private static ConnectorFile on(String database) {
-    return PIPELINE.packagedConnector("outbox-cdc-wal-message.json").with("database.dbname", database);
+    return PIPELINE
+        .packagedConnector("outbox-cdc-wal-message.json")
+        .with("database.dbname", database);
   }
 
   private static void install(String database) throws SQLException {

@@ -52,7 +52,8 @@ class OtherLanguagesIT {
         "npm install --ignore-scripts --no-audit --no-fund && CHECKPOINT_DISABLE=1 PRISMA_SCHEMA_ENGINE_BINARY=/bin/false npx prisma generate");
     PIPELINE.run(
         "CREATE VIEW public.orders AS SELECT * FROM sales.orders",
-        "GRANT SELECT, INSERT ON public.orders TO " + CdcPipeline.SERVICE); // Prisma names the schema
+        "GRANT SELECT, INSERT ON public.orders TO "
+            + CdcPipeline.SERVICE); // Prisma names the schema
 
     run("node place-order.js pg 12.5 && node place-order-prisma.js prisma 12.5");
     // Its event is too large, so the order rolls back too.

@@ -179,7 +179,8 @@ class OutboxGuardFailIT {
 
   /** There is a second table of this name, so the packaged pattern for all schemas fits two. */
   private static ConnectorFile packaged() {
-    return PIPELINE.debeziumConnector()
+    return PIPELINE
+        .debeziumConnector()
         .without("table.exclude.list")
         .with("table.include.list", "sales\\.outbox");
   }

@@ -39,7 +39,8 @@ class OutboxGuardIT {
   static void start() throws SQLException {
     ROWS.dropConstraints();
     ConnectorFile connector =
-        PIPELINE.debeziumConnector()
+        PIPELINE
+            .debeziumConnector()
             .with("transforms.guard.on.violation", "quarantine")
             .with("transforms.guard.payload.max.bytes", Integer.toString(LIMIT))
             .with("skipped.operations", "none");
@@ -116,7 +117,8 @@ class OutboxGuardIT {
     assertThat(TopicReader.key(record)).isEqualTo("one");
     assertThat(text(record, "outbox.payload.length") + " " + text(record, "outbox.payload.sha256"))
         .isEqualTo(
-            PIPELINE.texts(
+            PIPELINE
+                .texts(
                     "SELECT octet_length(payload::text) || ' '"
                         + " || encode(sha256(convert_to(payload::text, 'UTF8')), 'hex')"
                         + " FROM outbox WHERE id = '%s'".formatted(id))
@@ -230,7 +232,8 @@ class OutboxGuardIT {
     try (TopicReader events = PIPELINE.reader("AfterTruncate.events")) {
       assertThat(events.await(1)).hasSize(1);
     }
-    String log = Files.readString(PIPELINE.stack().connect().ownerOfTask(CdcPipeline.CONNECTOR).logFile());
+    String log =
+        Files.readString(PIPELINE.stack().connect().ownerOfTask(CdcPipeline.CONNECTOR).logFile());
     assertThat(log).contains("Dropped change [t] of table [sales.outbox]");
     assertThat(counts("op"))
         .containsEntry("changes-dropped-total t", 1L)

@@ -22,7 +22,8 @@ import org.outboxconnect.stack.process.Wait;
 class ProducerQuotaIT {
 
   private static final int EVENTS = 1_100;
-  private static final List<String> CONNECTORS = List.of(CdcPipeline.CONNECTOR, TopicFaults.POLLING);
+  private static final List<String> CONNECTORS =
+      List.of(CdcPipeline.CONNECTOR, TopicFaults.POLLING);
 
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
@@ -41,7 +42,8 @@ class ProducerQuotaIT {
         TopicReader polled = PIPELINE.reader("Slow.polled")) {
       setQuotas(admin, 20_000.0);
       // One request of this size is followed by a pause that is longer than a stall.
-      PIPELINE.rest()
+      PIPELINE
+          .rest()
           .create(
               faults
                   .polling()
@@ -50,7 +52,8 @@ class ProducerQuotaIT {
       exactlyOnce
           .rest()
           .create(
-              PIPELINE.packagedConnector("outbox-cdc-exactly-once.json")
+              PIPELINE
+                  .packagedConnector("outbox-cdc-exactly-once.json")
                   .with("database.password", CdcPipeline.PASSWORD));
 
       assertThat(TopicFaults.numbers(polled, EVENTS)).hasSize(EVENTS).isSorted();

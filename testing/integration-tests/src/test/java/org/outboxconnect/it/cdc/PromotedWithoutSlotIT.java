@@ -20,7 +20,8 @@ import org.outboxconnect.stack.process.Wait;
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class PromotedWithoutSlotIT {
 
-  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(builder -> builder.postgres(14));
+  @RegisterExtension
+  static final CdcPipeline PIPELINE = new CdcPipeline(builder -> builder.postgres(14));
 
   @Test
   void should_deliver_events_that_were_written_after_the_promotion() throws Exception {
@@ -54,7 +55,8 @@ class PromotedWithoutSlotIT {
         "the standby to follow",
         CdcPipeline.GENEROUS,
         () ->
-            PIPELINE.texts(standby, "SELECT pg_last_wal_replay_lsn() >= '%s'".formatted(written))
+            PIPELINE
+                .texts(standby, "SELECT pg_last_wal_replay_lsn() >= '%s'".formatted(written))
                 .contains("t"));
     PIPELINE.stack().postgres().kill();
     standby.promote();
@@ -71,7 +73,8 @@ class PromotedWithoutSlotIT {
     try (Connection superuser = PIPELINE.superuser(standby)) {
       SchemaScripts.ADMIN.apply(superuser);
     }
-    PIPELINE.rest()
+    PIPELINE
+        .rest()
         .put(PIPELINE.packagedConnector().with("database.port", Integer.toString(standby.port())));
     Wait.require(
         "the fallback rows to be published",

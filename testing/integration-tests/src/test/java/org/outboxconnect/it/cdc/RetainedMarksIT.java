@@ -79,7 +79,9 @@ class RetainedMarksIT {
   private static void awaitReplyAfterReading(String end) throws SQLException {
     String reply = "SELECT reply_time FROM pg_stat_replication WHERE sent_lsn >= '%s'";
     Wait.require(
-        "the relay to read", CdcPipeline.GENEROUS, () -> !PIPELINE.texts(reply.formatted(end)).isEmpty());
+        "the relay to read",
+        CdcPipeline.GENEROUS,
+        () -> !PIPELINE.texts(reply.formatted(end)).isEmpty());
     for (int answer = 0; answer < 2; answer++) {
       String last = PIPELINE.texts(reply.formatted(end)).get(0);
       Wait.require(

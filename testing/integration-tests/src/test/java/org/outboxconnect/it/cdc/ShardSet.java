@@ -9,7 +9,9 @@ import org.outboxconnect.stack.process.Wait;
 /** The connectors that share the outbox of a pipeline, and the commands of sharding.md for them. */
 record ShardSet(CdcPipeline pipeline, int number) {
 
-  /** Puts the set in the place of the one relay that the pipeline has prepared; none has run yet. */
+  /**
+   * Puts the set in the place of the one relay that the pipeline has prepared; none has run yet.
+   */
   void replaceTheOnlyRelay() throws Exception {
     pipeline.run("SELECT pg_drop_replication_slot('outbox')", "DROP PUBLICATION outbox");
     for (String command : ReadmeCommands.of("sharding.md", "## Setting up shards")) {
@@ -63,7 +65,8 @@ record ShardSet(CdcPipeline pipeline, int number) {
           ConnectorStatus status = pipeline.rest().status(name);
           return status.state().equals("STOPPED")
               && status.tasks().isEmpty()
-              && pipeline.texts(
+              && pipeline
+                  .texts(
                       "SELECT 1 FROM pg_replication_slots WHERE active AND slot_name = '%s'"
                           .formatted(name))
                   .isEmpty();

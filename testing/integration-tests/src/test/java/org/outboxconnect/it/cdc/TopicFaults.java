@@ -46,7 +46,8 @@ public final class TopicFaults {
   }
 
   ConnectorFile polling() {
-    return pipeline.packagedConnector("outbox-polling.json")
+    return pipeline
+        .packagedConnector("outbox-polling.json")
         .with("topic.pattern", "${aggregate_type}.polled")
         .with("park.attempts", "2");
   }
@@ -69,7 +70,9 @@ public final class TopicFaults {
           "the event to be parked",
           CdcPipeline.GENEROUS,
           () ->
-              pipeline.texts("SELECT event_id FROM outbox_parked WHERE state = 'parked'").contains(id));
+              pipeline
+                  .texts("SELECT event_id FROM outbox_parked WHERE state = 'parked'")
+                  .contains(id));
       assertThat(numbers(polled, 4)).containsExactly(1, 4);
       assertThat(numbers(captured, 1)).containsExactly(1);
       assertThat(log()).containsPattern("Parked event \\[" + id + ".*\\[Large.polled]");
@@ -125,8 +128,10 @@ public final class TopicFaults {
     append("Missing", "a", 2, 3, 10);
 
     assertThat(pipeline.awaitFailure()).contains("Missing.events", "does not exist");
-    Wait.require("polling to fail", CdcPipeline.GENEROUS, () -> pipeline.rest().status(POLLING).failed());
-    assertThat(pipeline.rest().status(POLLING).traces()).contains("Missing.polled", "does not exist");
+    Wait.require(
+        "polling to fail", CdcPipeline.GENEROUS, () -> pipeline.rest().status(POLLING).failed());
+    assertThat(pipeline.rest().status(POLLING).traces())
+        .contains("Missing.polled", "does not exist");
 
     createLimitedTopics("Missing");
     pipeline.rest().restart(CdcPipeline.CONNECTOR);

@@ -42,7 +42,8 @@ class TwoServicesIT {
   @Test
   void should_relay_each_outbox_to_its_own_topics_when_only_the_keys_of_the_readme_differ()
       throws Exception {
-    List<Service> services = List.of(new Service(PIPELINE, "orders"), new Service(PIPELINE, "billing"));
+    List<Service> services =
+        List.of(new Service(PIPELINE, "orders"), new Service(PIPELINE, "billing"));
     for (Service service : services) {
       service.createOutbox();
       PIPELINE.create(service.connector());
@@ -132,7 +133,8 @@ class TwoServicesIT {
         "slot [%s] to pass %s".formatted(slot, written),
         CdcPipeline.GENEROUS,
         () ->
-            PIPELINE.texts(
+            PIPELINE
+                .texts(
                     "SELECT confirmed_flush_lsn > '%s' FROM pg_replication_slots WHERE slot_name = '%s'"
                         .formatted(written, slot))
                 .equals(List.of("t")));
@@ -140,7 +142,9 @@ class TwoServicesIT {
 
   private static void awaitLogged(String text, long before) {
     Wait.require(
-        "[%s] in the worker's log".formatted(text), CdcPipeline.GENEROUS, () -> logged(text) > before);
+        "[%s] in the worker's log".formatted(text),
+        CdcPipeline.GENEROUS,
+        () -> logged(text) > before);
   }
 
   private static long logged(String text) throws IOException {

@@ -61,7 +61,8 @@ class WalMessageIT {
           "{\"items\":[{\"price\":10},{\"price\":10.5}]}",
           "[".repeat(100_000));
 
-  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(WalMessages::inAsciiLocale);
+  @RegisterExtension
+  static final CdcPipeline PIPELINE = new CdcPipeline(WalMessages::inAsciiLocale);
 
   private static final WalMessages MESSAGES = new WalMessages(PIPELINE);
 
@@ -77,7 +78,8 @@ class WalMessageIT {
     MESSAGES.write("outbox_write", "Written", EVENTS);
     MESSAGES.write("outbox_append", "Appended", EVENTS);
     MESSAGES.write("outbox_emit", "Emitted", EVENTS);
-    assertThat(PIPELINE.texts("SELECT DISTINCT aggregate_type FROM outbox")).containsOnly("Appended");
+    assertThat(PIPELINE.texts("SELECT DISTINCT aggregate_type FROM outbox"))
+        .containsOnly("Appended");
   }
 
   @Test
@@ -214,7 +216,8 @@ class WalMessageIT {
 
     MESSAGES.emit("outbox.sales.strict", "DE00MARKED".getBytes(UTF_8));
 
-    Wait.require("the task to fail", CdcPipeline.GENEROUS, () -> PIPELINE.rest().status("strict").failed());
+    Wait.require(
+        "the task to fail", CdcPipeline.GENEROUS, () -> PIPELINE.rest().status("strict").failed());
     String traces = PIPELINE.rest().status("strict").traces();
     assertThat(traces)
         .containsPattern(

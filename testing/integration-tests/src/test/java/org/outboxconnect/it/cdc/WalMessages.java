@@ -42,7 +42,8 @@ final class WalMessages {
   /** The packaged connector with a new slot and topics of its own, for messages. */
   ConnectorFile connector(String name) throws SQLException {
     pipeline.run("SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(name));
-    return pipeline.packagedConnector("outbox-cdc-wal-message.json")
+    return pipeline
+        .packagedConnector("outbox-cdc-wal-message.json")
         .named(name)
         .with("topic.prefix", name)
         .with("slot.name", name)

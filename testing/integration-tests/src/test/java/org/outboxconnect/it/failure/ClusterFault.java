@@ -113,7 +113,9 @@ enum ClusterFault implements Fault {
     scenario.awaitArrival();
     return "worker %d had the task and is gone; after %d ms worker %d had it"
         .formatted(
-            owner.pid(), takeOver.toMillis(), pipeline.stack().connect().ownerOfTask(CONNECTOR).pid());
+            owner.pid(),
+            takeOver.toMillis(),
+            pipeline.stack().connect().ownerOfTask(CONNECTOR).pid());
   }
 
   private static void kill(ConnectWorker worker) {

@@ -23,7 +23,8 @@ class ClusterFaultsIT {
   @Nested
   class With_cdc {
 
-    @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(ClusterFaultsIT::withShortTimers);
+    @RegisterExtension
+    static final CdcPipeline PIPELINE = new CdcPipeline(ClusterFaultsIT::withShortTimers);
 
     @Test
     void should_deliver_everything_in_order_when_workers_die_and_come() throws Exception {
@@ -37,7 +38,8 @@ class ClusterFaultsIT {
   @Tag("soak")
   class With_polling {
 
-    @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(ClusterFaultsIT::withShortTimers);
+    @RegisterExtension
+    static final CdcPipeline PIPELINE = new CdcPipeline(ClusterFaultsIT::withShortTimers);
 
     @Test
     void should_deliver_everything_in_order_when_workers_die_and_come() throws Exception {

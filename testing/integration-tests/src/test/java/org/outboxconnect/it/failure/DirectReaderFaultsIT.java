@@ -16,7 +16,8 @@ import org.outboxconnect.it.cdc.CdcPipeline;
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class DirectReaderFaultsIT {
 
-  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(Operator::stack).withDirectReader();
+  @RegisterExtension
+  static final CdcPipeline PIPELINE = new CdcPipeline(Operator::stack).withDirectReader();
 
   @Test
   void should_lose_no_event_silently() throws Exception {

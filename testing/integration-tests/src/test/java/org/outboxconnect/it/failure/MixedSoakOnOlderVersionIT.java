@@ -14,7 +14,8 @@ class MixedSoakOnOlderVersionIT {
 
   @RegisterExtension
   static final CdcPipeline PIPELINE =
-      new CdcPipeline(stack -> Operator.stack(stack).postgres(Integer.getInteger("cdc.postgres", 17)));
+      new CdcPipeline(
+          stack -> Operator.stack(stack).postgres(Integer.getInteger("cdc.postgres", 17)));
 
   @Test
   void should_lose_no_event_silently() throws Exception {

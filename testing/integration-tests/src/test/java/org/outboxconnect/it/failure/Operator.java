@@ -71,7 +71,8 @@ final class Operator implements AutoCloseable {
 
   /** A preset with short timers. */
   static ConnectorFile connector(CdcPipeline pipeline, String preset) {
-    return pipeline.packagedConnector(preset)
+    return pipeline
+        .packagedConnector(preset)
         .with("heartbeat.interval.ms", "250")
         .with("status.update.interval.ms", "100")
         .with("retriable.restart.connector.wait.ms", "250");

@@ -19,7 +19,8 @@ import org.outboxconnect.stack.process.Wait;
 enum OperatorAction implements Fault {
   SLOT_DROPPED("Slot dropped, recreated by 3_slot.sql") {
     @Override
-    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin) throws Exception {
+    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin)
+        throws Exception {
       leaveBacklog(scenario);
       pipeline.run(DROP_SLOT);
       Set<UUID> atRisk = operator.transientEvents(begin, Instant.now());
@@ -35,7 +36,8 @@ enum OperatorAction implements Fault {
 
   SLOT_RECREATED_BY_HAND("Slot dropped, recreated by hand") {
     @Override
-    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin) throws Exception {
+    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin)
+        throws Exception {
       leaveBacklog(scenario);
       pipeline.run(DROP_SLOT);
       Instant dropped = Instant.now();
@@ -51,7 +53,8 @@ enum OperatorAction implements Fault {
 
   SLOT_INVALIDATED("Slot invalidated") {
     @Override
-    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin) throws Exception {
+    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin)
+        throws Exception {
       leaveBacklog(scenario);
       pipeline.stack().postgres().set("max_slot_wal_keep_size", "1MB");
       Wait.require(
@@ -73,7 +76,8 @@ enum OperatorAction implements Fault {
 
   PUBLICATION_DROPPED("Publication dropped") {
     @Override
-    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin) throws Exception {
+    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin)
+        throws Exception {
       Set<UUID> atRisk = changePublication(scenario, "DROP PUBLICATION outbox");
       operator.awaitFailure("does not exist");
       operator.awaitProblem("outbox");
@@ -85,7 +89,8 @@ enum OperatorAction implements Fault {
   /** Up to PostgreSQL 17, the slot is undecodable afterwards, but its backlog must survive. */
   PUBLICATION_RECREATED("Publication dropped and recreated, with a backlog in the slot") {
     @Override
-    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin) throws Exception {
+    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin)
+        throws Exception {
       leaveBacklog(scenario);
       Set<UUID> atRisk = changePublication(scenario, "DROP PUBLICATION outbox");
       operator.psql("", "admin/2_publication.sql");
@@ -102,7 +107,8 @@ enum OperatorAction implements Fault {
 
   TABLE_UNPUBLISHED("Table removed from the publication and added back") {
     @Override
-    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin) throws Exception {
+    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin)
+        throws Exception {
       Set<UUID> atRisk = changePublication(scenario, "ALTER PUBLICATION outbox DROP TABLE outbox");
       operator.awaitProblem("does not publish");
       operator.psql("", "admin/2_publication.sql");
@@ -113,7 +119,8 @@ enum OperatorAction implements Fault {
   /** It is dropped afterwards, so that the other actions have only one outbox to look after. */
   OUTBOX_ADDED("Outbox added") {
     @Override
-    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin) throws Exception {
+    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin)
+        throws Exception {
       String table = "outbox_" + begin.toEpochMilli();
       String setting = "-c outbox.table_name=" + table;
       pipeline.run("SELECT outbox_create('sales', '%s')".formatted(table));
@@ -131,7 +138,8 @@ enum OperatorAction implements Fault {
 
   MODE_CHANGED("Write mode changed") {
     @Override
-    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin) throws Exception {
+    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin)
+        throws Exception {
       List<OutboxMode> modes = scenario.load().changeModes();
       Instant changed = Instant.now();
       scenario.awaitCommits(MEANWHILE);
@@ -152,7 +160,8 @@ enum OperatorAction implements Fault {
 
   PRESET_CHANGED("Preset changed between default and wal-message") {
     @Override
-    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin) throws Exception {
+    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin)
+        throws Exception {
       String before = operator.status("messages");
       String preset = before.equals("t") ? Operator.DEFAULT_PRESET : "outbox-cdc-wal-message.json";
       pipeline.stopConnector();
@@ -167,7 +176,8 @@ enum OperatorAction implements Fault {
   /** The steps of {@code docs/operations/switching-relays.md}. */
   RELAY_CHANGED("Relay changed to polling and back") {
     @Override
-    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin) throws Exception {
+    String act(Scenario scenario, CdcPipeline pipeline, Operator operator, Instant begin)
+        throws Exception {
       pipeline.stopConnector();
       scenario.awaitCommits(MEANWHILE);
       operator.psql("", "recovery/retire_slot.sql");
@@ -185,7 +195,8 @@ enum OperatorAction implements Fault {
       operator.psql("", "admin/2_publication.sql", "admin/3_slot.sql");
       String unpolled =
           "SELECT 1 FROM outbox, outbox_marks WHERE published_at IS NULL AND position <= baseline";
-      Wait.require("the older rows to be polled", GENEROUS, () -> pipeline.texts(unpolled).isEmpty());
+      Wait.require(
+          "the older rows to be polled", GENEROUS, () -> pipeline.texts(unpolled).isEmpty());
       pipeline.rest().delete("outbox-polling");
       Wait.require(
           "the polling relay to stop",
@@ -230,7 +241,8 @@ enum OperatorAction implements Fault {
     Wait.require(
         "the slot to be free",
         GENEROUS,
-        () -> scenario.pipeline().texts("SELECT 1 FROM pg_replication_slots WHERE active").isEmpty());
+        () ->
+            scenario.pipeline().texts("SELECT 1 FROM pg_replication_slots WHERE active").isEmpty());
     scenario.awaitCommits(MEANWHILE);
   }
 

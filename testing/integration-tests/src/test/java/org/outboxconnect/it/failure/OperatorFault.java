@@ -97,7 +97,9 @@ enum OperatorFault implements Fault {
       CdcPipeline pipeline = scenario.pipeline();
       pipeline.run("ALTER ROLE %s NOREPLICATION".formatted(CdcPipeline.RELAY), DROP_CONNECTION);
       Wait.require(
-          "the task to fail", CdcPipeline.GENEROUS, () -> pipeline.rest().status(CONNECTOR).failed());
+          "the task to fail",
+          CdcPipeline.GENEROUS,
+          () -> pipeline.rest().status(CONNECTOR).failed());
       assertThat(pipeline.rest().status(CONNECTOR).traces())
           .containsPattern(NO_REPLICATION)
           .contains("REPLICATION");
@@ -116,7 +118,9 @@ enum OperatorFault implements Fault {
       scenario.awaitArrival(); // the open connection goes on
       pipeline.run(DROP_CONNECTION);
       Wait.require(
-          "the task to fail", CdcPipeline.GENEROUS, () -> pipeline.rest().status(CONNECTOR).failed());
+          "the task to fail",
+          CdcPipeline.GENEROUS,
+          () -> pipeline.rest().status(CONNECTOR).failed());
       String trace = pipeline.rest().status(CONNECTOR).traces();
       assertThat(trace).contains("password authentication failed").doesNotContain(password);
 

@@ -12,7 +12,8 @@ enum PollingFault implements Fault {
     @Override
     public String strike(Scenario scenario) throws Exception {
       ConnectRest rest = scenario.pipeline().rest();
-      ConnectorFile before = ConnectorFile.of(CdcPipeline.CONNECTOR, rest.config(CdcPipeline.CONNECTOR));
+      ConnectorFile before =
+          ConnectorFile.of(CdcPipeline.CONNECTOR, rest.config(CdcPipeline.CONNECTOR));
       for (int tasks : List.of(1, 3, 5, 1)) {
         rest.put(before.with("tasks.max", Integer.toString(tasks)));
         Wait.require(
@@ -33,7 +34,9 @@ enum PollingFault implements Fault {
       int ended = 0;
       for (int i = 0; i < 20; i++) {
         Wait.require(
-            "a session", CdcPipeline.GENEROUS, () -> !scenario.pipeline().texts(SESSIONS).isEmpty());
+            "a session",
+            CdcPipeline.GENEROUS,
+            () -> !scenario.pipeline().texts(SESSIONS).isEmpty());
         ended += scenario.pipeline().texts(END).size();
         scenario.awaitCommits(MEANWHILE / 10);
       }

@@ -38,7 +38,8 @@ class PollingFaultsIT {
   static void createConnector(CdcPipeline pipeline, int tasks) throws Exception {
     pipeline.run("GRANT outbox_poller TO " + CdcPipeline.RELAY);
     pipeline.create(
-        pipeline.packagedConnector("outbox-polling.json")
+        pipeline
+            .packagedConnector("outbox-polling.json")
             .named(CdcPipeline.CONNECTOR)
             .with("tasks.max", Integer.toString(tasks)));
   }

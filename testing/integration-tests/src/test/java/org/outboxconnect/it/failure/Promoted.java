@@ -51,9 +51,11 @@ final class Promoted implements Fault {
     standby.promote();
     forgetWhatIsGone(scenario);
     scenario.database().moveTo(standby);
-    pipeline.rest()
+    pipeline
+        .rest()
         .put(
-            pipeline.packagedConnector()
+            pipeline
+                .packagedConnector()
                 .with("database.port", Integer.toString(standby.port()))
                 .with("heartbeat.interval.ms", "500"));
     scenario.awaitArrival();

@@ -27,7 +27,8 @@ class PromotionIT {
   @Nested
   @Tag("soak")
   class On_17 {
-    @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(builder -> builder.postgres(17));
+    @RegisterExtension
+    static final CdcPipeline PIPELINE = new CdcPipeline(builder -> builder.postgres(17));
 
     @Test
     void should_deliver_everything_that_the_new_primary_knows() throws Exception {
@@ -37,7 +38,8 @@ class PromotionIT {
 
   @Nested
   class On_18 {
-    @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(builder -> builder.postgres(18));
+    @RegisterExtension
+    static final CdcPipeline PIPELINE = new CdcPipeline(builder -> builder.postgres(18));
 
     @Test
     void should_deliver_everything_that_the_new_primary_knows() throws Exception {
@@ -70,7 +72,8 @@ class PromotionIT {
   }
 
   /** What a consumer has done must not be undone by the failover: that is another promise. */
-  private static void letOnlyTheConsumerWaitForTheStandby(CdcPipeline pipeline) throws SQLException {
+  private static void letOnlyTheConsumerWaitForTheStandby(CdcPipeline pipeline)
+      throws SQLException {
     for (String role : List.of(CdcPipeline.SERVICE, CdcPipeline.RELAY)) {
       pipeline.run("ALTER ROLE %s SET synchronous_commit = local".formatted(role));
     }
@@ -81,7 +84,8 @@ class PromotionIT {
         "the standby to be synchronous",
         CdcPipeline.GENEROUS,
         () ->
-            pipeline.texts("SELECT 1 FROM pg_stat_replication WHERE sync_state = 'sync'").size() == 1);
+            pipeline.texts("SELECT 1 FROM pg_stat_replication WHERE sync_state = 'sync'").size()
+                == 1);
   }
 
   /** A failover slot is copied only after it has moved once: heartbeats see to that. */
@@ -90,7 +94,8 @@ class PromotionIT {
         "a copy of the slot",
         CdcPipeline.GENEROUS,
         () ->
-            pipeline.texts(standby, "SELECT synced AND NOT temporary FROM pg_replication_slots")
+            pipeline
+                .texts(standby, "SELECT synced AND NOT temporary FROM pg_replication_slots")
                 .equals(List.of("t")));
   }
 }

@@ -132,7 +132,8 @@ class QuietOutboxIT {
 
   /** Heartbeats and retries a minute's worth in a second. */
   private static ConnectorFile impatient() {
-    return PIPELINE.packagedConnector()
+    return PIPELINE
+        .packagedConnector()
         .with("heartbeat.interval.ms", "200")
         .with("retriable.restart.connector.wait.ms", "100");
   }

@@ -112,7 +112,8 @@ abstract sealed class RelayChange implements Fault {
       assertThat(pipeline.texts("SELECT 1 FROM outbox WHERE position < 0"))
           .as("copied events")
           .isNotEmpty();
-      String unmarked = pipeline.texts("SELECT count(*) FROM outbox WHERE published_at IS NULL").get(0);
+      String unmarked =
+          pipeline.texts("SELECT count(*) FROM outbox WHERE published_at IS NULL").get(0);
       host.start(pipeline);
       return takeOver(scenario, Integer.parseInt(unmarked));
     }

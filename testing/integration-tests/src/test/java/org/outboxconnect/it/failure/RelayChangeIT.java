@@ -42,7 +42,8 @@ class RelayChangeIT {
     }
   }
 
-  private static void switchTwice(CdcPipeline pipeline, RelayChange.PollingHost host) throws Exception {
+  private static void switchTwice(CdcPipeline pipeline, RelayChange.PollingHost host)
+      throws Exception {
     pipeline.run(
         "SELECT pg_drop_replication_slot('outbox')",
         "DROP PUBLICATION outbox",

@@ -127,7 +127,9 @@ record Rewind(Source source, Reconnect reconnect) implements Fault {
       proxy.restore();
       pipeline.reconfigure(connector);
     } else if (source.hasSlot) {
-      assertThat(new WorkerLog(pipeline).count(WorkerLog.TASK_STARTED)).as("starts").isEqualTo(starts);
+      assertThat(new WorkerLog(pipeline).count(WorkerLog.TASK_STARTED))
+          .as("starts")
+          .isEqualTo(starts);
     }
     return "%d new events arrived; %s".formatted(EVENTS, outcome);
   }

@@ -42,7 +42,10 @@ final class Scenario implements AutoCloseable {
     this.load = new Load(plan, database, ledger, types(name));
     this.consumption =
         new Consumption(
-            database, pipeline.stack().broker().bootstrapServers(), name, !plan.hasOperatorActions());
+            database,
+            pipeline.stack().broker().bootstrapServers(),
+            name,
+            !plan.hasOperatorActions());
     this.operator = new Operator(pipeline, ledger, load, consumption);
   }
 

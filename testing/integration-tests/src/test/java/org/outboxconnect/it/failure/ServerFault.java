@@ -14,7 +14,8 @@ enum ServerFault implements Fault {
   WORKER_KILLED("Connect worker killed") {
     @Override
     public String strike(Scenario scenario) {
-      ConnectWorker worker = scenario.pipeline().stack().connect().ownerOfTask(CdcPipeline.CONNECTOR);
+      ConnectWorker worker =
+          scenario.pipeline().stack().connect().ownerOfTask(CdcPipeline.CONNECTOR);
       long pid = worker.pid();
       WorkerLog log = new WorkerLog(scenario.pipeline());
       long starts = log.count(WorkerLog.TASK_STARTED);
@@ -84,7 +85,8 @@ enum ServerFault implements Fault {
   DATABASE_AWAY_AT_START("PostgreSQL out of reach when the task starts") {
     @Override
     public String strike(Scenario scenario) throws Exception {
-      return keepAway(scenario, () -> scenario.pipeline().rest().restartTask(CdcPipeline.CONNECTOR, 0));
+      return keepAway(
+          scenario, () -> scenario.pipeline().rest().restartTask(CdcPipeline.CONNECTOR, 0));
     }
   },
 

@@ -135,7 +135,8 @@ class UnusualLoadIT {
 
   /** With the guard of one who can't wait. */
   private static ConnectorFile relayOfRowsAndMessages() {
-    return PIPELINE.packagedConnector("outbox-cdc-wal-message.json")
+    return PIPELINE
+        .packagedConnector("outbox-cdc-wal-message.json")
         .with("transforms.guard.on.violation", "quarantine")
         .with("transforms.guard.payload.max.bytes", Integer.toString(BadRows.LIMIT));
   }

@@ -9,8 +9,8 @@ import org.outboxconnect.stack.connect.ConnectCluster;
 import org.outboxconnect.stack.connect.ConnectWorker;
 
 /**
- * The workers of a pipeline, brought into a state in which it is known who leads the group and who has
- * the task: Connect chooses both by itself. For one thread.
+ * The workers of a pipeline, brought into a state in which it is known who leads the group and who
+ * has the task: Connect chooses both by itself. For one thread.
  */
 final class WorkerGroup {
 

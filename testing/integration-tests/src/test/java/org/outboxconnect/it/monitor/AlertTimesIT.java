@@ -82,7 +82,8 @@ class AlertTimesIT {
 
       try (MonitorProgram monitor =
               MonitorProgram.start(PIPELINE.stack().workFolder(), settings(alone));
-          Prometheus started = new Prometheus(PIPELINE.stack().workFolder(), monitor, notifications)) {
+          Prometheus started =
+              new Prometheus(PIPELINE.stack().workFolder(), monitor, notifications)) {
         prometheus = started;
         Wait.require(
             "the first scrape", GENEROUS, () -> !prometheus.query("outbox_monitor_up").isEmpty());
@@ -207,7 +208,8 @@ class AlertTimesIT {
   }
 
   private static boolean isUpToDate() throws Exception {
-    return PIPELINE.texts("SELECT 1 FROM outbox_status WHERE (relay_delay < '12s') IS NOT TRUE")
+    return PIPELINE
+        .texts("SELECT 1 FROM outbox_status WHERE (relay_delay < '12s') IS NOT TRUE")
         .isEmpty();
   }
 

@@ -40,7 +40,8 @@ class CanaryPathIT {
   }
 
   private static ConnectorFile connector() {
-    return PIPELINE.debeziumConnector()
+    return PIPELINE
+        .debeziumConnector()
         .without("message.prefix.exclude.list")
         .with("message.prefix.include.list", "outbox-canary");
   }
@@ -73,7 +74,8 @@ class CanaryPathIT {
           "a confirmed heartbeat",
           CdcPipeline.GENEROUS,
           () ->
-              !PIPELINE.texts(
+              !PIPELINE
+                  .texts(
                       "SELECT 1 FROM sales.outbox_status WHERE now() - max_event_age > '%s'"
                           .formatted(started))
                   .isEmpty());

@@ -88,7 +88,8 @@ final class MonitorProgram implements AutoCloseable {
   private void awaitFirstPoll() {
     boolean polled =
         Wait.until(
-            CdcPipeline.GENEROUS, () -> process.isAlive() && scrape().contains("outbox_slot_verdict{"));
+            CdcPipeline.GENEROUS,
+            () -> process.isAlive() && scrape().contains("outbox_slot_verdict{"));
     if (!polled) {
       String log = process.logTail(50);
       close();

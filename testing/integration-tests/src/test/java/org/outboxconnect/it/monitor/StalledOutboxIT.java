@@ -71,7 +71,8 @@ class StalledOutboxIT {
         "every relay to be up to date",
         GENEROUS,
         () ->
-            PIPELINE.texts(
+            PIPELINE
+                    .texts(
                         "SELECT 1 FROM outbox_status WHERE relay <> 'unknown' AND relay_delay < '3s'")
                     .size()
                 == MODES.size());
@@ -129,7 +130,9 @@ class StalledOutboxIT {
           "INSERT INTO inbox_parked (consumer, topic, partition, record_offset, reason, attempts)"
               + " SELECT 'shipping', 'order.events', 0, n, 'failed', 3 FROM generate_series(1, 2) AS n");
       String id =
-          PIPELINE.texts("SELECT id FROM polled WHERE aggregate_id = 'u-1' ORDER BY position").get(0);
+          PIPELINE
+              .texts("SELECT id FROM polled WHERE aggregate_id = 'u-1' ORDER BY position")
+              .get(0);
 
       Receiver.Alert parked =
           webhook.await(
@@ -159,7 +162,8 @@ class StalledOutboxIT {
     ConnectorFile strict = CONNECTORS.get(WAL_MESSAGE);
     try (Receiver webhook = new Receiver();
         MonitorProgram monitor = start(webhook)) {
-      String id = PIPELINE.texts("SELECT messages_emit('unlisted', 'u-1', 'Made', '{}'::jsonb)").get(0);
+      String id =
+          PIPELINE.texts("SELECT messages_emit('unlisted', 'u-1', 'Made', '{}'::jsonb)").get(0);
       Receiver.Alert error =
           webhook.await("the error", GENEROUS, alert -> alert.fires("publish_errors", WAL_MESSAGE));
       assertThat(error.text("/cause")).contains(id, "OutboxGuard");
@@ -169,7 +173,8 @@ class StalledOutboxIT {
           "the quarantine", GENEROUS, alert -> alert.fires("events_quarantined", WAL_MESSAGE));
       assertThat(value(monitor, "outbox_table_publish_errors_total", "table=\"messages\""))
           .isEqualTo(1);
-      assertThat(PIPELINE.texts("SELECT outbox_table FROM outbox_status WHERE quarantined_events > 0"))
+      assertThat(
+              PIPELINE.texts("SELECT outbox_table FROM outbox_status WHERE quarantined_events > 0"))
           .containsExactly("sales.messages");
     }
   }

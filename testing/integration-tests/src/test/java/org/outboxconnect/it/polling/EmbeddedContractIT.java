@@ -18,6 +18,7 @@ class EmbeddedContractIT extends StoreContract {
 
   @Override
   protected OutboxUnderTest newOutbox() throws SQLException {
-    return new PostgresOutbox(PIPELINE.stack().postgres(), PostgresOutbox.embedded(bootstrapServers()));
+    return new PostgresOutbox(
+        PIPELINE.stack().postgres(), PostgresOutbox.embedded(bootstrapServers()));
   }
 }

@@ -166,7 +166,9 @@ class EmbeddedFaultsIT {
 
   private void assertDelivered(EmbeddedStack stack) throws SQLException {
     Wait.require(
-        "all events to be published", CdcPipeline.GENEROUS, () -> outbox.status().unpublished() == 0);
+        "all events to be published",
+        CdcPipeline.GENEROUS,
+        () -> outbox.status().unpublished() == 0);
     Map<String, List<Integer>> expected = new HashMap<>();
     Integer[] counts =
         outbox.query(

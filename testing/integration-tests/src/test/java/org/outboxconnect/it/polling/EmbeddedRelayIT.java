@@ -27,9 +27,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.it.cdc.TopicReader;
-import org.outboxconnect.postgresql.internal.Jdbc;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.relay.RelayListener;
 import org.outboxconnect.stack.net.TcpProxy;
@@ -123,7 +123,7 @@ class EmbeddedRelayIT {
       try (Connection first = pool.getConnection();
           Connection second = pool.getConnection()) {
         for (Connection connection : List.of(first, second)) {
-          assertThat(Jdbc.query(connection, "SHOW enable_seqscan", row -> row.getString(1)))
+          assertThat(Queries.query(connection, "SHOW enable_seqscan", row -> row.getString(1)))
               .containsExactly("on");
         }
       }
@@ -137,7 +137,7 @@ class EmbeddedRelayIT {
       PGSimpleDataSource pooled = pooler.dataSource();
       assertThatThrownBy(on(pooled)::start).hasMessageContainingAll("pooler", "outbox.relay.url");
       try (Connection connection = pooled.getConnection()) {
-        assertThat(Jdbc.query(connection, "SHOW enable_seqscan", row -> row.getString(1)))
+        assertThat(Queries.query(connection, "SHOW enable_seqscan", row -> row.getString(1)))
             .containsExactly("on");
       }
 

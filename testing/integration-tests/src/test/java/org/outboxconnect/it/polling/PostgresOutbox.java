@@ -12,9 +12,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.outboxconnect.client.OutboxHousekeeping;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.operations.internal.render.Relay;
-import org.outboxconnect.postgresql.internal.Jdbc;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.schema.internal.RelayInstance;
@@ -68,7 +68,8 @@ public final class PostgresOutbox implements OutboxUnderTest {
   static Host connect(CdcPipeline pipeline) {
     return (outbox, port, settings) -> {
       ConnectorFile file =
-          pipeline.packagedConnector("outbox-polling.json")
+          pipeline
+              .packagedConnector("outbox-polling.json")
               .named("polling-" + NUMBER.incrementAndGet())
               .with("tasks.max", "2")
               .with("database.port", Integer.toString(port))
@@ -181,7 +182,7 @@ public final class PostgresOutbox implements OutboxUnderTest {
   public AutoCloseable blockMarking() throws SQLException {
     Connection connection = pool.getConnection();
     connection.setAutoCommit(false);
-    Jdbc.run(connection, "SELECT FROM outbox FOR UPDATE");
+    Queries.run(connection, "SELECT FROM outbox FOR UPDATE");
     return connection;
   }
 
@@ -211,13 +212,13 @@ public final class PostgresOutbox implements OutboxUnderTest {
 
   void run(String sql) throws SQLException {
     try (Connection connection = pool.getConnection()) {
-      Jdbc.run(connection, sql);
+      Queries.run(connection, sql);
     }
   }
 
-  <T> T query(String sql, Jdbc.RowMapper<T> mapper) throws SQLException {
+  <T> T query(String sql, Queries.RowMapper<T> mapper) throws SQLException {
     try (Connection connection = pool.getConnection()) {
-      return Jdbc.query(connection, sql, mapper).get(0);
+      return Queries.query(connection, sql, mapper).get(0);
     }
   }
 

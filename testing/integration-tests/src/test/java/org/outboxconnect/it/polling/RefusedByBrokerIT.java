@@ -38,7 +38,9 @@ class RefusedByBrokerIT {
         "the event to be parked",
         CdcPipeline.GENEROUS,
         () ->
-            PIPELINE.texts("SELECT state || ' ' || attempts FROM outbox_parked").contains("parked 3"));
+            PIPELINE
+                .texts("SELECT state || ' ' || attempts FROM outbox_parked")
+                .contains("parked 3"));
     write("a", "'2'");
     write("b", "'3'");
 

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.outboxconnect.postgresql.internal.Jdbc;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.relay.OutboxRelay;
 
 /**
@@ -42,7 +42,7 @@ final class RelayingService {
     Random random = new Random(arguments[0].hashCode());
     while (!new CountDownLatch(1).await(25, TimeUnit.MILLISECONDS)) {
       try (Connection connection = pool.getConnection()) {
-        Jdbc.run(connection, COUNT, random.nextInt(ACCOUNTS));
+        Queries.run(connection, COUNT, random.nextInt(ACCOUNTS));
         relay.wakeUp();
       } catch (SQLException e) {
         System.out.println("Write failed: " + e.getSQLState());

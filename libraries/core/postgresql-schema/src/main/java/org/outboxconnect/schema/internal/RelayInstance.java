@@ -5,6 +5,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.Stream;
+import org.outboxconnect.storeadmin.OutboxAdmin;
 
 /**
  * A polling relay that holds buckets of an outbox, as any role can see it in {@code pg_locks}.
@@ -46,11 +47,14 @@ public record RelayInstance(String application, int buckets) {
     return application.startsWith(CONNECTOR + " ");
   }
 
-  /** Its name and its number of buckets. */
+  /** As the administrative interface reports it. */
+  public OutboxAdmin.Instance instance() {
+    String name = isEmbedded() ? application.substring(CONNECTOR.length() + 1) : application;
+    return new OutboxAdmin.Instance(name.equals(CONNECTOR) ? "a Connect task" : name, buckets);
+  }
+
   @Override
   public String toString() {
-    String name = isEmbedded() ? application.substring(CONNECTOR.length() + 1) : application;
-    return "%s (%s of 64 buckets)"
-        .formatted(name.equals(CONNECTOR) ? "a Connect task" : name, buckets);
+    return instance().toString();
   }
 }

@@ -9,8 +9,7 @@ import java.util.stream.Stream;
 import org.outboxconnect.sql.SqlDialect;
 
 /**
- * A table in version 1 of the schema. A released definition never changes; a later version adds
- * statements that can be repeated.
+ * A table. A later version can add tables, and columns that may be NULL.
  *
  * @param columns each with its name first
  * @param indexes the columns by the index's suffix
@@ -21,8 +20,16 @@ record Definition(
   private static final String NUMBER = " BIGINT NOT NULL";
   private static final String INTEGER = " INTEGER NOT NULL";
 
+  /** The tables that each version adds. */
+  static List<List<Definition>> outbox(Table outbox, SqlDialect dialect) {
+    String history = "history " + dialect.longTextType();
+    return List.of(
+        firstOutbox(outbox, dialect),
+        List.of(of(outbox.with("replays"), "id", "id" + INTEGER, history)));
+  }
+
   /** The outbox comes last, so that writers cannot use a partial installation. */
-  static List<Definition> outbox(Table outbox, SqlDialect dialect) {
+  private static List<Definition> firstOutbox(Table outbox, SqlDialect dialect) {
     String id = " " + dialect.textType(36) + " NOT NULL";
     String text = " " + dialect.longTextType();
     return List.of(
@@ -150,14 +157,19 @@ record Definition(
     return new Definition(table, columns, constraints, added);
   }
 
-  /** A query that fails unless the table has all its columns. */
-  String probe() {
+  /** A query that fails unless the table has these columns. */
+  String probe(List<String> wanted) {
     return "SELECT %s FROM %s WHERE 1 = 0"
-        .formatted(
-            columns.stream()
-                .map(column -> column.substring(0, column.indexOf(' ')))
-                .collect(Collectors.joining(", ")),
-            table);
+        .formatted(wanted.stream().map(Definition::name).collect(Collectors.joining(", ")), table);
+  }
+
+  static String name(String column) {
+    return column.substring(0, column.indexOf(' '));
+  }
+
+  /** Whether NULL is a true value for existing rows. In published_at, it would send them again. */
+  static boolean canAdd(String column) {
+    return !column.matches("(position|published_at) .*|.* NOT NULL.*");
   }
 
   List<String> statements(SqlDialect dialect) {

@@ -14,30 +14,26 @@ public final class Expiry {
   private Expiry() {}
 
   /** Deletes the events that were published longer ago than the retention, until interrupted. */
-  public static long cleanUp(SqlDatabase database, Table outbox, Duration retention)
-      throws SQLException {
-    long until = Sql.micros(Sql.instant(database.call(sql -> sql.now(outbox))).minus(retention));
+  public static long cleanUp(Sql sql, Table outbox, Duration retention) throws SQLException {
+    long until = Sql.micros(Sql.instant(sql.now(outbox)).minus(retention));
     long total = 0;
     int deleted;
     do {
-      deleted = database.call(sql -> deleteEvents(sql, outbox, until));
+      deleted = deleteEvents(sql, outbox, until);
       total += deleted;
     } while (deleted > 0 && !Thread.currentThread().isInterrupted());
     // A relay that stops between marking and unparking leaves such rows.
-    database.call(
-        sql -> {
-          List<String> orphans =
-              sql.query(
-                  "SELECT event_id FROM %s p LEFT JOIN %s e ON e.id = p.event_id WHERE e.id IS NULL OR e.published_at IS NOT NULL ORDER BY 1 %s"
-                      .formatted(outbox.with("parked"), outbox, sql.dialect().limit(Sql.MAX_LIST)),
-                  row -> row.getString(1));
-          return orphans.isEmpty()
-              ? 0
-              : sql.update(
-                  "DELETE FROM %s WHERE event_id IN (%s)"
-                      .formatted(outbox.with("parked"), Sql.marks(orphans)),
-                  orphans);
-        });
+    List<String> orphans =
+        sql.query(
+            "SELECT event_id FROM %s p LEFT JOIN %s e ON e.id = p.event_id WHERE e.id IS NULL OR e.published_at IS NOT NULL ORDER BY 1 %s"
+                .formatted(outbox.with("parked"), outbox, sql.dialect().limit(Sql.MAX_LIST)),
+            row -> row.getString(1));
+    if (!orphans.isEmpty()) {
+      sql.update(
+          "DELETE FROM %s WHERE event_id IN (%s)"
+              .formatted(outbox.with("parked"), Sql.marks(orphans)),
+          orphans);
+    }
     return total;
   }
 

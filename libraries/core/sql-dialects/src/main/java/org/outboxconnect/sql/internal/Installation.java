@@ -12,20 +12,21 @@ import org.outboxconnect.storeadmin.Finding;
 /**
  * The tables of one outbox, or of the inbox.
  *
- * <p>DDL commits at once on most databases. Each statement can therefore be repeated, and the
- * version is recorded last. That lets a later call resume, and concurrent calls need no lock.
+ * <p>DDL commits at once on most databases. Each statement can therefore be repeated, and a version
+ * is recorded after its statements. That lets a later call resume, and concurrent calls need no
+ * lock.
  */
 public record Installation(Table table, boolean isInbox) {
 
-  /** The current version of both. */
-  public static final int VERSION = 1;
+  public static final int OUTBOX_VERSION = 2;
+  public static final int INBOX_VERSION = 1;
 
   private static final int ATTEMPTS = 5;
 
   private enum Found {
     NOTHING,
-    OURS,
-    FOREIGN
+    COMPLETE,
+    INCOMPLETE
   }
 
   /** The outboxes in the connection's own schema. */
@@ -43,9 +44,14 @@ public record Installation(Table table, boolean isInbox) {
     return isInbox ? "inbox" : "outbox";
   }
 
-  private List<Definition> definitions(Sql sql) {
+  private int latest() {
+    return isInbox ? INBOX_VERSION : OUTBOX_VERSION;
+  }
+
+  /** The tables that each version adds. Writers, relays and consumers need only the first. */
+  private List<List<Definition>> steps(Sql sql) {
     return isInbox
-        ? Definition.inbox(table, sql.dialect())
+        ? List.of(Definition.inbox(table, sql.dialect()))
         : Definition.outbox(table, sql.dialect());
   }
 
@@ -66,55 +72,98 @@ public record Installation(Table table, boolean isInbox) {
             .intValue();
   }
 
-  /** Whether the current version is recorded, and none of its tables has been dropped since. */
+  /** Whether the current version is recorded, and its tables are {@link #isUsable}. */
   public boolean isCurrent(Sql sql) throws SQLException {
-    return version(sql) >= VERSION && hasAllTables(sql);
+    return version(sql) >= latest() && isUsable(sql);
   }
 
-  /** Whether each of its tables exists, with all columns. */
-  public boolean hasAllTables(Sql sql) throws SQLException {
-    return existing(sql).size() == definitions(sql).size();
+  /** Whether the tables that delivery needs exist, with all columns. */
+  public boolean isUsable(Sql sql) throws SQLException {
+    for (Definition definition : steps(sql).get(0)) {
+      if (find(sql, definition) != Found.COMPLETE) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Applies what is missing, in autocommit, and returns the earlier version. */
   public int migrate(Sql sql) throws SQLException {
     if (isCurrent(sql)) {
-      return VERSION;
+      return latest();
     }
+    int from = isUsable(sql) ? version(sql) : 0;
     for (String statement : statements(sql)) {
       apply(sql, statement);
     }
-    return 0;
+    return from;
   }
 
   /**
-   * The statements of a first installation. It refuses if a table of the application has one of the
-   * names.
+   * The statements that install, upgrade or repair it. It refuses if a table of the application has
+   * one of the names.
    */
   public List<String> statements(Sql sql) throws SQLException {
     List<String> statements = new ArrayList<>();
-    if (find(sql, versions(sql)) != Found.OURS) {
-      statements.addAll(versions(sql).statements(sql.dialect()));
+    Definition versions = versions(sql);
+    if (find(sql, versions) != Found.COMPLETE) {
+      statements.addAll(versions.statements(sql.dialect()));
     } else {
       requireSameSpelling(sql);
     }
-    for (Definition definition : definitions(sql)) {
-      if (find(sql, definition) == Found.FOREIGN) {
-        throw new SQLException(
-            "Table %s exists, and is not the one that the migrations create. Nothing was changed. [Hint: %s]"
-                .formatted(
-                    definition.table(),
-                    isInbox
-                        ? "install the inbox in another schema or database"
-                        : "give the outbox another name"),
-            SqlFailure.ALREADY_EXISTS.sqlState());
+    int installed = version(sql);
+    for (int version = 1; version <= latest(); version++) {
+      for (Definition definition : steps(sql).get(version - 1)) {
+        statements.addAll(statements(sql, definition, version <= installed));
       }
-      statements.addAll(definition.statements(sql.dialect()));
+      if (installed > 0 && version > installed) {
+        statements.add(
+            "UPDATE %s SET version = %s WHERE table_name = '%s' AND version < %2$s"
+                .formatted(versions.table(), version, table.name()));
+      }
     }
-    statements.add(
-        "INSERT INTO %s (table_name, kind, version) VALUES ('%s', '%s', %s)"
-            .formatted(versions(sql).table(), table.name(), kind(), VERSION));
+    if (installed == 0) {
+      statements.add(
+          "INSERT INTO %s (table_name, kind, version) VALUES ('%s', '%s', %s)"
+              .formatted(versions.table(), table.name(), kind(), latest()));
+    }
     return statements;
+  }
+
+  /** Only the recorded version proves that a table with missing columns is ours. */
+  private List<String> statements(Sql sql, Definition definition, boolean isRecorded)
+      throws SQLException {
+    Found found = find(sql, definition);
+    if (found != Found.INCOMPLETE) {
+      return isRecorded && found == Found.COMPLETE
+          ? List.of()
+          : definition.statements(sql.dialect());
+    } else if (!isRecorded) {
+      throw refusal(
+          "Table %s exists, and is not the one that the migrations create"
+              .formatted(definition.table()),
+          isInbox
+              ? "install the inbox in another schema or database"
+              : "give the outbox another name");
+    }
+    List<String> statements = new ArrayList<>();
+    for (String column : definition.columns()) {
+      if (find(sql, definition, List.of(column)) == Found.COMPLETE) {
+        continue;
+      } else if (!Definition.canAdd(column)) {
+        throw refusal(
+            "Table %s has lost its column %s, whose values cannot be derived"
+                .formatted(definition.table(), Definition.name(column)),
+            "undo the change, or restore the table from a backup");
+      }
+      statements.add("ALTER TABLE %s ADD %s".formatted(definition.table(), column));
+    }
+    return statements;
+  }
+
+  private static SQLException refusal(String problem, String hint) {
+    return new HintedSqlException(
+        problem + ". Nothing was changed", hint, SqlFailure.ALREADY_EXISTS.sqlState(), 0);
   }
 
   /** Depending on the database, two such names share their tables or their constraints. */
@@ -122,10 +171,9 @@ public record Installation(Table table, boolean isInbox) {
     for (String name :
         sql.query("SELECT table_name FROM " + versions(sql).table(), row -> row.getString(1))) {
       if (name.equalsIgnoreCase(table.name()) && !name.equals(table.name())) {
-        throw new SQLException(
-            "%s differs only in case from %s, which is installed. Nothing was changed. [Hint: use that spelling, or another name]"
-                .formatted(table.name(), name),
-            SqlFailure.ALREADY_EXISTS.sqlState());
+        throw refusal(
+            "%s differs only in case from %s, which is installed".formatted(table.name(), name),
+            "use that spelling, or another name");
       }
     }
   }
@@ -144,14 +192,15 @@ public record Installation(Table table, boolean isInbox) {
         } else if (attempt == ATTEMPTS
             || failure == SqlFailure.DENIED
             || failure == SqlFailure.UNAVAILABLE) {
-          throw new SQLException(
-              "%s failed: %s. [Hint: fix the cause and migrate again, which continues from here%s]"
+          throw new HintedSqlException(
+              "%s failed: %s"
                   .formatted(
-                      statement.substring(0, statement.indexOf(" (")),
-                      String.valueOf(e.getMessage()).lines().findFirst().orElse(""),
-                      failure == SqlFailure.DENIED
-                          ? "; the user needs CREATE, INDEX, INSERT and SELECT"
-                          : ""),
+                      statement.replaceFirst("(?s) \\(.*", ""),
+                      String.valueOf(e.getMessage()).lines().findFirst().orElse("")),
+              "fix the cause and migrate again, which continues from here"
+                  + (failure == SqlFailure.DENIED
+                      ? "; the user needs CREATE, ALTER, INDEX, INSERT, UPDATE and SELECT"
+                      : ""),
               sql.translate(e).getSQLState(),
               e.getErrorCode());
         }
@@ -180,8 +229,8 @@ public record Installation(Table table, boolean isInbox) {
   /** Those of its tables that exist. */
   public List<Table> existing(Sql sql) throws SQLException {
     List<Table> existing = new ArrayList<>();
-    for (Definition definition : definitions(sql)) {
-      if (find(sql, definition) == Found.OURS) {
+    for (Definition definition : steps(sql).stream().flatMap(List::stream).toList()) {
+      if (find(sql, definition) == Found.COMPLETE) {
         existing.add(definition.table());
       }
     }
@@ -189,17 +238,22 @@ public record Installation(Table table, boolean isInbox) {
   }
 
   private static Found find(Sql sql, Definition definition) throws SQLException {
+    return find(sql, definition, definition.columns());
+  }
+
+  private static Found find(Sql sql, Definition definition, List<String> columns)
+      throws SQLException {
     try {
-      sql.query(definition.probe(), row -> true);
-      return Found.OURS;
+      sql.query(definition.probe(columns), row -> true);
+      return Found.COMPLETE;
     } catch (SQLException e) {
       return switch (SqlFailure.of(e)) {
         case MISSING_TABLE -> Found.NOTHING;
-        case MISSING_COLUMN -> Found.FOREIGN;
+        case MISSING_COLUMN -> Found.INCOMPLETE;
         case OTHER ->
-            throw new SQLException(
-                "Cannot read table %s: %s. [Hint: check that its name is no reserved word]"
-                    .formatted(definition.table(), e.getMessage()),
+            throw new HintedSqlException(
+                "Cannot read table %s: %s".formatted(definition.table(), e.getMessage()),
+                "check that its name is no reserved word",
                 e.getSQLState(),
                 e.getErrorCode());
         default -> throw e;
@@ -212,7 +266,7 @@ public record Installation(Table table, boolean isInbox) {
     return sql.dialect()
         .check(
             sql.connection(),
-            definitions(sql).stream().map(each -> each.table().toString()).toList());
+            steps(sql).get(0).stream().map(each -> each.table().toString()).toList());
   }
 
   /** What is wrong with the application's own tables, which takes longer. */

@@ -3,7 +3,6 @@ package org.outboxconnect.sql.internal;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
 import java.sql.Types;
@@ -19,6 +18,8 @@ import java.util.ServiceLoader;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.contract.internal.Queries.RowMapper;
 import org.outboxconnect.sql.SqlDialect;
 import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.storeadmin.Finding;
@@ -46,12 +47,6 @@ public record Sql(Connection connection, SqlDialect dialect) {
                   new SqliteDialect()))
           .toList();
 
-  /** Reads the current row of a result. */
-  @FunctionalInterface
-  public interface RowMapper<T> {
-    T map(ResultSet row) throws SQLException;
-  }
-
   /** Empty if no dialect supports the database, as for PostgreSQL. It sends nothing. */
   public static Optional<Sql> of(Connection connection) throws SQLException {
     DatabaseMetaData database = connection.getMetaData();
@@ -70,13 +65,7 @@ public record Sql(Connection connection, SqlDialect dialect) {
       throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
       bind(statement, 1, Arrays.asList(parameters));
-      List<T> result = new ArrayList<>();
-      try (ResultSet rows = statement.executeQuery()) {
-        while (rows.next()) {
-          result.add(mapper.map(rows));
-        }
-      }
-      return result;
+      return Queries.map(statement.executeQuery(), mapper);
     } catch (SQLException e) {
       throw translate(e);
     }
@@ -161,6 +150,17 @@ public record Sql(Connection connection, SqlDialect dialect) {
     return failure == SqlFailure.CONFLICT // frameworks retry by the class
         ? new SQLTransactionRollbackException(text, state, error.getErrorCode())
         : new SQLException(text, state, error.getErrorCode());
+  }
+
+  /** What an operator can do about it; empty if that is unknown. */
+  public static String hint(SqlFailure failure) {
+    return switch (failure) {
+      case MISSING_TABLE, MISSING_COLUMN -> "run outboxctl install";
+      case DENIED -> "grant the privileges in docs/guides/other-sql-databases.md";
+      case READ_ONLY -> "connect to the primary";
+      case LOGIN -> "check the user, the password and the database's name";
+      default -> "";
+    };
   }
 
   /** Placeholders for a list. */

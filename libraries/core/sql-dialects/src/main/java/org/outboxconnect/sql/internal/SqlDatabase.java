@@ -60,7 +60,8 @@ public final class SqlDatabase implements AutoCloseable {
     }
     Connection connection = last == null ? source.getConnection() : last.sql.connection();
     try {
-      Sql sql = last == null ? prepare(connection) : last.sql;
+      connection.setAutoCommit(true);
+      Sql sql = last == null ? prepare(readCommitted(connection)) : last.sql;
       T result = work.on(sql);
       idle.addFirst(new Idle(sql, System.nanoTime()));
       return result;
@@ -72,16 +73,38 @@ public final class SqlDatabase implements AutoCloseable {
   }
 
   private <T> T onBorrowed(Work<T> work) throws SQLException {
-    try (Connection connection = source.getConnection()) {
+    return borrow(
+        source,
+        connection -> {
+          int timeout = networkTimeout(connection);
+          try {
+            return work.on(prepare(connection));
+          } finally {
+            if (!connection.isClosed()) {
+              setNetworkTimeout(connection, timeout);
+            }
+          }
+        });
+  }
+
+  /** Statements on a connection to any database. */
+  @FunctionalInterface
+  public interface Borrower<T> {
+    T on(Connection connection) throws SQLException;
+  }
+
+  /** Lends a pool's connection in autocommit at READ COMMITTED, and returns it as it was. */
+  public static <T> T borrow(DataSource pool, Borrower<T> work) throws SQLException {
+    try (Connection connection = pool.getConnection()) {
       boolean autoCommit = connection.getAutoCommit();
+      connection.setAutoCommit(true);
       int isolation = connection.getTransactionIsolation();
-      int timeout = networkTimeout(connection);
       try {
-        return work.on(prepare(connection));
+        readCommitted(connection);
+        return work.on(connection);
       } finally {
         if (!connection.isClosed()) {
           setIsolation(connection, isolation);
-          setNetworkTimeout(connection, timeout);
           connection.setAutoCommit(autoCommit);
         }
       }
@@ -91,21 +114,25 @@ public final class SqlDatabase implements AutoCloseable {
   private Sql prepare(Connection connection) throws SQLException {
     Optional<Sql> sql = Sql.of(connection);
     if (sql.isEmpty()) {
-      throw new SQLException(
-          "No dialect supports %s. [Hint: implement SqlDialect for it; see docs/guides/other-sql-databases.md]"
-              .formatted(connection.getMetaData().getDatabaseProductName()),
-          "0A000");
+      throw new HintedSqlException(
+          "No dialect supports " + connection.getMetaData().getDatabaseProductName(),
+          "implement SqlDialect for it; see docs/guides/other-sql-databases.md",
+          "0A000",
+          0);
     }
     if (timeoutMillis > 0) {
       setNetworkTimeout(connection, timeoutMillis);
     }
-    connection.setAutoCommit(true);
+    return sql.get();
+  }
+
+  private static Connection readCommitted(Connection connection) throws SQLException {
     if (connection
         .getMetaData()
         .supportsTransactionIsolationLevel(Connection.TRANSACTION_READ_COMMITTED)) {
       setIsolation(connection, Connection.TRANSACTION_READ_COMMITTED);
     }
-    return sql.get();
+    return connection;
   }
 
   private static int networkTimeout(Connection connection) throws SQLException {

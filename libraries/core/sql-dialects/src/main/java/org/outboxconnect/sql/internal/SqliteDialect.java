@@ -65,7 +65,9 @@ record SqliteDialect() implements SqlDialect {
         } else if (message.matches("(?s).*(no such column|has no column).*")) {
           yield SqlFailure.MISSING_COLUMN;
         }
-        yield message.contains("already exists") ? SqlFailure.ALREADY_EXISTS : SqlFailure.of(error);
+        yield message.matches("(?s).*(already exists|duplicate column).*")
+            ? SqlFailure.ALREADY_EXISTS
+            : SqlFailure.of(error);
       }
     };
   }

@@ -3,6 +3,7 @@ package org.outboxconnect.sql.internal;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.InvalidInputException;
 
 /**
  * The name of a table, which needs no quotes on any database.
@@ -33,9 +34,10 @@ public record Table(@Nullable String schema, String name) {
       throw invalid(text);
     } else if (table.name.matches(
         "(?i)inbox(_(progress|attempt|parked|received))?|outbox_schema_version")) {
-      throw new IllegalArgumentException(
-          "An outbox cannot be named %s, because the inbox or the migrations need that name. [Hint: choose another]"
-              .formatted(table.name));
+      throw new InvalidInputException(
+          "An outbox cannot be named %s, because the inbox or the migrations need that name"
+              .formatted(table.name),
+          "choose another");
     }
     return table;
   }
@@ -46,9 +48,11 @@ public record Table(@Nullable String schema, String name) {
   }
 
   private static IllegalArgumentException invalid(String text) {
-    return new IllegalArgumentException(
-        "[%s] is not a valid table name outside PostgreSQL. [Hint: use table or schema.table, with up to %s ASCII letters, digits and _]"
-            .formatted(text.replaceAll("[^ -~]", "?"), MAX_OUTBOX_LENGTH));
+    return new InvalidInputException(
+        "[%s] is not a valid table name outside PostgreSQL"
+            .formatted(text.replaceAll("[^ -~]", "?")),
+        "use table or schema.table, with up to %s ASCII letters, digits and _"
+            .formatted(MAX_OUTBOX_LENGTH));
   }
 
   /** The table whose name is this one's with a suffix. */

@@ -13,6 +13,7 @@ import java.util.Properties;
 import java.util.ServiceLoader;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.InvalidInputException;
 import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.storeadmin.StoreUrl;
 
@@ -68,9 +69,10 @@ public final class UrlDataSource implements DataSource {
         }
       }
     }
-    throw new IllegalArgumentException(
-        "There is no JDBC driver for %s: URLs. [Hint: add %s to the application's dependencies; for outboxctl and the monitor, put its jar into their folder lib; for Kafka Connect, into the plugin's folder, and restart the worker]"
-            .formatted(url.scheme(), DRIVERS.getOrDefault(url.scheme(), "the driver")));
+    throw new InvalidInputException(
+        "There is no JDBC driver for %s: URLs".formatted(url.scheme()),
+        "add %s to the application's dependencies; for outboxctl and the monitor, put its jar into their folder lib; for Kafka Connect, into the plugin's folder, and restart the worker"
+            .formatted(DRIVERS.getOrDefault(url.scheme(), "the driver")));
   }
 
   @Override
@@ -111,6 +113,8 @@ public final class UrlDataSource implements DataSource {
     boolean isLogin =
         !(failure instanceof SQLException sql)
             || new MySqlDialect(false).classify(sql) == SqlFailure.LOGIN
+            || "3D000".equals(sql.getSQLState())
+            || "28P01".equals(sql.getSQLState())
             || new H2Dialect().classify(sql) == SqlFailure.LOGIN;
     return new SQLException(
         reason.replaceFirst("\\.$", ""),

@@ -5,8 +5,8 @@ import java.util.Map;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
-import org.outboxconnect.relay.internal.engine.RelaySettings;
 import org.outboxconnect.records.internal.guard.UnknownKeys;
+import org.outboxconnect.relay.internal.engine.RelaySettings;
 import org.outboxconnect.relay.store.StoreSettings;
 
 /** The engine's settings, and those that Connect would apply for the connector. */

@@ -6,13 +6,14 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Daemons;
+import org.outboxconnect.records.internal.guard.ExistingTopics;
+import org.outboxconnect.records.internal.guard.RuleSettings;
 import org.outboxconnect.relay.RelayHealth;
 import org.outboxconnect.relay.RelayListener;
 import org.outboxconnect.relay.internal.engine.Buckets;
 import org.outboxconnect.relay.internal.engine.Destination;
 import org.outboxconnect.relay.internal.engine.Engine;
-import org.outboxconnect.records.internal.guard.ExistingTopics;
-import org.outboxconnect.records.internal.guard.RuleSettings;
 import org.outboxconnect.relay.internal.kafka.KafkaSender;
 import org.outboxconnect.relay.internal.kafka.ProducerSettings;
 import org.outboxconnect.relay.store.OutboxStore;
@@ -40,9 +41,9 @@ public final class RelayLoop implements AutoCloseable {
   private final RelayListener listener;
   private final KafkaSender sender;
   private final CountDownLatch closed = new CountDownLatch(1);
-  private final Thread thread = daemon(this::run, "outbox-relay");
+  private final Thread thread = Daemons.named("outbox-relay").newThread(this::run);
   private final ScheduledExecutorService reports =
-      Executors.newSingleThreadScheduledExecutor(work -> daemon(work, "outbox-relay-reports"));
+      Executors.newSingleThreadScheduledExecutor(Daemons.named("outbox-relay-reports"));
   private Buckets buckets = Buckets.balanced();
   private volatile @Nullable Engine engine;
   private volatile int ownedBuckets;
@@ -103,12 +104,6 @@ public final class RelayLoop implements AutoCloseable {
       Thread.currentThread().interrupt();
     }
     destination.declare(sender.cluster(), StoreException.Kind.PERMANENT);
-  }
-
-  private static Thread daemon(Runnable work, String name) {
-    Thread daemon = new Thread(work, name);
-    daemon.setDaemon(true);
-    return daemon;
   }
 
   private Engine open() throws StoreException {

@@ -34,7 +34,7 @@ public final class Buckets {
 
   private List<Event> unsettled = List.of();
   private long handoverEndNanos;
-  private long nextRefreshNanos = System.nanoTime();
+  private @Nullable Long nextRefreshNanos;
   private int failedAttempts;
 
   private Buckets(@Nullable Share fixedShare) {
@@ -61,19 +61,19 @@ public final class Buckets {
   }
 
   /** Takes and gives up buckets, at most once a second. Returns whether those to read changed. */
-  boolean refresh(StoreSession session, InFlight inFlight) throws StoreException {
-    releaseIfSettled(session, inFlight);
-    if (System.nanoTime() - nextRefreshNanos < 0) {
+  boolean refresh(StoreSession session, InFlight inFlight, long now) throws StoreException {
+    releaseIfSettled(session, inFlight, now);
+    if (nextRefreshNanos != null && now - nextRefreshNanos < 0) {
       return false;
     }
-    nextRefreshNanos = System.nanoTime() + REFRESH_NANOS;
+    nextRefreshNanos = now + REFRESH_NANOS;
     Set<Integer> wanted = bucketsOf(fixedShare == null ? session.share() : fixedShare);
     boolean hasSurplus = !wanted.containsAll(owned);
     if (hasSurplus) {
       owned.stream().filter(bucket -> !wanted.contains(bucket)).forEach(leaving::add);
       owned.retainAll(wanted);
       unsettled = inFlight.toList();
-      handoverEndNanos = System.nanoTime() + HANDOVER_NANOS;
+      handoverEndNanos = now + HANDOVER_NANOS;
     }
     wanted.removeAll(owned);
     wanted.removeAll(leaving);
@@ -87,10 +87,10 @@ public final class Buckets {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  private void releaseIfSettled(StoreSession session, InFlight inFlight) throws StoreException {
+  private void releaseIfSettled(StoreSession session, InFlight inFlight, long now)
+      throws StoreException {
     if (!leaving.isEmpty()
-        && (System.nanoTime() - handoverEndNanos >= 0
-            || unsettled.stream().noneMatch(inFlight::contains))) {
+        && (now - handoverEndNanos >= 0 || unsettled.stream().noneMatch(inFlight::contains))) {
       session.release(leaving);
       leaving.clear();
       unsettled = List.of();

@@ -8,8 +8,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.outboxconnect.contract.internal.TopicNaming;
-import org.outboxconnect.relay.RelayListener;
 import org.outboxconnect.records.internal.guard.Violation;
+import org.outboxconnect.relay.RelayListener;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.EventRow;
 import org.outboxconnect.relay.store.StoreException;
@@ -35,6 +35,7 @@ public final class Engine implements AutoCloseable {
   private final Buckets buckets;
   private final Sender sender;
   private final RelayListener listener;
+  private final Ticker time;
   private final Pace pace;
   private final Outcomes outcomes = new Outcomes();
   private final InFlight inFlight = new InFlight();
@@ -52,15 +53,26 @@ public final class Engine implements AutoCloseable {
       Buckets buckets,
       Sender sender,
       RelayListener listener) {
+    this(settings, session, buckets, sender, listener, Ticker.SYSTEM);
+  }
+
+  Engine(
+      RelaySettings settings,
+      StoreSession session,
+      Buckets buckets,
+      Sender sender,
+      RelayListener listener,
+      Ticker time) {
+    this.time = time;
     this.settings = settings;
     this.session = session;
     this.buckets = buckets;
     this.sender = sender;
     this.listener = listener;
-    this.pace = settings.pace();
-    this.held = new HeldEvents(session, settings, listener);
-    this.outages = new Outages(session, inFlight);
-    this.marker = new Marker(settings, session, inFlight, held);
+    this.pace = settings.pace(time);
+    this.held = new HeldEvents(session, settings, listener, time);
+    this.outages = new Outages(session, inFlight, time);
+    this.marker = new Marker(settings, session, inFlight, held, time);
     this.messages = new Messages(settings, outcomes);
     this.destination = new Destination(session, settings.topicPattern());
     session.onChange(this::wakeUp);
@@ -77,7 +89,7 @@ public final class Engine implements AutoCloseable {
     // In this order: a refusal that makes the sender ready has to withdraw later events first.
     boolean isReady = sender.awaitReady(MAX_WAIT_MILLIS);
     settle(0);
-    if (buckets.refresh(session, inFlight)) {
+    if (buckets.refresh(session, inFlight, time.nanos())) {
       held.refresh(buckets.owned(), true);
       session.rescan();
     }
@@ -114,7 +126,7 @@ public final class Engine implements AutoCloseable {
     } else if (millis > 0
         && (settings.listens()
             ? session.awaitCommit(millis)
-            : wakeUps.tryAcquire(millis, TimeUnit.MILLISECONDS))) {
+            : wakeUps.tryAcquire(time.blockFor(millis), TimeUnit.MILLISECONDS))) {
       pace.hurry();
     }
     return hasRoom() && pace.remainingMillis() == 0;
@@ -126,7 +138,7 @@ public final class Engine implements AutoCloseable {
 
   private void settle(long maxMillis) throws StoreException, InterruptedException {
     boolean anyRefused = false;
-    for (Outcomes.Outcome outcome : outcomes.take(maxMillis)) {
+    for (Outcomes.Outcome outcome : outcomes.take(time.blockFor(maxMillis))) {
       Refusal refusal = outcome.refusal();
       if (refusal == null) {
         acknowledged(outcome.event());
@@ -233,10 +245,10 @@ public final class Engine implements AutoCloseable {
             known,
             held.waiting(),
             outages.suspendedTypes());
-    long begin = System.nanoTime();
+    long begin = time.nanos();
     Optional<Batch> batch = session.read(query);
     if (limit > 0) {
-      listener.onQuery(Duration.ofNanos(System.nanoTime() - begin));
+      listener.onQuery(Duration.ofNanos(time.nanos() - begin));
     }
     return batch;
   }
@@ -283,16 +295,17 @@ public final class Engine implements AutoCloseable {
   public void finish(boolean waits) throws StoreException, InterruptedException {
     marker.await();
     withdraw(event -> true);
-    long end = System.nanoTime() + (waits ? MAX_FINISH_NANOS : 0);
+    long end = time.nanos() + (waits ? MAX_FINISH_NANOS : 0);
     int left = inFlight.size() - marker.size();
     do {
-      for (Outcomes.Outcome outcome : outcomes.take(waits && left > 0 ? MAX_WAIT_MILLIS : 0)) {
+      for (Outcomes.Outcome outcome :
+          outcomes.take(time.blockFor(waits && left > 0 ? MAX_WAIT_MILLIS : 0))) {
         left--;
         if (outcome.refusal() == null) {
           acknowledged(outcome.event());
         }
       }
-    } while (left > 0 && System.nanoTime() - end < 0);
+    } while (left > 0 && time.nanos() - end < 0);
     marker.mark(false);
   }
 

@@ -11,8 +11,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.outboxconnect.contract.internal.TerminalText;
-import org.outboxconnect.relay.RelayListener;
 import org.outboxconnect.records.internal.guard.Violation;
+import org.outboxconnect.relay.RelayListener;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.EventRow;
 import org.outboxconnect.relay.store.Parked;
@@ -41,12 +41,12 @@ public final class HeldEvents {
   private static final int MAX_BACKOFF_SECONDS = 64;
 
   /** An event that is held. */
-  private static final class Held {
+  private final class Held {
     private final Event event;
     private int attempts;
     private State state;
     private boolean isInFlight;
-    private long nextAttemptNanos = System.nanoTime();
+    private long nextAttemptNanos = time.nanos();
 
     Held(Event event, int attempts, State state) {
       this.event = event;
@@ -55,13 +55,13 @@ public final class HeldEvents {
     }
 
     boolean isDue() {
-      return state != State.PARKED && !isInFlight && System.nanoTime() - nextAttemptNanos >= 0;
+      return state != State.PARKED && !isInFlight && time.nanos() - nextAttemptNanos >= 0;
     }
 
     /** Each backoff is twice as long as the one before. */
     void backOff() {
       int seconds = Math.min(MAX_BACKOFF_SECONDS, 1 << Math.min(attempts - 1, 6));
-      nextAttemptNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+      nextAttemptNanos = time.nanos() + TimeUnit.SECONDS.toNanos(seconds);
     }
   }
 
@@ -72,9 +72,12 @@ public final class HeldEvents {
   private final int maxAttempts;
   private final NavigableMap<Event, Held> held = new TreeMap<>(Event.ORDER);
   private final Map<String, Long> firstOfAggregate = new HashMap<>();
-  private long nextRefreshNanos = System.nanoTime();
+  private final Ticker time;
+  private long nextRefreshNanos;
 
-  HeldEvents(StoreSession session, RelaySettings settings, RelayListener listener) {
+  HeldEvents(StoreSession session, RelaySettings settings, RelayListener listener, Ticker time) {
+    this.time = time;
+    this.nextRefreshNanos = time.nanos();
     this.listener = listener;
     this.session = session;
     this.table = settings.table();
@@ -116,10 +119,10 @@ public final class HeldEvents {
    * @return whether events that have waited may continue
    */
   boolean refresh(Set<Integer> buckets, boolean now) throws StoreException {
-    if (!now && (held.isEmpty() || System.nanoTime() - nextRefreshNanos < 0)) {
+    if (!now && (held.isEmpty() || time.nanos() - nextRefreshNanos < 0)) {
       return false;
     }
-    nextRefreshNanos = System.nanoTime() + REFRESH_NANOS;
+    nextRefreshNanos = time.nanos() + REFRESH_NANOS;
     Set<Event> stored = new TreeSet<>(Event.ORDER);
     for (Parked parked : session.parked(buckets)) {
       stored.add(parked.event());
@@ -135,7 +138,7 @@ public final class HeldEvents {
     return freed;
   }
 
-  private static Held heldAs(Parked parked) {
+  private Held heldAs(Parked parked) {
     return parked.state() == State.RELEASED
         ? new Held(parked.event(), 0, State.RETRYING)
         : new Held(parked.event(), parked.attempts(), parked.state());
@@ -220,7 +223,7 @@ public final class HeldEvents {
     if (one != null) {
       one.isInFlight = false;
       one.attempts = Math.max(0, one.attempts - 1);
-      one.nextAttemptNanos = System.nanoTime();
+      one.nextAttemptNanos = time.nanos();
       save(one, REFUSED);
     }
   }

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.StoreException;
 import org.outboxconnect.relay.store.StoreSession;
@@ -34,21 +35,24 @@ public final class Marker implements AutoCloseable {
   private final StoreSession session;
   private final InFlight inFlight;
   private final HeldEvents held;
+  private final Ticker time;
   private final ExecutorService thread =
-      Executors.newSingleThreadExecutor(
-          work -> {
-            Thread marker = new Thread(work, "outbox-polling-marker");
-            marker.setDaemon(true);
-            return marker;
-          });
+      Executors.newSingleThreadExecutor(Daemons.named("outbox-polling-marker"));
   private volatile @Nullable Marks second;
   private List<Event> acknowledged = new ArrayList<>();
   private List<Event> inBackground = List.of();
   private CompletableFuture<Boolean> succeeded = CompletableFuture.completedFuture(true);
-  private long lastStartNanos = System.nanoTime();
-  private long nextStartNanos = System.nanoTime();
+  private long lastStartNanos;
+  private long nextStartNanos;
 
-  Marker(RelaySettings settings, StoreSession session, InFlight inFlight, HeldEvents held) {
+  Marker(
+      RelaySettings settings,
+      StoreSession session,
+      InFlight inFlight,
+      HeldEvents held,
+      Ticker time) {
+    this.time = time;
+    this.nextStartNanos = time.nanos();
     this.settings = settings;
     this.session = session;
     this.inFlight = inFlight;
@@ -71,7 +75,7 @@ public final class Marker implements AutoCloseable {
    */
   void mark(boolean mustCommit) throws StoreException {
     await();
-    if (second != null && System.nanoTime() - lastStartNanos > IDLE_NANOS) {
+    if (second != null && time.nanos() - lastStartNanos > IDLE_NANOS) {
       disconnect();
     }
     List<Event> events = take();
@@ -89,13 +93,13 @@ public final class Marker implements AutoCloseable {
     await();
     if (size() < BACKGROUND_MIN_EVENTS
         || inFlight.size() + nextEvents > settings.maxInFlight()
-        || System.nanoTime() - nextStartNanos < 0) {
+        || time.nanos() - nextStartNanos < 0) {
       mark(true);
       return;
     }
     List<Event> events = take();
     inBackground = events;
-    lastStartNanos = System.nanoTime();
+    lastStartNanos = time.nanos();
     succeeded = CompletableFuture.supplyAsync(() -> markOnSecondConnection(events), thread);
     session.mark(List.of(), true);
   }
@@ -118,7 +122,7 @@ public final class Marker implements AutoCloseable {
   void await() throws StoreException {
     if (!succeeded.join()) {
       succeeded = CompletableFuture.completedFuture(true);
-      nextStartNanos = System.nanoTime() + RETRY_NANOS;
+      nextStartNanos = time.nanos() + RETRY_NANOS;
       disconnect();
       session.mark(inBackground, false);
     }

@@ -20,10 +20,10 @@ final class Outages {
   private static final Logger LOG = LoggerFactory.getLogger(Outages.class);
   private static final int MAX_BACKOFF_SECONDS = 8;
 
-  private static final class Outage {
+  private final class Outage {
     final String topic;
     int backoffSeconds = 1;
-    long nextProbeNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
+    long nextProbeNanos = time.nanos() + TimeUnit.SECONDS.toNanos(1);
     boolean needsProbe;
     @Nullable Event probe;
 
@@ -35,8 +35,10 @@ final class Outages {
   private final Map<@Nullable String, Outage> byType = new HashMap<>();
   private final StoreSession session;
   private final InFlight inFlight;
+  private final Ticker time;
 
-  Outages(StoreSession session, InFlight inFlight) {
+  Outages(StoreSession session, InFlight inFlight, Ticker time) {
+    this.time = time;
     this.session = session;
     this.inFlight = inFlight;
   }
@@ -56,7 +58,7 @@ final class Outages {
     byType.forEach(
         (type, outage) -> {
           if (!outage.needsProbe
-              && System.nanoTime() - outage.nextProbeNanos >= 0
+              && time.nanos() - outage.nextProbeNanos >= 0
               && !inFlight.containsType(type)) {
             outage.needsProbe = true;
             session.rescan();
@@ -84,7 +86,7 @@ final class Outages {
       outage.needsProbe = false;
       outage.probe = event;
       outage.backoffSeconds = Math.min(MAX_BACKOFF_SECONDS, 2 * outage.backoffSeconds);
-      outage.nextProbeNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(outage.backoffSeconds);
+      outage.nextProbeNanos = time.nanos() + TimeUnit.SECONDS.toNanos(outage.backoffSeconds);
     }
   }
 

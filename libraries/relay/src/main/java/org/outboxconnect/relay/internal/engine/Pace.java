@@ -5,10 +5,13 @@ final class Pace {
 
   private final long minMillis;
   private final long maxMillis;
+  private final Ticker time;
   private long intervalMillis;
-  private long nextNanos = System.nanoTime();
+  private long nextNanos;
 
-  Pace(long minMillis, long maxMillis) {
+  Pace(long minMillis, long maxMillis, Ticker time) {
+    this.time = time;
+    this.nextNanos = time.nanos();
     this.minMillis = minMillis;
     this.maxMillis = maxMillis;
     this.intervalMillis = minMillis;
@@ -16,16 +19,16 @@ final class Pace {
 
   /** 0 if a poll is due. */
   long remainingMillis() {
-    return Math.max(0, (nextNanos - System.nanoTime() + 999_999) / 1_000_000);
+    return Math.max(0, (nextNanos - time.nanos() + 999_999) / 1_000_000);
   }
 
   /** Makes a poll due now. */
   void hurry() {
-    nextNanos = System.nanoTime();
+    nextNanos = time.nanos();
   }
 
   void polled(boolean foundWork) {
     intervalMillis = foundWork ? minMillis : Math.min(maxMillis, 2 * intervalMillis);
-    nextNanos = System.nanoTime() + intervalMillis * 1_000_000;
+    nextNanos = time.nanos() + intervalMillis * 1_000_000;
   }
 }

@@ -213,9 +213,9 @@ public class RelaySettings extends AbstractConfig {
     return Math.multiplyExact(batchSize(), getInt(BATCHES_CONFIG));
   }
 
-  Pace pace() {
+  Pace pace(Ticker time) {
     long min = getLong(INTERVAL_CONFIG);
-    return new Pace(min, Math.max(min, getLong(MAX_INTERVAL_CONFIG)));
+    return new Pace(min, Math.max(min, getLong(MAX_INTERVAL_CONFIG)), time);
   }
 
   boolean listens() {

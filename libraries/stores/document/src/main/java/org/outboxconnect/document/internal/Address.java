@@ -3,26 +3,27 @@ package org.outboxconnect.document.internal;
 import java.time.Duration;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.InvalidInputException;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
  * The URL of a document store.
  *
  * @param url without the parameter {@code retentionDays}
- * @param retention how long published events are kept
+ * @param retention its value; null if it is absent
  */
-public record Address(StoreUrl url, Duration retention) {
+public record Address(StoreUrl url, @Nullable Duration retention) {
 
   private static final Pattern RETENTION = Pattern.compile("(?i)(?<=[?&])retentionDays=([^&]*)&?");
-  private static final int DEFAULT_DAYS = 7;
 
   static Address of(StoreUrl given) {
     Matcher days = RETENTION.matcher(given.url());
     if (!days.find()) {
-      return new Address(given, Duration.ofDays(DEFAULT_DAYS));
+      return new Address(given, null);
     } else if (!days.group(1).matches("\\d{1,4}")) {
-      throw new IllegalArgumentException(
-          "The URL's retentionDays is invalid. [Hint: use a whole number from 0 to 9999]");
+      throw new InvalidInputException(
+          "The URL's retentionDays is invalid", "use a whole number from 0 to 9999");
     }
     Duration retention = Duration.ofDays(Integer.parseInt(days.group(1)));
     return new Address(
@@ -39,11 +40,12 @@ public record Address(StoreUrl url, Duration retention) {
   public Matcher requireForm(Pattern form, String example) {
     Matcher parts = form.matcher(url.url());
     if (!parts.matches()) {
-      throw new IllegalArgumentException(
-          "The store's URL is malformed. [Hint: use the form %s]".formatted(example));
+      throw new InvalidInputException(
+          "The store's URL is malformed", "use the form %s".formatted(example));
     } else if (url.user() != null || url.password() != null) {
-      throw new IllegalArgumentException(
-          "This store takes no user or password. [Hint: remove them; the vendor's SDK finds its credentials in the usual places]");
+      throw new InvalidInputException(
+          "This store takes no user or password",
+          "remove them; the vendor's SDK finds its credentials in the usual places");
     }
     return parts;
   }

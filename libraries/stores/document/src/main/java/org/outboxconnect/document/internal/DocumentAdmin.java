@@ -35,7 +35,7 @@ final class DocumentAdmin implements StoreAdmin {
     } catch (StoreAdminException e) {
       throw e;
     } catch (RuntimeException e) {
-      throw provider.failureOf(e).forTools(address, provider.messageOf(e));
+      throw provider.failureOf(e).forTools(address, provider.describe(e));
     }
   }
 
@@ -54,8 +54,7 @@ final class DocumentAdmin implements StoreAdmin {
     try {
       return new DocumentOutboxAdmin(this, StoredForm.requireName(name));
     } catch (IllegalArgumentException invalid) {
-      throw new StoreAdminException(
-          StoreAdminException.Kind.INPUT, String.valueOf(invalid.getMessage()));
+      throw new StoreAdminException(invalid);
     }
   }
 

@@ -13,7 +13,7 @@ import org.outboxconnect.storeadmin.StoreAdminException;
  * An inbox that holds only the IDs of applied events. Dead letters need {@code InboxConsumer}, and
  * so JDBC.
  */
-final class DocumentInbox extends DocumentInstallable implements InboxAdmin {
+final class DocumentInbox extends DocumentInstallable<Definition> implements InboxAdmin {
 
   DocumentInbox(DocumentAdmin admin) {
     super(admin);
@@ -43,7 +43,8 @@ final class DocumentInbox extends DocumentInstallable implements InboxAdmin {
   public DeadLetters deadLetters(@Nullable String consumer, @Nullable List<String> ids) {
     throw new StoreAdminException(
         StoreAdminException.Kind.INPUT,
-        "This store keeps no dead letters, because InboxConsumer needs an SQL database. [Hint: handle failures in the consumer's own loop]");
+        "This store keeps no dead letters, because InboxConsumer needs an SQL database",
+        "handle failures in the consumer's own loop");
   }
 
   @Override

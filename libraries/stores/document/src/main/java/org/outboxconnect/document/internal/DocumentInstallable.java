@@ -5,7 +5,7 @@ import java.util.function.Consumer;
 import org.outboxconnect.storeadmin.Installable;
 
 /** Installs and removes a {@link Definition}. */
-abstract class DocumentInstallable implements Installable {
+abstract class DocumentInstallable<D extends Definition> implements Installable {
 
   final DocumentAdmin admin;
 
@@ -13,15 +13,23 @@ abstract class DocumentInstallable implements Installable {
     this.admin = admin;
   }
 
-  abstract Definition definition(DocumentDatabase database);
+  abstract D definition(DocumentDatabase database);
+
+  boolean isCurrent(D part) {
+    return part.isComplete();
+  }
+
+  void install(D part) {
+    part.create();
+  }
 
   @Override
   public Optional<Change> installation() {
     return admin.call(
         database ->
             Optional.of(definition(database))
-                .filter(part -> !part.isComplete())
-                .map(part -> change("Create ", part, Definition::create)));
+                .filter(part -> !isCurrent(part))
+                .map(part -> change("Create ", part, this::install)));
   }
 
   /** Always whole, because it has the privileges, and indexes that we cannot check. */
@@ -39,7 +47,7 @@ abstract class DocumentInstallable implements Installable {
                 .map(part -> change("Remove ", part, Definition::drop)));
   }
 
-  private Change change(String verb, Definition part, Consumer<Definition> action) {
+  private Change change(String verb, Definition part, Consumer<D> action) {
     return new Change(
         verb + part.summary(),
         part.script(),

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
@@ -12,10 +13,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ParkedEvents;
+import org.outboxconnect.storeadmin.RecordedReplays;
 import org.outboxconnect.storeadmin.ReplayHeaders;
+import org.outboxconnect.storeadmin.Replays;
 
 /** One outbox. Ages compare this machine's clock with the writers' and relays'. */
-final class DocumentOutboxAdmin extends DocumentInstallable implements OutboxAdmin {
+final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
+    implements OutboxAdmin {
 
   static final Selection EVERYTHING = new Selection(null, null, null, null, null, null);
 
@@ -37,8 +41,18 @@ final class DocumentOutboxAdmin extends DocumentInstallable implements OutboxAdm
   }
 
   @Override
-  Definition definition(DocumentDatabase database) {
+  EventCollection definition(DocumentDatabase database) {
     return database.outbox(name);
+  }
+
+  @Override
+  boolean isCurrent(EventCollection outbox) {
+    return Metadata.isCurrent(outbox);
+  }
+
+  @Override
+  void install(EventCollection outbox) {
+    Metadata.install(outbox);
   }
 
   @Override
@@ -152,5 +166,19 @@ final class DocumentOutboxAdmin extends DocumentInstallable implements OutboxAdm
   @Override
   public Replay replay(Selection selection, UUID id, @Nullable String consumer) {
     return new DocumentReplay(this, selection, ReplayHeaders.of(id, consumer));
+  }
+
+  @Override
+  public Replays replays() {
+    return new RecordedReplays(
+        this,
+        () -> call(Metadata.REPLAYS::read),
+        history -> call(outbox -> Metadata.REPLAYS.write(outbox, history)));
+  }
+
+  @Override
+  public Optional<String> expiry() {
+    return Optional.of(
+        "outbox.housekeeping.retention of the application, or retentionDays in the relay's URL (default: 7 days)");
   }
 }

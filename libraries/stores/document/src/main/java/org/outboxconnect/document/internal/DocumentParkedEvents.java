@@ -107,7 +107,8 @@ record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
             SharedState.MAX_ENTRY_CHANGES)) {
       admin.call(
           outbox -> {
-            outbox.mark(chunk, now, now.plus(admin.admin.address.retention()), true);
+            outbox.mark(
+                chunk, now, now.plus(new Retention(outbox, admin.admin.address).current()), true);
             return SharedState.update(
                 outbox, state -> chunk.forEach(item -> state.removeEntry(item.key())));
           });

@@ -7,11 +7,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreProvider;
 import org.outboxconnect.relay.store.StoreSettings;
 import org.outboxconnect.storeadmin.StoreAdmin;
-import org.outboxconnect.storeadmin.StoreAdminException;
 import org.outboxconnect.storeadmin.StoreAdminProvider;
 import org.outboxconnect.storeadmin.StoreUrl;
 
@@ -39,8 +39,13 @@ public abstract class DocumentProvider implements StoreProvider, StoreAdminProvi
   protected abstract Failure classify(RuntimeException failure);
 
   /** What users are told about an exception of the SDK. */
-  protected String messageOf(RuntimeException failure) {
-    return requireNonNullElse(failure.getMessage(), failure.toString()).strip();
+  protected Hinted describe(RuntimeException failure) {
+    return failure instanceof Hinted.Failure known
+        ? known.hinted()
+        : new Hinted(
+            "%.600s"
+                .formatted(requireNonNullElse(failure.getMessage(), failure.toString()).strip()),
+            "");
   }
 
   final Failure failureOf(RuntimeException failure) {
@@ -67,12 +72,7 @@ public abstract class DocumentProvider implements StoreProvider, StoreAdminProvi
     if (!schemes.contains(url.scheme())) {
       return Optional.empty();
     }
-    try {
-      Address address = Address.of(url);
-      return Optional.of(new DocumentAdmin(this, address, clients(address, timeout)));
-    } catch (IllegalArgumentException invalid) {
-      throw new StoreAdminException(
-          StoreAdminException.Kind.INPUT, String.valueOf(invalid.getMessage()));
-    }
+    Address address = Address.of(url);
+    return Optional.of(new DocumentAdmin(this, address, clients(address, timeout)));
   }
 }

@@ -54,8 +54,8 @@ final class DocumentReplay implements OutboxAdmin.Replay {
     if (matching.size() > MAX_EVENTS) {
       throw new StoreAdminException(
           StoreAdminException.Kind.REFUSED,
-          "The replay has more than %d events. [Hint: divide it with --since and --until]"
-              .formatted(MAX_EVENTS));
+          "The replay has more than %d events".formatted(MAX_EVENTS),
+          "divide it with --since and --until");
     }
   }
 
@@ -94,8 +94,9 @@ final class DocumentReplay implements OutboxAdmin.Replay {
     if (replayed < next.size()) {
       throw new StoreAdminException(
           StoreAdminException.Kind.REFUSED,
-          "%d selected events have expired or were replayed meanwhile. [Hint: repeat the command to replay the rest]"
-              .formatted(next.size() - replayed));
+          "%d selected events have expired or were replayed meanwhile"
+              .formatted(next.size() - replayed),
+          "repeat the command to replay the rest");
     }
     remaining = remaining.subList(next.size(), remaining.size());
     return replayed;

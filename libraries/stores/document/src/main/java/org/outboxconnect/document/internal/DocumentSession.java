@@ -8,12 +8,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.relay.internal.store.Renewal;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.Parked;
 import org.outboxconnect.relay.store.StoreException;
@@ -25,7 +23,6 @@ import org.slf4j.LoggerFactory;
 final class DocumentSession implements StoreSession {
 
   private static final Logger LOG = LoggerFactory.getLogger(DocumentSession.class);
-  private static final int RENEWALS_PER_TIMEOUT = 5;
 
   /** A former owner can publish a parked event without changing its entry. */
   private static final long RECHECK_PARKED_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -39,8 +36,8 @@ final class DocumentSession implements StoreSession {
   private final Feed feed;
   private final EventReader reader;
   private final Map<String, Instant> firstParked = new HashMap<>();
-  private final ScheduledExecutorService renewals =
-      Executors.newSingleThreadScheduledExecutor(daemon("outbox-polling-lease"));
+  private final Renewal renewal;
+  private final Retention retention;
   private @Nullable ParkedView parked;
   private List<Item> parkedItems = List.of();
   private boolean hasFailed;
@@ -57,37 +54,19 @@ final class DocumentSession implements StoreSession {
             store.settings.sessionTimeout(),
             System::nanoTime);
     this.feed = new Feed(outbox);
+    this.retention = new Retention(outbox, store.address);
     this.reader = new EventReader(outbox, store.settings, feed, database.isMetered());
     Set<String> abandoned = Set.copyOf(store.abandoned);
     store.abandoned.add(lease.id); // it may join although the answer is lost
     lease.begin(store.instance, abandoned);
     store.abandoned.removeAll(abandoned);
     store.abandoned.remove(lease.id);
-    long interval = store.settings.sessionTimeout().toMillis() / RENEWALS_PER_TIMEOUT;
-    var unused =
-        renewals.scheduleWithFixedDelay(this::renew, interval, interval, TimeUnit.MILLISECONDS);
-  }
-
-  static ThreadFactory daemon(String name) {
-    return work -> {
-      Thread thread = new Thread(work, name);
-      thread.setDaemon(true);
-      return thread;
-    };
-  }
-
-  /** On its own thread, because Connect does not poll a task that is paused or blocked. */
-  private void renew() {
-    try {
-      lease.renew(feed.problem());
-    } catch (RuntimeException e) {
-      LOG.debug("Cannot renew the lease; the next poll checks it: {}", e.getMessage());
-    }
+    renewal = new Renewal(store.settings.sessionTimeout(), () -> lease.renew(feed.problem()));
   }
 
   private <T> T call(Supplier<T> work) throws StoreException {
     if (lease.hasExpired()) {
-      throw Failure.OTHER.forRelay(String.valueOf(Lease.expired().getMessage()));
+      throw Failure.OTHER.forRelay(Renewal.EXPIRED);
     }
     hasFailed = true;
     T result = store.translated(work);
@@ -162,7 +141,7 @@ final class DocumentSession implements StoreSession {
   private int mark(List<Event> events) {
     if (!events.isEmpty()) {
       Instant now = Instant.now();
-      outbox.mark(reader.itemsOf(events), now, now.plus(store.address.retention()), false);
+      outbox.mark(reader.itemsOf(events), now, now.plus(retention.current()), false);
     }
     return events.size();
   }
@@ -234,15 +213,10 @@ final class DocumentSession implements StoreSession {
     }
   }
 
-  @Override
-  public boolean awaitCommit(long maxMillis) {
-    throw new IllegalStateException("The store refuses settings that listen");
-  }
-
   /** After a failure it does not wait for the store once more. */
   @Override
   public void close() {
-    renewals.shutdown();
+    renewal.close();
     feed.close();
     store.abandoned.add(lease.id);
     try (database) {

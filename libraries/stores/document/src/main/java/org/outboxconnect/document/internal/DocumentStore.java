@@ -1,7 +1,5 @@
 package org.outboxconnect.document.internal;
 
-import static java.util.Objects.requireNonNull;
-
 import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
@@ -9,20 +7,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.relay.internal.store.PendingErrors;
 import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreException;
 import org.outboxconnect.relay.store.StoreSession;
 import org.outboxconnect.relay.store.StoreSettings;
 import org.outboxconnect.storeadmin.Finding;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** An outbox in a document store. */
 final class DocumentStore implements OutboxStore {
-
-  private static final Logger LOG = LoggerFactory.getLogger(DocumentStore.class);
-
-  private record Errors(int count, String last) {}
 
   final Address address;
   final String name;
@@ -34,7 +27,7 @@ final class DocumentStore implements OutboxStore {
 
   private final DocumentProvider provider;
   private final Supplier<DocumentDatabase> clients;
-  private final AtomicReference<Errors> pending = new AtomicReference<>(new Errors(0, ""));
+  private final PendingErrors pending = new PendingErrors();
 
   /** For what happens outside a session. */
   private final AtomicReference<@Nullable DocumentDatabase> shared = new AtomicReference<>();
@@ -65,7 +58,8 @@ final class DocumentStore implements OutboxStore {
           () -> {
             for (Finding finding : database.check()) {
               if (finding.isError()) {
-                throw new Failure.Known(Failure.MISSING, finding.message());
+                throw new Failure.Known(
+                    Failure.MISSING, finding.problem() + ". " + finding.impact(), finding.fix());
               }
             }
             return new DocumentSession(this, database);
@@ -80,7 +74,7 @@ final class DocumentStore implements OutboxStore {
     try {
       return work.get();
     } catch (RuntimeException e) {
-      throw provider.failureOf(e).forRelay(provider.messageOf(e));
+      throw provider.failureOf(e).forRelay(provider.describe(e));
     }
   }
 
@@ -95,26 +89,22 @@ final class DocumentStore implements OutboxStore {
 
   @Override
   public void countError(String cause) {
-    pending.updateAndGet(errors -> new Errors(errors.count + 1, cause));
+    pending.error(cause);
   }
 
   @Override
-  public synchronized void writeErrors() {
-    Errors errors = requireNonNull(pending.get());
-    try {
-      if (errors.count > 0) {
-        SharedState.update(
-            outbox(),
-            state -> {
-              state.publishErrors += errors.count;
-              state.lastError = errors.last;
-              state.lastErrorAt = Instant.now();
-            });
-        pending.updateAndGet(now -> new Errors(now.count - errors.count, now.last));
-      }
-    } catch (RuntimeException e) {
-      LOG.debug("Cannot store the publish errors yet: {}", e.getMessage());
-    }
+  public void writeErrors() {
+    pending.write(byTable -> byTable.values().forEach(this::add));
+  }
+
+  private void add(PendingErrors.Counts counts) {
+    SharedState.update(
+        outbox(),
+        state -> {
+          state.publishErrors += counts.errors();
+          state.lastError = counts.cause();
+          state.lastErrorAt = Instant.now();
+        });
   }
 
   @Override

@@ -1,5 +1,6 @@
 package org.outboxconnect.document.internal;
 
+import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.relay.store.StoreException;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
@@ -39,14 +40,27 @@ public enum Failure {
   }
 
   /** An exception that this module or a store has classified itself. */
-  public static final class Known extends RuntimeException {
+  public static final class Known extends RuntimeException implements Hinted.Failure {
     private static final long serialVersionUID = 1L;
     final Failure failure;
 
-    /** The message is a sentence without its full stop, or has its own hint. */
-    public Known(Failure failure, String message) {
-      super(message);
+    private final Hinted hinted;
+
+    /** With the usual hint for this failure. */
+    public Known(Failure failure, String problem) {
+      this(failure, problem, failure.hint);
+    }
+
+    /** With its own hint. */
+    public Known(Failure failure, String problem, String hint) {
+      super(new Hinted(problem, hint).message());
       this.failure = failure;
+      this.hinted = new Hinted(problem, hint);
+    }
+
+    @Override
+    public Hinted hinted() {
+      return hinted;
     }
   }
 
@@ -54,22 +68,18 @@ public enum Failure {
   public static Known foreign(String name) {
     return new Known(
         OTHER,
-        "[%s] exists, but Outbox Connect has not created it. [Hint: rename it, or choose another database or outbox name]"
-            .formatted(name));
+        "[%s] exists, but Outbox Connect has not created it".formatted(name),
+        "rename it, or choose another database or outbox name");
   }
 
-  StoreException forRelay(String cause) {
-    return new StoreException(forRelay, explain(cause), null);
+  StoreException forRelay(Hinted cause) {
+    return new StoreException(forRelay, cause.orHint(hint).message(), null);
   }
 
-  StoreAdminException forTools(Address address, String cause) {
+  StoreAdminException forTools(Address address, Hinted cause) {
     return new StoreAdminException(
-        forTools, "Cannot use %s: %s".formatted(address, explain(cause)));
-  }
-
-  private String explain(String message) {
-    return message.contains("[Hint:")
-        ? message
-        : "%.600s. [Hint: %s]".formatted(message.replaceFirst("\\.$", ""), hint);
+        forTools,
+        "Cannot use %s: %s".formatted(address, cause.problem()),
+        cause.orHint(hint).hint());
   }
 }

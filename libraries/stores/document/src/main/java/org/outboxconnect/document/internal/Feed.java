@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNullElse;
 
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.outboxconnect.contract.internal.Daemons;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,7 +17,7 @@ final class Feed implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Feed.class);
   private static final long RETRY_SECONDS = 10;
 
-  private final Thread thread = DocumentSession.daemon("outbox-polling-feed").newThread(this::run);
+  private final Thread thread = Daemons.named("outbox-polling-feed").newThread(this::run);
   private final EventCollection outbox;
   private final AtomicBoolean hasNews = new AtomicBoolean();
   private volatile Runnable wakeUp = () -> {};

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
+import org.outboxconnect.relay.internal.store.Renewal;
 import org.outboxconnect.relay.store.StoreSession;
 
 /**
@@ -64,7 +65,8 @@ final class Lease {
               SharedState.Member own = state.members.get(id);
               if (own == null) {
                 hasExpired = true;
-                throw expired();
+                throw new Failure.Known(
+                    Failure.OTHER, Renewal.EXPIRED.problem(), Renewal.EXPIRED.hint());
               }
               state
                   .members
@@ -170,11 +172,5 @@ final class Lease {
 
   boolean hasExpired() {
     return hasExpired;
-  }
-
-  static Failure.Known expired() {
-    return new Failure.Known(
-        Failure.OTHER,
-        "The relay's lease has expired, so others may have taken its buckets. [Hint: if this repeats, look for long pauses, or raise session.timeout.ms]");
   }
 }

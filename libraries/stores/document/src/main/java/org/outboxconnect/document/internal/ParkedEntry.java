@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import org.outboxconnect.contract.internal.Line;
 import org.outboxconnect.relay.store.Parked;
 
 /**
@@ -37,7 +38,7 @@ record ParkedEntry(
     return pending;
   }
 
-  private static ParkedEntry decode(String text) {
+  static ParkedEntry decode(String text) {
     Line line = new Line(text);
     return new ParkedEntry(
         line.text(),

@@ -14,6 +14,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import org.outboxconnect.contract.internal.Line;
 
 /**
  * What the relays and operators of an outbox share. It is one record that changes only by
@@ -75,7 +76,8 @@ final class SharedState {
     if (first.number() != FORMAT) {
       throw new Failure.Known(
           Failure.MISSING,
-          "A newer version has written the outbox's state. [Hint: upgrade this program]");
+          "A newer version has written the outbox's state",
+          "upgrade this program");
     }
     entriesVersion = first.number();
     publishErrors = first.number();
@@ -138,7 +140,7 @@ final class SharedState {
       String before = state.encode();
       change.accept(state);
       String after = state.encode();
-      if (after.equals(before)
+      if ((after.equals(before) && state.changedEntries.isEmpty())
           || outbox.swap(
               new EventCollection.Versioned(state.version + 1, after), state.changedEntries)) {
         return state;
@@ -147,13 +149,17 @@ final class SharedState {
           TimeUnit.MILLISECONDS.toNanos(ThreadLocalRandom.current().nextInt(10 * attempt)));
     }
     throw new Failure.Known(
-        Failure.OTHER,
-        "The outbox's state keeps changing. [Hint: run fewer relays for this outbox]");
+        Failure.OTHER, "The outbox's state keeps changing", "run fewer relays for this outbox");
   }
 
   void put(ParkedEntry entry) {
     changedEntries.put(Item.nameOf(entry.key()), entry.encode());
     entriesVersion++;
+  }
+
+  /** Relays need not reload their parked events for it. */
+  void putUnnoticed(ParkedEntry entry) {
+    changedEntries.put(Item.nameOf(entry.key()), entry.encode());
   }
 
   void removeEntry(String key) {

@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.contract.internal.InvalidInputException;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.StoreSession;
 
@@ -21,6 +22,9 @@ import org.outboxconnect.relay.store.StoreSession;
  * The names and values that writers, relays and tools agree on. See docs/guides/document-stores.md.
  */
 public final class StoredForm {
+
+  /** Of the collections and their items; see {@link Metadata#VERSION}. */
+  public static final int VERSION = 1;
 
   public static final String ID = "id";
   public static final String AGGREGATE_TYPE = "aggregate_type";
@@ -111,8 +115,9 @@ public final class StoredForm {
         || name.equals(INBOX)
         || name.endsWith(COUNTERS_SUFFIX)
         || name.endsWith(STATE_SUFFIX)) {
-      throw new IllegalArgumentException(
-          "The outbox name is invalid. [Hint: use 3 to 100 letters, digits, _ and -, beginning with a letter; inbox and the endings _counters and _state are reserved]");
+      throw new InvalidInputException(
+          "The outbox name is invalid",
+          "use 3 to 100 letters, digits, _ and -, beginning with a letter; inbox and the endings _counters and _state are reserved");
     }
     return name;
   }

@@ -2,8 +2,8 @@ package org.outboxconnect.dynamodb.internal;
 
 import java.util.List;
 import java.util.function.Supplier;
-import org.outboxconnect.document.internal.DocumentDatabase;
 import org.outboxconnect.document.internal.Definition;
+import org.outboxconnect.document.internal.DocumentDatabase;
 import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.document.internal.StoredForm;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;

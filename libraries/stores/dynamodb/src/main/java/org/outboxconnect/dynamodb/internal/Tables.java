@@ -181,8 +181,8 @@ class Tables implements Definition {
       if (!matches(table, wanted)) {
         throw new Failure.Known(
             Failure.OTHER,
-            "Table [%s] has another key, or lacks its index. [Hint: choose another prefix in the URL, or compare it with outboxctl install --print-sql]"
-                .formatted(name));
+            "Table [%s] has another key, or lacks its index".formatted(name),
+            "choose another prefix in the URL, or compare it with outboxctl install --print-sql");
       }
       awaitActive(name);
       if (wanted.streamSpecification() != null && !hasStream(table)) {

@@ -22,6 +22,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.outboxconnect.contract.internal.Hinted;
+import org.outboxconnect.contract.internal.InvalidInputException;
 import org.outboxconnect.document.internal.Address;
 import org.outboxconnect.document.internal.DocumentDatabase;
 import org.outboxconnect.document.internal.DocumentProvider;
@@ -48,8 +50,8 @@ public final class MongoProvider extends DocumentProvider {
     ConnectionString url = parse(address.url());
     String database = url.getDatabase();
     if (database == null) {
-      throw new IllegalArgumentException(
-          "The MongoDB URL names no database. [Hint: use the form mongodb://host:27017/shop]");
+      throw new InvalidInputException(
+          "The MongoDB URL names no database", "use the form mongodb://host:27017/shop");
     }
     long millis = timeout.toMillis();
     MongoClientSettings settings =
@@ -79,12 +81,13 @@ public final class MongoProvider extends DocumentProvider {
       return new ConnectionString(url.url().replaceFirst("//", "//" + login));
     } catch (IllegalArgumentException | MongoException e) {
       String reason = String.valueOf(e.getMessage());
-      throw new IllegalArgumentException(
-          "The MongoDB URL is invalid%s. [Hint: use the form mongodb://user:password@host:27017/shop?replicaSet=rs0]"
+      throw new InvalidInputException(
+          "The MongoDB URL is invalid%s"
               .formatted(
                   reason.contains("://") || url.url().matches("(?is).*(passw|secret|token).*")
                       ? ""
-                      : ": " + reason));
+                      : ": " + reason),
+          "use the form mongodb://user:password@host:27017/shop?replicaSet=rs0");
     }
   }
 
@@ -94,20 +97,23 @@ public final class MongoProvider extends DocumentProvider {
 
   /** The driver's messages include the server's whole answer, or the state of the cluster. */
   @Override
-  protected String messageOf(RuntimeException failure) {
-    String message = super.messageOf(failure);
+  protected Hinted describe(RuntimeException failure) {
     if (failure instanceof MongoCommandException refused) {
       return refused.getCode() == NO_REPLICA_SET
-          ? "The MongoDB server is standalone. [Hint: start it with --replSet, and run rs.initiate()]"
-          : refused
-              .getErrorMessage()
-              .replaceFirst("(?s)( to execute command) \\{ (\\w+).*", "$1 $2");
+          ? new Hinted(
+              "The MongoDB server is standalone", "start it with --replSet, and run rs.initiate()")
+          : new Hinted(
+              refused
+                  .getErrorMessage()
+                  .replaceFirst("(?s)( to execute command) \\{ (\\w+).*", "$1 $2"),
+              "");
     } else if (failure instanceof MongoTimeoutException) {
-      Matcher cause = LAST_CAUSE.matcher(message);
-      return "No primary has answered in time"
-          + (cause.matches() ? " (" + cause.group(1) + ")" : "");
+      Matcher cause = LAST_CAUSE.matcher(String.valueOf(failure.getMessage()));
+      return new Hinted(
+          "No primary has answered in time" + (cause.matches() ? " (" + cause.group(1) + ")" : ""),
+          "");
     }
-    return message;
+    return super.describe(failure);
   }
 
   @Override

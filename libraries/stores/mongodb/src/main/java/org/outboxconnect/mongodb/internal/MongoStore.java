@@ -10,8 +10,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.bson.Document;
-import org.outboxconnect.document.internal.DocumentDatabase;
+import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.document.internal.Definition;
+import org.outboxconnect.document.internal.DocumentDatabase;
 import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.storeadmin.Finding;
@@ -85,8 +86,6 @@ public final class MongoStore implements DocumentDatabase {
   /** The driver ends its sessions first, which waits for a server that hangs. */
   @Override
   public void close() {
-    Thread closing = new Thread(client::close, "outbox-mongodb-close");
-    closing.setDaemon(true);
-    closing.start();
+    Daemons.named("outbox-mongodb-close").newThread(client::close).start();
   }
 }

@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.relay.store.StoreSession;
 import org.outboxconnect.relay.store.StoreSession.Share;
 
@@ -53,29 +54,29 @@ final class BucketLocks {
 
   Share share() throws SQLException {
     if (!isMember) {
-      Jdbc.run(
+      Queries.run(
           connection, "SELECT pg_advisory_lock_shared(hashtextextended(?, ?))", key, MEMBERS_SEED);
       isMember = true;
     }
-    Jdbc.RowMapper<Share> share =
+    Queries.RowMapper<Share> share =
         row -> {
           if (!row.getBoolean(3)) { // the lock was taken in another server session
             throw new UnusableTableException(PoolerCheck.EMBEDDED);
           }
           return new Share(row.getInt(1), row.getInt(2));
         };
-    return Jdbc.query(connection, MEMBERS, share, key, MEMBERS_SEED).get(0);
+    return Queries.query(connection, MEMBERS, share, key, MEMBERS_SEED).get(0);
   }
 
   boolean declare(int destination) throws SQLException {
-    Jdbc.run(
+    Queries.run(
         connection, "SELECT pg_advisory_lock_shared(hashtext(?), ?::integer)", key, destination);
     return true;
   }
 
   Map<Integer, String> destinations() throws SQLException {
     Map<Integer, String> peers = new HashMap<>();
-    Jdbc.query(connection, DESTINATIONS, row -> Map.entry(row.getInt(1), row.getString(2)), key)
+    Queries.query(connection, DESTINATIONS, row -> Map.entry(row.getInt(1), row.getString(2)), key)
         .forEach(peer -> peers.put(peer.getKey(), peer.getValue()));
     return peers;
   }
@@ -90,7 +91,7 @@ final class BucketLocks {
 
   private Set<Integer> apply(String function, Set<Integer> buckets) throws SQLException {
     return Set.copyOf(
-        Jdbc.query(
+        Queries.query(
             connection,
             BUCKETS.formatted(function),
             row -> row.getInt(1),

@@ -10,6 +10,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import javax.sql.DataSource;
+import org.outboxconnect.contract.internal.Daemons;
 import org.postgresql.PGConnection;
 
 /**
@@ -58,9 +59,7 @@ final class PoolEndpoint implements Endpoint {
               dataSource.getConnection().close();
               return true;
             });
-    Thread borrower = new Thread(borrowed, "outbox-relay-pool-check");
-    borrower.setDaemon(true);
-    borrower.start();
+    Daemons.named("outbox-relay-pool-check").newThread(borrowed).start();
     try {
       hasSpare = borrowed.get(SPARE_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException | TimeoutException e) {

@@ -3,6 +3,7 @@ package org.outboxconnect.postgresql.internal;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.relay.store.StoreSettings;
 import org.postgresql.PGConnection;
 
@@ -56,7 +57,7 @@ final class PoolerCheck {
 
   private static int number(Connection connection, String query) throws SQLException {
     try (Statement statement = connection.createStatement()) {
-      return Jdbc.map(statement.executeQuery(query), row -> row.getInt(1)).get(0);
+      return Queries.map(statement.executeQuery(query), row -> row.getInt(1)).get(0);
     }
   }
 }

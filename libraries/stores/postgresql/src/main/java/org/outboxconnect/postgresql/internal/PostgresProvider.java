@@ -11,6 +11,7 @@ import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreException;
 import org.outboxconnect.relay.store.StoreProvider;
 import org.outboxconnect.relay.store.StoreSettings;
+import org.outboxconnect.storeadmin.StoreUrl;
 
 /** Creates the PostgreSQL store of an embedded relay. */
 public final class PostgresProvider implements StoreProvider {
@@ -25,11 +26,16 @@ public final class PostgresProvider implements StoreProvider {
       @Nullable String password,
       String instance,
       StoreSettings settings) {
-    if (!url.startsWith(UrlEndpoint.SCHEME)) {
+    StoreUrl given =
+        url.strip().startsWith("postgres")
+            ? StoreUrl.parse(url, user, password)
+            : new StoreUrl(url, user, password);
+    if (!given.url().startsWith(UrlEndpoint.SCHEME)) {
       return Optional.empty();
     }
     UrlEndpoint.Login login =
-        new UrlEndpoint.Login(url, user, password, new Properties(), null, null);
+        new UrlEndpoint.Login(
+            given.url(), given.user(), given.password(), new Properties(), null, null);
     return Optional.of(store(new UrlEndpoint(() -> login, instance), settings));
   }
 

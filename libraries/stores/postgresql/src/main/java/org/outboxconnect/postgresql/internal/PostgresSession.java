@@ -8,6 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.relay.internal.store.Renewal;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.Parked;
 import org.outboxconnect.relay.store.StoreException;
@@ -60,7 +63,8 @@ public final class PostgresSession implements StoreSession {
   private final BucketLocks locks;
   private final ParkedTable parked;
   private final TableScan scan;
-  private final Keepalive keepalive;
+  private final AtomicBoolean notified = new AtomicBoolean();
+  private final Renewal renewal;
   private long nextCheckNanos;
 
   PostgresSession(PostgresStore store, Connection connection, OutboxTable table)
@@ -73,7 +77,16 @@ public final class PostgresSession implements StoreSession {
     this.parked = new ParkedTable(connection, table);
     this.scan = new TableScan(connection, table, store.settings);
     this.nextCheckNanos = System.nanoTime() + store.checkInterval.toNanos();
-    this.keepalive = new Keepalive(connection, store.settings.sessionTimeout());
+    this.renewal = new Renewal(store.settings.sessionTimeout(), this::keepAlive);
+  }
+
+  /** The driver serializes the statements of the two threads. */
+  private void keepAlive() throws SQLException {
+    Queries.run(connection, "SELECT 1");
+    // The driver would collect them without limit while the task is not polled.
+    if (connection.unwrap(PGConnection.class).getNotifications().length > 0) {
+      notified.set(true);
+    }
   }
 
   /** The table, quoted and with its schema. */
@@ -208,7 +221,7 @@ public final class PostgresSession implements StoreSession {
   public boolean awaitCommit(long maxMillis) throws StoreException {
     // 0 would wait forever, and a peek not at all.
     int millis = (int) Math.max(PeekingSocketFactory.PEEK_MILLIS + 1, maxMillis);
-    return keepalive.takeNotification()
+    return notified.getAndSet(false)
         || call(() -> connection.unwrap(PGConnection.class).getNotifications(millis).length > 0);
   }
 
@@ -251,7 +264,7 @@ public final class PostgresSession implements StoreSession {
 
   @Override
   public void close() {
-    keepalive.close();
+    renewal.close();
     Jdbc.close(connection);
   }
 }

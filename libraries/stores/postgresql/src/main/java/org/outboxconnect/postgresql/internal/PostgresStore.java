@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreException;
 import org.outboxconnect.relay.store.StoreSettings;
@@ -80,7 +81,7 @@ public final class PostgresStore implements OutboxStore {
         OutboxTable.find(connection, settings.table())
             .orElseThrow(() -> new UnusableTableException(TableCheck.NO_TABLE));
     if (settings.listens()) {
-      Jdbc.run(connection, "LISTEN \"%s\"".formatted(table.channel()));
+      Queries.run(connection, "LISTEN \"%s\"".formatted(table.channel()));
     }
     reports.setOutbox(table.oid());
     return table;

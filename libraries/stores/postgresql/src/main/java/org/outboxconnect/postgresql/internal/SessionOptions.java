@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Properties;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 
 /** The server and driver settings of a polling relay's connections. */
@@ -64,7 +65,7 @@ public final class SessionOptions {
       throws SQLException {
     connection.setNetworkTimeout(Runnable::run, SOCKET_SECONDS * 1_000);
     settings(sessionTimeout).with("application_name", application).apply(connection);
-    if (Jdbc.query(connection, "SELECT pg_is_in_recovery()", row -> row.getBoolean(1)).get(0)) {
+    if (Queries.query(connection, "SELECT pg_is_in_recovery()", row -> row.getBoolean(1)).get(0)) {
       throw new SQLException("The server is a standby", "25006");
     }
   }

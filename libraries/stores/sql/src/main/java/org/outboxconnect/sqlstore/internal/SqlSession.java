@@ -10,9 +10,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import org.outboxconnect.contract.internal.Daemons;
+import org.outboxconnect.relay.internal.store.Renewal;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.Parked;
 import org.outboxconnect.relay.store.StoreException;
@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 final class SqlSession implements StoreSession {
 
   private static final Logger LOG = LoggerFactory.getLogger(SqlSession.class);
-  private static final int RENEWALS_PER_TIMEOUT = 5;
+
   private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final SqlStore store;
@@ -34,8 +34,7 @@ final class SqlSession implements StoreSession {
   private final EventReader reader;
   private final ParkedRows parked;
   private final Set<Integer> owned = new HashSet<>();
-  private final ScheduledExecutorService renewals =
-      Executors.newSingleThreadScheduledExecutor(daemon("outbox-polling-lease"));
+  private final Renewal renewal;
   private volatile boolean hasExpired;
   private boolean hasFailed;
   private long nextCheckNanos = System.nanoTime() + CHECK_NANOS;
@@ -49,26 +48,14 @@ final class SqlSession implements StoreSession {
     store.abandoned.add(lease.id); // the insert may succeed although its answer is lost
     store.call(sql -> lease.begin(sql, store.instance));
     store.abandoned.remove(lease.id);
-    long interval = store.settings.sessionTimeout().toMillis() / RENEWALS_PER_TIMEOUT;
-    var unused =
-        renewals.scheduleWithFixedDelay(this::renew, interval, interval, TimeUnit.MILLISECONDS);
+    renewal =
+        new Renewal(store.settings.sessionTimeout(), () -> hasExpired = !store.call(lease::renew));
   }
 
   private void endAbandoned() throws StoreException {
     for (String session : List.copyOf(store.abandoned)) {
       store.call(sql -> lease.end(sql, session));
       store.abandoned.remove(session);
-    }
-  }
-
-  /** On its own thread, because Connect does not poll a task that is paused or blocked. */
-  private void renew() {
-    try {
-      if (!store.call(lease::renew)) {
-        hasExpired = true;
-      }
-    } catch (StoreException | RuntimeException e) {
-      LOG.debug("Cannot renew the lease; the next poll checks it: {}", e.getMessage());
     }
   }
 
@@ -83,10 +70,7 @@ final class SqlSession implements StoreSession {
   }
 
   private static StoreException expired() {
-    return new StoreException(
-        StoreException.Kind.TRANSIENT,
-        "The relay's lease has expired, so others may have taken its buckets. [Hint: if this repeats, look for long pauses or an exhausted connection pool, or raise session.timeout.ms]",
-        null);
+    return new StoreException(StoreException.Kind.TRANSIENT, Renewal.EXPIRED.message(), null);
   }
 
   @Override
@@ -174,7 +158,8 @@ final class SqlSession implements StoreSession {
    */
   @Override
   public Optional<Marks> openMarks() {
-    ExecutorService helper = Executors.newSingleThreadExecutor(daemon("outbox-polling-marker-2"));
+    ExecutorService helper =
+        Executors.newSingleThreadExecutor(Daemons.named("outbox-polling-marker-2"));
     return Optional.of(
         new Marks() {
           @Override
@@ -201,14 +186,6 @@ final class SqlSession implements StoreSession {
         });
   }
 
-  private static ThreadFactory daemon(String name) {
-    return work -> {
-      Thread thread = new Thread(work, name);
-      thread.setDaemon(true);
-      return thread;
-    };
-  }
-
   @Override
   public List<Parked> parked(Set<Integer> buckets) throws StoreException {
     return buckets.isEmpty() ? List.of() : call(sql -> parked.load(sql, buckets));
@@ -226,15 +203,10 @@ final class SqlSession implements StoreSession {
     call(sql -> parked.delete(sql, events));
   }
 
-  @Override
-  public boolean awaitCommit(long maxMillis) {
-    throw new IllegalStateException("The store refuses settings that listen");
-  }
-
   /** After a failure it does not wait for the database once more. */
   @Override
   public void close() {
-    renewals.shutdown();
+    renewal.close();
     store.abandoned.add(lease.id);
     try {
       if (!hasFailed) {

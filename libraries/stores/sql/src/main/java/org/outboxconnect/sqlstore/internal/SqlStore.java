@@ -1,16 +1,15 @@
 package org.outboxconnect.sqlstore.internal;
 
-import static java.util.Objects.requireNonNull;
-
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import javax.sql.DataSource;
+import org.outboxconnect.contract.internal.Hinted;
+import org.outboxconnect.relay.internal.store.PendingErrors;
 import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreException;
 import org.outboxconnect.relay.store.StoreSession;
@@ -30,8 +29,6 @@ final class SqlStore implements OutboxStore {
   private static final Logger LOG = LoggerFactory.getLogger(SqlStore.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  private record Errors(int count, String last) {}
-
   final SqlDatabase database;
   final Table table;
   final String instance;
@@ -41,7 +38,7 @@ final class SqlStore implements OutboxStore {
   final Set<String> abandoned = ConcurrentHashMap.newKeySet();
 
   private final Set<Finding> reported = ConcurrentHashMap.newKeySet();
-  private final AtomicReference<Errors> pending = new AtomicReference<>(new Errors(0, ""));
+  private final PendingErrors pending = new PendingErrors();
 
   SqlStore(DataSource source, String instance, StoreSettings settings) {
     if (settings.listens()) {
@@ -63,7 +60,7 @@ final class SqlStore implements OutboxStore {
   /** Throws if the outbox is unusable, and logs each lesser risk once. */
   void check() throws StoreException {
     Installation installation = new Installation(table, false);
-    if (!call(installation::hasAllTables)) {
+    if (!call(installation::isUsable)) {
       throw new StoreException(
           StoreException.Kind.UNUSABLE,
           "The database has no outbox [%s], or only a part of it. [Hint: run outboxctl install or SqlMigrator.migrateOutbox, or correct the setting table]"
@@ -94,48 +91,36 @@ final class SqlStore implements OutboxStore {
 
   /** An unknown error counts as transient, because a retry cannot lose an event. */
   static StoreException failureOf(SQLException error) {
-    String message = String.valueOf(error.getMessage());
-    return switch (SqlFailure.of(error)) {
-      case LOGIN ->
-          new StoreException(
-              StoreException.Kind.PERMANENT,
-              message + ". [Hint: check the user, the password and the database's name]",
-              null);
-      case DENIED ->
-          new StoreException(
-              StoreException.Kind.UNUSABLE,
-              message + ". [Hint: grant the privileges in docs/guides/other-sql-databases.md]",
-              null);
-      case MISSING_TABLE, MISSING_COLUMN ->
-          new StoreException(
-              StoreException.Kind.UNUSABLE, message + ". [Hint: run outboxctl install]", null);
-      default ->
-          "0A000".equals(error.getSQLState())
-              ? new StoreException(StoreException.Kind.PERMANENT, message, null)
-              : new StoreException(StoreException.Kind.TRANSIENT, message + ".", null);
-    };
+    SqlFailure failure = SqlFailure.of(error);
+    StoreException.Kind kind =
+        switch (failure) {
+          case LOGIN -> StoreException.Kind.PERMANENT;
+          case DENIED, MISSING_TABLE, MISSING_COLUMN -> StoreException.Kind.UNUSABLE;
+          default ->
+              "0A000".equals(error.getSQLState())
+                  ? StoreException.Kind.PERMANENT
+                  : StoreException.Kind.TRANSIENT;
+        };
+    return new StoreException(kind, Hinted.of(error).orHint(Sql.hint(failure)).message(), null);
   }
 
   @Override
   public void countError(String cause) {
-    pending.updateAndGet(errors -> new Errors(errors.count + 1, cause));
+    pending.error(cause);
   }
 
   @Override
-  public synchronized void writeErrors() {
-    Errors errors = requireNonNull(pending.get());
-    try {
-      if (errors.count > 0) {
-        updateState(
-            sql ->
-                "publish_errors = publish_errors + ?, last_error = ?, last_error_at = "
-                    + sql.dialect().nowMicros(),
-            List.of(errors.count, errors.last));
-        pending.updateAndGet(now -> new Errors(now.count - errors.count, now.last));
-      }
-    } catch (StoreException e) {
-      LOG.debug("Cannot store the publish errors yet: {}", e.getMessage());
-    }
+  public void writeErrors() {
+    pending.write(
+        byTable -> {
+          for (PendingErrors.Counts counts : byTable.values()) {
+            updateState(
+                sql ->
+                    "publish_errors = publish_errors + ?, last_error = ?, last_error_at = "
+                        + sql.dialect().nowMicros(),
+                List.of(counts.errors(), counts.cause()));
+          }
+        });
   }
 
   @Override

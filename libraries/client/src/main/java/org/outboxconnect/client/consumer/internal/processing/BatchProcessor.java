@@ -27,6 +27,7 @@ import org.outboxconnect.client.consumer.internal.processing.RecordProcessor.Cou
 import org.outboxconnect.client.consumer.internal.tables.ConsumerTables;
 import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
 import org.outboxconnect.client.consumer.internal.tables.ProgressTable.Progress;
+import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.client.internal.InboxDefect;
 
 /** Processes the records of a poll together, or individually after a failure or a crash. */
@@ -179,7 +180,7 @@ final class BatchProcessor {
             : new ParkedRecords(settings.keyPolicy());
     Begun begun = new Begun(batch, records, previous, parked);
     if (records.isEmpty() || begun.hasDeadLetters()) { // otherwise the first insert checks it
-      Optional<InboxDefect> defect = InboxDefect.find(connection, settings.schema());
+      Optional<InboxDefect> defect = Backend.of(connection).findDefect(settings.schema());
       if (defect.isPresent()) {
         throw new InboxConsumerException(
             "Inbox consumer [%s] cannot continue: %s"

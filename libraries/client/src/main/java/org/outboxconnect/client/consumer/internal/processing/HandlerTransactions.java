@@ -5,13 +5,11 @@ import static java.util.Objects.requireNonNull;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import org.outboxconnect.client.InboxOutcome;
@@ -22,7 +20,7 @@ import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.processing.HandlerFailure.Phase;
-import org.outboxconnect.sql.internal.Sql;
+import org.outboxconnect.client.internal.Backend;
 
 /**
  * Runs the transactions that call the handler, and decides whose failure each one is. An exception
@@ -156,24 +154,8 @@ final class HandlerTransactions {
   }
 
   private void deleteInboxRows(Connection connection) throws SQLException {
-    String where = " WHERE consumer = ? AND message_id = ?";
-    Optional<Sql> other = Sql.of(connection);
     for (Received.WithMessage record : handled) {
-      if (other.isPresent()) {
-        other
-            .get()
-            .update(
-                "DELETE FROM " + settings.schema().table() + where,
-                settings.name(),
-                record.inboxId());
-      } else {
-        try (PreparedStatement delete =
-            settings.schema().prepare(connection, "DELETE FROM inbox" + where)) {
-          delete.setString(1, settings.name());
-          delete.setObject(2, record.inboxId());
-          delete.executeUpdate();
-        }
-      }
+      Backend.of(connection).forget(settings.schema(), settings.name(), record.inboxId());
     }
   }
 

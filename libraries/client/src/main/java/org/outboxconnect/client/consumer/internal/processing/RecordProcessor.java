@@ -3,6 +3,7 @@ package org.outboxconnect.client.consumer.internal.processing;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +25,7 @@ import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
 import org.outboxconnect.client.consumer.internal.tables.ConsumerTables;
 import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
-import org.outboxconnect.client.internal.Durability;
+import org.outboxconnect.client.internal.Backend;
 
 /** Carries out the decisions of {@link RetryPolicy}. Not thread-safe. */
 final class RecordProcessor {
@@ -159,7 +160,10 @@ final class RecordProcessor {
   }
 
   private void attempt(
-      Received.WithMessage record, Counting counting, ParkedRecords parked, ConsumerDatabase.Write finish)
+      Received.WithMessage record,
+      Counting counting,
+      ParkedRecords parked,
+      ConsumerDatabase.Write finish)
       throws HandlerFailure {
     if (counting == Counting.ON_FAILURE) {
       applyOrPostpone(record, finish);
@@ -227,7 +231,7 @@ final class RecordProcessor {
       }
     }
     if (!letters.isEmpty()) {
-      deadLetter(letters, null, Durability::require);
+      deadLetter(letters, null, RecordProcessor::requireDurable);
     }
     return applicable;
   }
@@ -237,7 +241,8 @@ final class RecordProcessor {
    * selected another database, {@code finish} follows separately; that database's inbox then
    * recognizes the record after a crash between the two.
    */
-  void apply(List<Received.WithMessage> records, Runnable beforeHandler, ConsumerDatabase.Write finish)
+  void apply(
+      List<Received.WithMessage> records, Runnable beforeHandler, ConsumerDatabase.Write finish)
       throws HandlerFailure {
     long start = System.nanoTime();
     List<Received.WithMessage> rejected = new ArrayList<>();
@@ -253,7 +258,8 @@ final class RecordProcessor {
                           .on(connection)
                           .progress()
                           .isVisible(connection, accepted.get(0).partition());
-              (finishes ? finish : (ConsumerDatabase.Write) Durability::require).on(connection);
+              (finishes ? finish : (ConsumerDatabase.Write) RecordProcessor::requireDurable)
+                  .on(connection);
               return new Applied(count, finishes);
             });
     if (!applied.isFinished) {
@@ -301,5 +307,9 @@ final class RecordProcessor {
               settings.name(), position, message, letter.reason(), letter.attempts(), failure);
       settings.failures().deadLetters().call(callback -> callback.accept(notice));
     }
+  }
+
+  private static void requireDurable(Connection connection) throws SQLException {
+    Backend.of(connection).requireDurableCommit();
   }
 }

@@ -24,7 +24,7 @@ import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterReader;
 import org.outboxconnect.client.consumer.internal.tables.ConsumerTables;
 import org.outboxconnect.client.consumer.internal.tables.ParkedTable;
-import org.outboxconnect.client.internal.Durability;
+import org.outboxconnect.client.internal.Backend;
 
 /** One redrive by the application, or one round of {@link RequestedRetries}. */
 public final class Redrive {
@@ -166,7 +166,7 @@ public final class Redrive {
   private Outcome effect(Connection connection, List<Received.WithMessage> accepted)
       throws SQLException, HandlerFailure {
     int count = transactions.apply(connection, accepted, () -> {});
-    Durability.require(connection); // the handler may have turned it off
+    Backend.of(connection).requireDurableCommit(); // the handler may have turned it off
     return count > 0 ? Outcome.APPLIED : Outcome.DUPLICATE;
   }
 

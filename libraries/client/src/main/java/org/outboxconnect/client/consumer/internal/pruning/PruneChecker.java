@@ -3,10 +3,10 @@ package org.outboxconnect.client.consumer.internal.pruning;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeSet;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.KafkaException;
@@ -20,15 +20,21 @@ import org.outboxconnect.client.consumer.internal.KafkaSettings;
 public record PruneChecker(Map<String, ?> kafka, List<InboxSource> sources, PruneTerms terms) {
 
   /** The reasons against pruning up to the cutoff, given the consumers that have inbox rows. */
-  public List<PruneReason> reasons(Set<String> consumers, Instant cutoff) {
+  public List<PruneReason> reasons(Collection<String> consumers, Instant cutoff) {
     List<PruneReason> reasons = new ArrayList<>();
     List<String> named = sources.stream().map(InboxSource::consumer).distinct().toList();
     for (String consumer : new TreeSet<>(consumers)) {
       if (!named.contains(consumer)) {
         String message =
-            "The inbox has rows of consumer [%s], which is not among the sources %s. [Hint: add a source for it, or delete the rows of a retired consumer yourself]"
+            "The inbox has rows of consumer [%s], which is not among the sources %s"
                 .formatted(consumer, named);
-        reasons.add(new PruneReason(Kind.CONSUMER_UNKNOWN, consumer, "", message));
+        reasons.add(
+            new PruneReason(
+                Kind.CONSUMER_UNKNOWN,
+                consumer,
+                "",
+                message,
+                "add a source for it, or delete the rows of a retired consumer yourself"));
       }
     }
     Admin admin = null;
@@ -65,9 +71,14 @@ public record PruneChecker(Map<String, ?> kafka, List<InboxSource> sources, Prun
       return Redelivery.reasons(source, found, terms);
     } catch (UnknownTopicOrPartitionException e) {
       String message =
-          "Topic [%s] of consumer [%s] does not exist. [Hint: check the name, or remove a deleted topic from the source]"
-              .formatted(topic, source.consumer());
-      return List.of(new PruneReason(Kind.TOPIC_MISSING, source.consumer(), topic, message));
+          "Topic [%s] of consumer [%s] does not exist".formatted(topic, source.consumer());
+      return List.of(
+          new PruneReason(
+              Kind.TOPIC_MISSING,
+              source.consumer(),
+              topic,
+              message,
+              "check the name, or remove a deleted topic from the source"));
     } catch (KafkaException | IllegalArgumentException e) {
       return List.of(unreadable(source.consumer(), topic, "topic [%s]".formatted(topic), e));
     }
@@ -81,7 +92,8 @@ public record PruneChecker(Map<String, ?> kafka, List<InboxSource> sources, Prun
         Kind.KAFKA_UNREADABLE,
         consumer,
         topic,
-        "Cannot read the retention of %s or the group's offsets from Kafka: %s. [Hint: check the address and the credentials; the client needs DESCRIBE and DESCRIBE_CONFIGS on the topics and DESCRIBE on the group]"
-            .formatted(what, cause.getClass().getSimpleName()));
+        "Cannot read the retention of %s or the group's offsets from Kafka: %s"
+            .formatted(what, cause.getClass().getSimpleName()),
+        "check the address and the credentials; the client needs DESCRIBE and DESCRIBE_CONFIGS on the topics and DESCRIBE on the group");
   }
 }

@@ -139,8 +139,9 @@ final class Redelivery {
             kind,
             source.consumer(),
             topic.name(),
-            "Messages of topic [%s] could be redelivered to consumer [%s]: %s. [Hint: %s]"
-                .formatted(topic.name(), source.consumer(), expectedAndFound, hint)));
+            "Messages of topic [%s] could be redelivered to consumer [%s]: %s"
+                .formatted(topic.name(), source.consumer(), expectedAndFound),
+            hint));
   }
 
   /** Formats a duration for people, to the second. */

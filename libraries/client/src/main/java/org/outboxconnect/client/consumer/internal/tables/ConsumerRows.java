@@ -8,6 +8,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.internal.InboxSchema;
+import org.outboxconnect.client.internal.StandardBackend;
 import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
@@ -19,7 +20,7 @@ record ConsumerRows(String consumer, InboxSchema schema) {
   static final String RECORD = PARTITION + " AND record_offset = ?";
 
   static Sql sql(Connection connection) throws SQLException {
-    return Sql.of(connection).orElseThrow();
+    return StandardBackend.sql(connection);
   }
 
   Table table(String suffix) {

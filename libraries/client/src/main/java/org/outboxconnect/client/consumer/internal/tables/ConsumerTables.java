@@ -3,8 +3,8 @@ package org.outboxconnect.client.consumer.internal.tables;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.outboxconnect.client.consumer.KeyPolicy;
+import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.client.internal.InboxSchema;
-import org.outboxconnect.sql.internal.Sql;
 
 /** The only way to the rows of one consumer or redrive. Callers supply the transaction. */
 public final class ConsumerTables {
@@ -36,6 +36,6 @@ public final class ConsumerTables {
 
   /** The tables for this connection's database. */
   public Tables on(Connection connection) throws SQLException {
-    return Sql.of(connection).isPresent() ? standard : postgres;
+    return Backend.of(connection).choose(postgres, standard);
   }
 }

@@ -24,16 +24,6 @@ import org.outboxconnect.client.consumer.internal.Received;
 /** Table {@code inbox_parked}: the dead letters that have not been redriven. */
 public abstract class ParkedTable {
 
-  /**
-   * A recreated topic reuses offsets, but the primary key allows one row per offset. Rows of the
-   * deleted topic therefore move to negative offsets, where they keep their order and precede all
-   * new records: the first time to {@code FIRST_GENERATION + offset}, and each further time one
-   * {@link #GENERATION} higher.
-   */
-  static final long FIRST_GENERATION = -(1L << 62);
-
-  static final long GENERATION = 1L << 48;
-
   final KeyPolicy policy;
 
   ParkedTable(KeyPolicy policy) {

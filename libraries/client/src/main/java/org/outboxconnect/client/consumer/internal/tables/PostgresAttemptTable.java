@@ -6,6 +6,7 @@ import java.util.List;
 import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.RetryState;
+import org.outboxconnect.contract.internal.Queries;
 
 /**
  * {@link AttemptTable} on PostgreSQL. Column {@code topic} holds {@code <topic>/<message id>},
@@ -63,7 +64,7 @@ final class PostgresAttemptTable implements AttemptTable {
 
   @Override
   public RetryState start(Connection connection, Received record, int crashes) throws SQLException {
-    PostgresSql.RowMapper<RetryState> before =
+    Queries.RowMapper<RetryState> before =
         row -> new RetryState(row.getInt(1) - 1, row.getString(2));
     return sql.query(connection, START, before, key(record), key(record), crashes + 1).get(0);
   }

@@ -15,6 +15,7 @@ import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.consumer.internal.DeadLetter;
 import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
+import org.outboxconnect.contract.internal.MovedOffsets;
 
 /** {@link ParkedTable} on PostgreSQL. */
 final class PostgresParkedTable extends ParkedTable {
@@ -30,7 +31,7 @@ final class PostgresParkedTable extends ParkedTable {
       WHERE (parked.consumer, parked.topic, parked.partition) = (stale.consumer, stale.topic, stale.partition)
         AND parked.record_offset >= 0
         AND (parked.record_offset >= stale.record_offset OR parked.parked_at <= stale.parked_at)"""
-          .formatted(GENERATION, FIRST_GENERATION);
+          .formatted(MovedOffsets.GENERATION, MovedOffsets.FIRST_GENERATION);
 
   /**
    * The first row of each given topic and key in each partition, with one index lookup each. It
@@ -80,7 +81,7 @@ final class PostgresParkedTable extends ParkedTable {
 
   /**
    * Matches the message ID too, because a recreated topic has other records at the same offsets.
-   * The row may have moved to any generation, see {@link #FIRST_GENERATION}.
+   * The row may have moved to any generation, see {@link MovedOffsets}.
    */
   private static final String LOCK =
       """
@@ -98,7 +99,7 @@ final class PostgresParkedTable extends ParkedTable {
             AND (message_id IS NOT DISTINCT FROM ?::uuid OR message_id IS NOT DISTINCT FROM ?::uuid)
           FOR UPDATE) AS parked
       LIMIT 1"""
-          .formatted(FIRST_GENERATION, GENERATION);
+          .formatted(MovedOffsets.FIRST_GENERATION, MovedOffsets.GENERATION);
 
   /** A key can be in two partitions after partitions were added to the topic. */
   private static final String EARLIER =

@@ -13,7 +13,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Stopped;
-import org.outboxconnect.client.internal.Durability;
+import org.outboxconnect.client.internal.PostgresBackend;
 
 /** {@link ProgressTable} on PostgreSQL. */
 final class PostgresProgressTable implements ProgressTable {
@@ -57,7 +57,7 @@ final class PostgresProgressTable implements ProgressTable {
       WHERE known.consumer = ? AND known.topic = done.topic AND known.partition = done.partition
         AND known.finished_to >= done.checkpoint
       RETURNING %s"""
-          .formatted(Durability.EXPRESSION);
+          .formatted(PostgresBackend.DURABLE_COMMIT);
 
   private static final String CANCEL =
       """

@@ -10,6 +10,7 @@ import java.util.UUID;
 import org.apache.kafka.common.TopicPartition;
 import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.consumer.internal.Identity;
+import org.outboxconnect.contract.internal.MovedOffsets;
 
 /** {@link RetryRequests} on PostgreSQL. */
 final class PostgresRetryRequests implements RetryRequests {
@@ -26,7 +27,7 @@ final class PostgresRetryRequests implements RetryRequests {
           + "'requested' ORDER BY record_offset LIMIT %d FOR UPDATE SKIP LOCKED))"
               .formatted(MAX_CLAIMED)
           + " RETURNING topic, partition, record_offset & (%d - 1), message_id"
-              .formatted(ParkedTable.GENERATION);
+              .formatted(MovedOffsets.GENERATION);
 
   private static final String COUNT = "SELECT count(*) FROM inbox_parked" + WHERE_OWN + "'running'";
 

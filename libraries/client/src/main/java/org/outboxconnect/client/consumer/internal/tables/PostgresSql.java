@@ -2,9 +2,7 @@ package org.outboxconnect.client.consumer.internal.tables;
 
 import java.sql.Connection;
 import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -14,14 +12,11 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.internal.InboxSchema;
+import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.contract.internal.Queries.RowMapper;
 
 /** Runs statements in the inbox's schema. A {@link List} parameter fills several placeholders. */
 record PostgresSql(InboxSchema schema) {
-
-  @FunctionalInterface
-  interface RowMapper<T> {
-    T map(ResultSet row) throws SQLException;
-  }
 
   /** An array parameter. */
   record Column(String type, List<?> values) {
@@ -50,13 +45,7 @@ record PostgresSql(InboxSchema schema) {
       throws SQLException {
     try (PreparedStatement statement = schema.prepare(connection, sql)) {
       bind(statement, 1, Arrays.asList(parameters));
-      List<T> result = new ArrayList<>();
-      try (ResultSet rows = statement.executeQuery()) {
-        while (rows.next()) {
-          result.add(mapper.map(rows));
-        }
-      }
-      return result;
+      return Queries.map(statement.executeQuery(), mapper);
     }
   }
 

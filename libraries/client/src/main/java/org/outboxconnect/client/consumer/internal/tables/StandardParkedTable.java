@@ -21,6 +21,7 @@ import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.consumer.internal.DeadLetter;
 import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
+import org.outboxconnect.contract.internal.MovedOffsets;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
@@ -105,8 +106,8 @@ final class StandardParkedTable extends ParkedTable {
     TopicPartition partition = new TopicPartition(stale.topic(), stale.partition());
     long base =
         lastMoved(sql, partition)
-            .map(offset -> (offset | (GENERATION - 1)) + 1)
-            .orElse(FIRST_GENERATION);
+            .map(offset -> (offset | (MovedOffsets.GENERATION - 1)) + 1)
+            .orElse(MovedOffsets.FIRST_GENERATION);
     sql.update(
         "UPDATE "
             + table()
@@ -155,8 +156,8 @@ final class StandardParkedTable extends ParkedTable {
     Sql sql = sql(connection);
     RecordPosition position = record.position();
     List<Long> offsets = new ArrayList<>(List.of(position.offset()));
-    long last = lastMoved(sql, record.partition()).orElse(FIRST_GENERATION - 1);
-    for (long base = FIRST_GENERATION; base <= last; base += GENERATION) {
+    long last = lastMoved(sql, record.partition()).orElse(MovedOffsets.FIRST_GENERATION - 1);
+    for (long base = MovedOffsets.FIRST_GENERATION; base <= last; base += MovedOffsets.GENERATION) {
       offsets.add(base + position.offset());
     }
     return sql

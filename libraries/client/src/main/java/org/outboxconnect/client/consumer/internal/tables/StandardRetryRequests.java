@@ -14,6 +14,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.consumer.internal.Identity;
+import org.outboxconnect.contract.internal.MovedOffsets;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
@@ -51,7 +52,7 @@ record StandardRetryRequests(ConsumerRows rows) implements RetryRequests {
         claimed.add(
             new Identity(
                 new RecordPosition(
-                    row.topic(), row.partition(), row.offset() & (ParkedTable.GENERATION - 1)),
+                    row.topic(), row.partition(), MovedOffsets.original(row.offset())),
                 request.messageId));
       }
     }

@@ -1,15 +1,14 @@
 package org.outboxconnect.records.internal.guard;
 
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
+import org.outboxconnect.contract.internal.Nearest;
 
 /**
  * Refuses settings that a plugin doesn't know. Connect ignores them in silence, so a typing error
@@ -56,7 +55,8 @@ public final class UnknownKeys {
   public static SortedMap<String, String> misspelt(Set<String> known, Collection<String> keys) {
     SortedMap<String, String> hints = new TreeMap<>();
     for (String key : keys) {
-      if (!known.contains(key) && known.stream().anyMatch(name -> distance(key, name) <= 2)) {
+      if (!known.contains(key)
+          && known.stream().anyMatch(name -> Nearest.distance(key, name) <= 2)) {
         hints.put(key, hint(key, known));
       }
     }
@@ -64,32 +64,8 @@ public final class UnknownKeys {
   }
 
   private static String hint(String unknown, Set<String> known) {
-    return nearest(unknown, known)
+    return Nearest.to(unknown, known)
         .map(name -> "did you mean " + name + " instead of " + unknown + "?")
         .orElse("remove " + unknown);
-  }
-
-  private static Optional<String> nearest(String unknown, Set<String> known) {
-    return known.stream()
-        .filter(name -> distance(unknown, name) <= name.length() / 2)
-        .min(Comparator.comparingInt(name -> distance(unknown, name)));
-  }
-
-  /** Levenshtein distance: how many letters to insert, delete or replace. */
-  private static int distance(String from, String to) {
-    int[] row = new int[to.length() + 1];
-    for (int j = 0; j <= to.length(); j++) {
-      row[j] = j;
-    }
-    for (int i = 1; i <= from.length(); i++) {
-      int diagonal = row[0];
-      row[0] = i;
-      for (int j = 1; j <= to.length(); j++) {
-        int replaced = diagonal + (from.charAt(i - 1) == to.charAt(j - 1) ? 0 : 1);
-        diagonal = row[j];
-        row[j] = Math.min(replaced, 1 + Math.min(row[j], row[j - 1]));
-      }
-    }
-    return row[to.length()];
   }
 }

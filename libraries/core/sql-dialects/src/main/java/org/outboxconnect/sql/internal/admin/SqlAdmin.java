@@ -5,8 +5,10 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.sql.internal.Installation;
+import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.SqlDatabase;
 import org.outboxconnect.sql.internal.Table;
 import org.outboxconnect.storeadmin.Finding;
@@ -29,7 +31,7 @@ public record SqlAdmin(SqlDatabase database) implements StoreAdmin {
     try {
       return new SqlOutboxAdmin(this, Table.outbox(name));
     } catch (IllegalArgumentException invalid) {
-      throw new StoreAdminException(Kind.INPUT, String.valueOf(invalid.getMessage()));
+      throw new StoreAdminException(invalid);
     }
   }
 
@@ -51,7 +53,7 @@ public record SqlAdmin(SqlDatabase database) implements StoreAdmin {
           List<Finding> all = new ArrayList<>(sql.dialect().check(sql.connection(), List.of()));
           for (Installation installation : installations) {
             all.addAll(installation.check(sql));
-            if (!installation.isCurrent(sql)) {
+            if (!installation.isUsable(sql)) {
               String name = installation.table().toString();
               all.add(
                   new Finding(
@@ -72,40 +74,32 @@ public record SqlAdmin(SqlDatabase database) implements StoreAdmin {
   }
 
   <T> T call(SqlDatabase.Work<T> work) {
-    return translated(() -> database.call(work));
-  }
-
-  interface Operation<T> {
-    T run() throws SQLException;
-  }
-
-  <T> T translated(Operation<T> operation) {
     try {
-      return operation.run();
+      return database.call(work);
     } catch (SQLException e) {
       SqlFailure failure = SqlFailure.of(e);
-      if (failure == SqlFailure.UNAVAILABLE || failure == SqlFailure.LOGIN) {
-        throw new StoreAdminException(
-            failure == SqlFailure.LOGIN ? Kind.LOGIN : Kind.UNREACHABLE,
-            "Cannot use %s: %s. [Hint: %s]"
-                .formatted(
-                    database,
-                    e.getMessage(),
-                    failure == SqlFailure.LOGIN
-                        ? "check the database's name in the URL, and the login in it or in OUTBOX_STORE_USER and OUTBOX_STORE_PASSWORD"
-                        : "check that the server runs, and its address in the URL"));
-      }
-      String hint =
-          switch (failure) {
-            case MISSING_TABLE, MISSING_COLUMN -> ". [Hint: run outboxctl install]";
-            case DENIED -> ". [Hint: grant the privileges in docs/guides/other-sql-databases.md]";
-            case READ_ONLY -> ". [Hint: connect to the primary]";
-            default -> ".";
-          };
-      String message = String.valueOf(e.getMessage());
-      throw new StoreAdminException(
-          Kind.REFUSED, message.contains("[Hint:") ? message : message + hint);
+      throw switch (failure) {
+        case UNAVAILABLE ->
+            new StoreAdminException(
+                Kind.UNREACHABLE,
+                unusable(e),
+                "check that the server runs, and its address in the URL");
+        case LOGIN ->
+            new StoreAdminException(
+                Kind.LOGIN,
+                unusable(e),
+                "check the database's name in the URL, and the login in it or in OUTBOX_STORE_USER and OUTBOX_STORE_PASSWORD");
+        default ->
+            new StoreAdminException(
+                Kind.REFUSED,
+                Hinted.of(e).problem(),
+                Hinted.of(e).orHint(Sql.hint(failure)).hint());
+      };
     }
+  }
+
+  private String unusable(SQLException failure) {
+    return "Cannot use %s: %s".formatted(database, failure.getMessage());
   }
 
   @Override

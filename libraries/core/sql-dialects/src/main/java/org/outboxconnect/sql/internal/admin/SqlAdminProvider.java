@@ -5,7 +5,6 @@ import java.util.Optional;
 import org.outboxconnect.sql.internal.SqlDatabase;
 import org.outboxconnect.sql.internal.UrlDataSource;
 import org.outboxconnect.storeadmin.StoreAdmin;
-import org.outboxconnect.storeadmin.StoreAdminException;
 import org.outboxconnect.storeadmin.StoreAdminProvider;
 import org.outboxconnect.storeadmin.StoreUrl;
 
@@ -17,13 +16,8 @@ public final class SqlAdminProvider implements StoreAdminProvider {
 
   @Override
   public Optional<StoreAdmin> forUrl(StoreUrl url, Duration timeout) {
-    try {
-      return UrlDataSource.supports(url.url())
-          ? Optional.of(new SqlAdmin(new SqlDatabase(new UrlDataSource(url), timeout)))
-          : Optional.empty();
-    } catch (IllegalArgumentException noDriver) {
-      throw new StoreAdminException(
-          StoreAdminException.Kind.INPUT, String.valueOf(noDriver.getMessage()));
-    }
+    return UrlDataSource.supports(url.url())
+        ? Optional.of(new SqlAdmin(new SqlDatabase(new UrlDataSource(url), timeout)))
+        : Optional.empty();
   }
 }

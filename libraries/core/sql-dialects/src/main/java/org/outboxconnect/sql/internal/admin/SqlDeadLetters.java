@@ -11,6 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.MovedOffsets;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 import org.outboxconnect.storeadmin.DeadLetters;
@@ -18,9 +19,6 @@ import org.outboxconnect.storeadmin.DeadLetters.Count;
 
 /** Selected rows of {@code inbox_parked}. */
 final class SqlDeadLetters implements DeadLetters {
-
-  /** The rows of a recreated topic move to negative offsets, and keep this many of their own. */
-  private static final long GENERATION = 1L << 48;
 
   private static final Pattern POSITION = Pattern.compile("([^:]+):(\\d{1,9}):(\\d{1,15})");
 
@@ -58,7 +56,7 @@ final class SqlDeadLetters implements DeadLetters {
             Long.parseLong(position.group(2)),
             Long.parseLong(position.group(3))));
     return "(message_id IS NULL AND topic = ? AND partition_number = ? AND MOD(record_offset - ?, %s) = 0)"
-        .formatted(GENERATION);
+        .formatted(MovedOffsets.GENERATION);
   }
 
   @Override
@@ -74,7 +72,8 @@ final class SqlDeadLetters implements DeadLetters {
 
   private static DeadLetter read(ResultSet row) throws SQLException {
     String position =
-        "%s:%s:%s".formatted(row.getString(3), row.getInt(4), row.getLong(5) & (GENERATION - 1));
+        "%s:%s:%s"
+            .formatted(row.getString(3), row.getInt(4), MovedOffsets.original(row.getLong(5)));
     return new DeadLetter(
         requireNonNullElse(row.getString(1), position),
         row.getString(2),

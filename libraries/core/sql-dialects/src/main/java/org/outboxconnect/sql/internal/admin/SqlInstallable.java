@@ -11,7 +11,7 @@ abstract class SqlInstallable implements Installable {
 
   final SqlAdmin admin;
   final Table table;
-  private final Installation installation;
+  final Installation installation;
 
   SqlInstallable(SqlAdmin admin, Table table, boolean isInbox) {
     this.admin = admin;
@@ -30,7 +30,7 @@ abstract class SqlInstallable implements Installable {
         ? Optional.empty()
         : Optional.of(
             new Change(
-                "Create the tables of " + table,
+                (isInstalled() ? "Upgrade" : "Create") + " the tables of " + table,
                 script(admin.call(installation::statements)),
                 () -> admin.call(installation::migrate)));
   }

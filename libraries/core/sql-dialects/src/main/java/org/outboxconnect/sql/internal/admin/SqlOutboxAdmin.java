@@ -10,6 +10,8 @@ import org.outboxconnect.sql.internal.RelayName;
 import org.outboxconnect.sql.internal.Table;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ParkedEvents;
+import org.outboxconnect.storeadmin.RecordedReplays;
+import org.outboxconnect.storeadmin.Replays;
 
 /** One outbox table. */
 final class SqlOutboxAdmin extends SqlInstallable implements OutboxAdmin {
@@ -88,11 +90,34 @@ final class SqlOutboxAdmin extends SqlInstallable implements OutboxAdmin {
 
   @Override
   public long cleanUp(Duration retention) {
-    return admin.translated(() -> Expiry.cleanUp(admin.database(), table, retention));
+    return admin.call(sql -> Expiry.cleanUp(sql, table, retention));
   }
 
   @Override
   public Replay replay(Selection selection, UUID id, @Nullable String consumer) {
     return new SqlReplay(admin, table, selection, id, consumer);
+  }
+
+  @Override
+  public Replays replays() {
+    if (admin.call(installation::version) < 2) {
+      return OutboxAdmin.super.replays();
+    }
+    Table replays = table.with("replays");
+    return new RecordedReplays(
+        this,
+        () ->
+            admin
+                .call(sql -> sql.query("SELECT history FROM " + replays, row -> row.getString(1)))
+                .stream()
+                .findFirst(),
+        history ->
+            admin.call(
+                sql ->
+                    sql.insertIfAbsent(
+                            "INSERT INTO %s (id, history) VALUES (1, ?)".formatted(replays),
+                            history)
+                        ? 1
+                        : sql.update("UPDATE %s SET history = ?".formatted(replays), history)));
   }
 }

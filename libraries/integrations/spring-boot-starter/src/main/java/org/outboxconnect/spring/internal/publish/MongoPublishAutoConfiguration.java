@@ -1,6 +1,7 @@
 package org.outboxconnect.spring.internal.publish;
 
 import com.mongodb.client.MongoClient;
+import java.time.Duration;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.mongodb.MongoOutbox;
 import org.outboxconnect.spring.Outbox;
@@ -9,6 +10,7 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
@@ -47,8 +49,17 @@ public final class MongoPublishAutoConfiguration {
             database -> MongoOutbox.of(client, database, properties.getTable(), writer),
             PublishAutoConfiguration.events(writer, beans),
             PublishAutoConfiguration.onCommit(beans));
-    if (properties.getMigrations().isEnabled() && properties.getMigrations().isOutbox()) {
+    boolean installs =
+        properties.getMigrations().isEnabled() && properties.getMigrations().isOutbox();
+    if (installs) {
       outbox.current().install();
+    }
+    Duration retention =
+        Binder.get(environment).bind("outbox.housekeeping.retention", Duration.class).isBound()
+            ? properties.getHousekeeping().getRetention()
+            : null;
+    if (installs || retention != null) { // otherwise the application may start before its database
+      outbox.current().keepPublishedEvents(retention);
     }
     return outbox;
   }

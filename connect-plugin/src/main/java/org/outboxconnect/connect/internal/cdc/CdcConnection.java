@@ -7,15 +7,16 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Properties;
 import org.outboxconnect.connect.internal.JdbcDriver;
+import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.contract.internal.Queries.RowMapper;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.outboxconnect.postgresql.internal.Jdbc;
-import org.outboxconnect.postgresql.internal.Jdbc.RowMapper;
 
 /**
  * The connector's own connection, in autocommit. It never reconnects, so everything that is read
  * through it describes one server. Threads may share it.
  */
-final class CdcDatabase implements AutoCloseable {
+final class CdcConnection implements AutoCloseable {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -44,12 +45,12 @@ final class CdcDatabase implements AutoCloseable {
   private final Connection connection;
   private volatile List<String> homes = List.of();
 
-  private CdcDatabase(Connection connection) {
+  private CdcConnection(Connection connection) {
     this.connection = connection;
   }
 
-  static CdcDatabase open(CdcConfig config) throws SQLException {
-    CdcDatabase database = new CdcDatabase(connect(config, config.driverProperties()));
+  static CdcConnection open(CdcConfig config) throws SQLException {
+    CdcConnection database = new CdcConnection(connect(config, config.driverProperties()));
     try {
       database.timeOutAfter(TIMEOUT);
       SESSION.apply(database.connection);
@@ -96,7 +97,7 @@ final class CdcDatabase implements AutoCloseable {
   }
 
   <T> List<T> query(String sql, RowMapper<T> mapper, Object... parameters) throws SQLException {
-    return Jdbc.query(connection, sql, mapper, parameters);
+    return Queries.query(connection, sql, mapper, parameters);
   }
 
   /** The rows of two queries. */
@@ -106,16 +107,16 @@ final class CdcDatabase implements AutoCloseable {
   <A, B> Both<A, B> queryBoth(
       String sql, RowMapper<A> first, RowMapper<B> second, Object... parameters)
       throws SQLException {
-    try (PreparedStatement statement = Jdbc.prepare(connection, sql, parameters)) {
+    try (PreparedStatement statement = Queries.prepare(connection, sql, parameters)) {
       statement.execute();
-      List<A> firstRows = Jdbc.map(statement.getResultSet(), first);
+      List<A> firstRows = Queries.map(statement.getResultSet(), first);
       statement.getMoreResults();
-      return new Both<>(firstRows, Jdbc.map(statement.getResultSet(), second));
+      return new Both<>(firstRows, Queries.map(statement.getResultSet(), second));
     }
   }
 
   void run(String sql, Object... parameters) throws SQLException {
-    Jdbc.run(connection, sql, parameters);
+    Queries.run(connection, sql, parameters);
   }
 
   /** Decoding takes as long as the slot's oldest transaction is large. */

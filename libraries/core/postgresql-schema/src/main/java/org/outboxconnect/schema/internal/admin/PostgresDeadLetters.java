@@ -1,23 +1,18 @@
-package org.outboxconnect.operations.internal.undelivered;
+package org.outboxconnect.schema.internal.admin;
 
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.operations.internal.cli.CommandException;
-import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import org.outboxconnect.contract.internal.MovedOffsets;
 import org.outboxconnect.storeadmin.DeadLetters;
-import org.outboxconnect.storeadmin.DeadLetters.Count;
-import org.outboxconnect.storeadmin.DeadLetters.DeadLetter;
 
 /** The rows of {@code inbox_parked} in PostgreSQL that a command selects. */
-final class DeadLetterTable implements DeadLetters {
+final class PostgresDeadLetters implements DeadLetters {
 
-  /**
-   * A record without a valid message ID is known by its position. Moved rows keep 48 bits of it.
-   */
+  /** A record without a valid message ID is known by its position. */
   private static final String POSITION =
-      "concat_ws(':', topic, partition, record_offset & ((1::int8 << 48) - 1))";
+      "concat_ws(':', topic, partition, record_offset & %s)".formatted(MovedOffsets.GENERATION - 1);
 
   private static final String ID = "coalesce(message_id::text, %s)".formatted(POSITION);
 
@@ -35,17 +30,13 @@ final class DeadLetterTable implements DeadLetters {
       " WHERE (?::text IS NULL OR consumer = ?) AND (?::text[] IS NULL OR %s = ANY (?::text[])) AND parked_at <= ?::timestamptz "
           .formatted(ID);
 
-  private final PostgresDatabase database;
+  private final PostgresClient database;
   private final @Nullable Object[] selection;
 
   /** Selects by consumer and IDs, where null is all. Rows that arrive later are never selected. */
-  DeadLetterTable(PostgresDatabase database, @Nullable String consumer, @Nullable List<String> ids)
+  PostgresDeadLetters(
+      PostgresClient database, @Nullable String consumer, @Nullable List<String> ids)
       throws SQLException {
-    if (database.locate("inbox_parked").isEmpty()) {
-      throw CommandException.refused(
-          "Database [%s] has no inbox".formatted(database.url()),
-          "give --url of the consumer's database");
-    }
     this.database = database;
     String[] array = ids == null ? null : ids.toArray(String[]::new);
     this.selection =
@@ -56,10 +47,12 @@ final class DeadLetterTable implements DeadLetters {
   public List<DeadLetter> list(long limit) {
     String sql =
         "SELECT %s, consumer, %s, message_key, reason, attempts, parked_at, error FROM inbox_parked %s ORDER BY parked_at, record_offset LIMIT %d";
-    return PostgresDatabase.unchecked(
+    return database.call(
         () ->
             database.query(
-                sql.formatted(ID, POSITION, SELECTED, limit), DeadLetterTable::read, selection));
+                sql.formatted(ID, POSITION, SELECTED, limit),
+                PostgresDeadLetters::read,
+                selection));
   }
 
   private static DeadLetter read(ResultSet row) throws SQLException {
@@ -76,20 +69,12 @@ final class DeadLetterTable implements DeadLetters {
 
   @Override
   public List<Count> counts() {
-    return PostgresDatabase.unchecked(
+    return database.call(
         () ->
             database.query(
                 "SELECT consumer, count(*) FROM inbox_parked" + SELECTED + "GROUP BY 1 ORDER BY 1",
                 row -> new Count(row.getString(1), row.getLong(2)),
                 selection));
-  }
-
-  void requireRetryColumn() throws SQLException {
-    if (!database.holds(
-        "SELECT true FROM pg_catalog.pg_attribute WHERE attrelid = 'inbox_parked'::regclass AND attname = 'retry'")) {
-      throw CommandException.refused(
-          "The inbox schema is older than V6", "upgrade it with outboxctl install");
-    }
   }
 
   @Override
@@ -103,7 +88,14 @@ final class DeadLetterTable implements DeadLetters {
   }
 
   private void change(String statement) {
-    PostgresDatabase.unchecked(
+    if (!database.call(
+        () ->
+            database.holds(
+                "SELECT true FROM pg_catalog.pg_attribute WHERE attrelid = 'inbox_parked'::regclass AND attname = 'retry'"))) {
+      throw PostgresClient.refused(
+          "The inbox schema is older than V6", "upgrade it with outboxctl install");
+    }
+    database.call(
         () ->
             database.execute(
                 "WITH changed AS (%s %s RETURNING *) %s".formatted(statement, SELECTED, WAITING),
@@ -112,7 +104,7 @@ final class DeadLetterTable implements DeadLetters {
 
   @Override
   public long pending(List<String> consumers) {
-    return PostgresDatabase.unchecked(
+    return database.call(
         () ->
             database.number(
                 "SELECT count(*) FROM inbox_parked WHERE retry IS NOT NULL AND consumer = ANY (?::text[])",

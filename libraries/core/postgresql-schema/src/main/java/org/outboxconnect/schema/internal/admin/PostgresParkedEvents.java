@@ -1,18 +1,15 @@
-package org.outboxconnect.operations.internal.undelivered;
+package org.outboxconnect.schema.internal.admin;
 
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.storeadmin.ParkedEvents;
-import org.outboxconnect.storeadmin.ParkedEvents.Content;
-import org.outboxconnect.storeadmin.ParkedEvents.Parked;
-import org.snakeyaml.engine.v2.events.Event;
 
 /** The parked events of an outbox in PostgreSQL. */
-record PostgresParkedEvents(PostgresDatabase database, String outbox) implements ParkedEvents {
+record PostgresParkedEvents(PostgresClient database, String outbox) implements ParkedEvents {
 
   /** Only columns that outbox_housekeeper may read. */
   private static final String PARKED =
@@ -34,7 +31,7 @@ record PostgresParkedEvents(PostgresDatabase database, String outbox) implements
   @Override
   public List<Parked> list(@Nullable List<String> ids, long limit) {
     String[] array = ids == null ? null : ids.toArray(String[]::new);
-    return PostgresDatabase.unchecked(
+    return database.call(
         () -> {
           String table = database.text("SELECT outbox_parked_table(?::regclass)", outbox);
           return table == null
@@ -55,7 +52,7 @@ record PostgresParkedEvents(PostgresDatabase database, String outbox) implements
 
   @Override
   public Optional<Event> describe(String id) {
-    PostgresDatabase.RowMapper<Event> event =
+    Queries.RowMapper<Event> event =
         row ->
             new Event(
                 row.getString(1),
@@ -64,15 +61,15 @@ record PostgresParkedEvents(PostgresDatabase database, String outbox) implements
                 row.getTimestamp(4).toInstant(),
                 row.getLong(5),
                 row.getLong(6));
-    return PostgresDatabase.unchecked(() -> database.query(EVENT.formatted(outbox), event, id)).stream()
+    return database.call(() -> database.query(EVENT.formatted(outbox), event, id)).stream()
         .findFirst();
   }
 
   @Override
   public Optional<Content> content(String id) {
     String sql = "SELECT headers::text, payload::text FROM " + outbox + " WHERE id = ?::uuid";
-    return PostgresDatabase.unchecked(
-            () -> database.query(sql, row -> new Content(row.getString(1), row.getString(2)), id))
+    return database
+        .call(() -> database.query(sql, row -> new Content(row.getString(1), row.getString(2)), id))
         .stream()
         .findFirst();
   }
@@ -88,7 +85,7 @@ record PostgresParkedEvents(PostgresDatabase database, String outbox) implements
   }
 
   private void call(String function, List<String> ids) {
-    PostgresDatabase.unchecked(
+    database.call(
         () ->
             database.execute(
                 "SELECT %s(?::uuid[], ?::regclass)".formatted(function),

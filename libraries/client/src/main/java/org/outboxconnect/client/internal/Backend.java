@@ -1,0 +1,73 @@
+package org.outboxconnect.client.internal;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.OffsetDateTime;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import javax.sql.DataSource;
+import org.outboxconnect.sql.SqlDialect;
+import org.outboxconnect.sql.internal.Sql;
+import org.outboxconnect.sql.internal.SqlDatabase;
+
+/** A connection, and what differs between PostgreSQL and the other SQL databases behind it. */
+public sealed interface Backend permits PostgresBackend, StandardBackend {
+
+  /** The only place where the client decides which it is. It sends nothing. */
+  static Backend of(Connection connection) throws SQLException {
+    return Sql.of(connection)
+        .<Backend>map(StandardBackend::new)
+        .orElseGet(() -> new PostgresBackend(connection));
+  }
+
+  /** Statements that commit separately. */
+  @FunctionalInterface
+  interface Work<T> {
+    /** Runs them. */
+    T on(Backend backend) throws SQLException;
+  }
+
+  /** A pool may hand out connections with auto-commit off or at another isolation level. */
+  static <T> T inAutoCommit(DataSource pool, Work<T> work) throws SQLException {
+    return SqlDatabase.borrow(pool, connection -> work.on(of(connection)));
+  }
+
+  /** Chooses between the two implementations of a part of the client. */
+  <T> T choose(T postgres, T standard);
+
+  /** Whether an error aborts the whole transaction. Otherwise the client has to roll it back. */
+  boolean abortsTransactions();
+
+  /** Detects that the database has ended the transaction, and begun another. */
+  SqlDialect.TransactionMark markTransaction() throws SQLException;
+
+  /** Makes the commit wait for its flush, because a Kafka offset is committed after it. */
+  void requireDurableCommit() throws SQLException;
+
+  /** Examines table {@code inbox}, where its inserts cannot do that. */
+  Optional<InboxDefect> findDefect(InboxSchema schema) throws SQLException;
+
+  /** Deletes the inbox row of a message. */
+  void forget(InboxSchema schema, String consumer, UUID message) throws SQLException;
+
+  /** The time that is this long ago by the database's clock. */
+  OffsetDateTime ago(InboxSchema schema, Duration time) throws SQLException;
+
+  /** The consumers that have inbox rows. */
+  List<String> consumers(InboxSchema schema) throws SQLException;
+
+  /** Deletes up to {@code limit} inbox rows that were received between the two times. */
+  Pruned prune(InboxSchema schema, OffsetDateTime until, OffsetDateTime after, int limit)
+      throws SQLException;
+
+  /** How many messages one call deleted, and where the next call continues. */
+  record Pruned(int deleted, OffsetDateTime reached) {}
+
+  /** Marks the delivered rows of an outbox, unless its relay does. */
+  long markPublished(String quotedTable) throws SQLException;
+
+  /** Deletes the expired rows of an outbox. */
+  long cleanUp(String quotedTable, Duration retention) throws SQLException;
+}

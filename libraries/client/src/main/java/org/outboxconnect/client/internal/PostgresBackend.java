@@ -1,0 +1,110 @@
+package org.outboxconnect.client.internal;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.OffsetDateTime;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.sql.SqlDialect;
+import org.outboxconnect.sql.internal.PostgresExpiry;
+
+/** PostgreSQL, with the functions of the migrations. */
+public record PostgresBackend(Connection connection) implements Backend {
+
+  /**
+   * An SQL expression that raises {@code synchronous_commit} from off to on until the transaction
+   * ends. Every other value already waits for the flush and is left as it is.
+   */
+  public static final String DURABLE_COMMIT =
+      """
+      CASE WHEN pg_catalog.current_setting('synchronous_commit') = 'off'
+        THEN pg_catalog.set_config('synchronous_commit', 'on', true) END""";
+
+  // A skip scan of the primary key: there are few names and many messages.
+  private static final String CONSUMERS =
+      """
+      WITH RECURSIVE names (consumer) AS (
+        SELECT min(consumer) FROM inbox
+        UNION ALL
+        SELECT (SELECT min(inbox.consumer) FROM inbox WHERE inbox.consumer > names.consumer)
+        FROM names WHERE names.consumer IS NOT NULL)
+      SELECT consumer FROM names WHERE consumer IS NOT NULL""";
+
+  @Override
+  public <T> T choose(T postgres, T standard) {
+    return postgres;
+  }
+
+  @Override
+  public boolean abortsTransactions() {
+    return true;
+  }
+
+  @Override
+  public SqlDialect.TransactionMark markTransaction() {
+    return () -> true;
+  }
+
+  @Override
+  public void requireDurableCommit() throws SQLException {
+    Queries.run(connection, "SELECT " + DURABLE_COMMIT);
+  }
+
+  @Override
+  public Optional<InboxDefect> findDefect(InboxSchema schema) throws SQLException {
+    return Queries.query(
+            connection,
+            schema.qualify(InboxDefect.QUERY),
+            row -> Optional.ofNullable(row.getString(1)))
+        .get(0)
+        .map(InboxDefect::valueOf);
+  }
+
+  @Override
+  public void forget(InboxSchema schema, String consumer, UUID message) throws SQLException {
+    Queries.run(
+        connection,
+        schema.qualify("DELETE FROM inbox WHERE consumer = ? AND message_id = ?"),
+        consumer,
+        message);
+  }
+
+  /** In seconds, because a day may have 23 hours in the session's time zone. */
+  @Override
+  public OffsetDateTime ago(InboxSchema schema, Duration time) throws SQLException {
+    String sql = "SELECT clock_timestamp() - make_interval(secs => ?)";
+    return Queries.query(
+            connection,
+            sql,
+            row -> row.getObject(1, OffsetDateTime.class),
+            time.toMillis() / 1000.0)
+        .get(0);
+  }
+
+  @Override
+  public List<String> consumers(InboxSchema schema) throws SQLException {
+    return Queries.query(connection, schema.qualify(CONSUMERS), row -> row.getString(1));
+  }
+
+  @Override
+  public Pruned prune(InboxSchema schema, OffsetDateTime until, OffsetDateTime after, int limit)
+      throws SQLException {
+    String sql = schema.qualify("SELECT deleted, reached FROM inbox_prune_until(?, ?, ?)");
+    Queries.RowMapper<Pruned> pruned =
+        row -> new Pruned(row.getInt(1), row.getObject(2, OffsetDateTime.class));
+    return Queries.query(connection, sql, pruned, until, after, limit).get(0);
+  }
+
+  @Override
+  public long markPublished(String table) throws SQLException {
+    return PostgresExpiry.of(connection, table).markPublished();
+  }
+
+  @Override
+  public long cleanUp(String table, Duration retention) throws SQLException {
+    return PostgresExpiry.of(connection, table).cleanUp(retention);
+  }
+}

@@ -1,0 +1,53 @@
+package org.outboxconnect.contract.internal;
+
+import java.io.Serializable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A problem and what to do about it.
+ *
+ * @param problem without its full stop
+ * @param hint an imperative; empty if there is none
+ */
+public record Hinted(String problem, String hint) implements Serializable {
+
+  private static final Pattern MESSAGE = Pattern.compile("(?s)(.*?) ?\\[Hint: (.*)].*");
+
+  /** An exception that has both as fields. */
+  public interface Failure {
+    Hinted hinted();
+  }
+
+  /** Removes the full stop. */
+  public Hinted {
+    problem = problem.replaceFirst("[.\\s]+$", "");
+  }
+
+  /** The fields of a {@link Failure}, or the message of any other exception. */
+  public static Hinted of(Throwable failure) {
+    return failure instanceof Failure known
+        ? known.hinted()
+        : new Hinted(String.valueOf(failure.getMessage()), "");
+  }
+
+  /**
+   * Only for a message that has passed through Kafka Connect, whose APIs carry nothing but text.
+   */
+  public static Hinted parse(String message) {
+    Matcher parts = MESSAGE.matcher(message);
+    return parts.matches() ? new Hinted(parts.group(1), parts.group(2)) : new Hinted(message, "");
+  }
+
+  /** The same with this hint, unless it has one. */
+  public Hinted orHint(String fallback) {
+    return hint.isEmpty() ? new Hinted(problem, fallback) : this;
+  }
+
+  /** Both as one message. */
+  public String message() {
+    return problem
+        + (problem.endsWith("]") && hint.isEmpty() ? "" : ".")
+        + (hint.isEmpty() ? "" : " [Hint: " + hint + "]");
+  }
+}

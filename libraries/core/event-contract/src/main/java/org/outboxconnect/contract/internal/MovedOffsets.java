@@ -1,0 +1,19 @@
+package org.outboxconnect.contract.internal;
+
+/**
+ * Column {@code record_offset} of {@code inbox_parked}. A recreated topic reuses offsets, but the
+ * primary key allows one row per offset. Rows of the deleted topic therefore move to negative
+ * offsets, where they keep their order and precede all new records: the first time to {@code
+ * FIRST_GENERATION + offset}, and each further time one {@link #GENERATION} higher.
+ */
+public final class MovedOffsets {
+  public static final long FIRST_GENERATION = -(1L << 62);
+  public static final long GENERATION = 1L << 48;
+
+  private MovedOffsets() {}
+
+  /** The offset of the record, whether or not its row has moved. */
+  public static long original(long stored) {
+    return stored & (GENERATION - 1);
+  }
+}

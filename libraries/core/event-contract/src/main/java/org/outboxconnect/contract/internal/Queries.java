@@ -1,0 +1,58 @@
+package org.outboxconnect.contract.internal;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Runs JDBC statements. Parameters are bound with {@code setObject}. */
+public final class Queries {
+
+  /** Reads the current row of a result. */
+  @FunctionalInterface
+  public interface RowMapper<T> {
+    T map(ResultSet row) throws SQLException;
+  }
+
+  private Queries() {}
+
+  /** Runs a query, and maps all its rows. */
+  public static <T> List<T> query(
+      Connection connection, String sql, RowMapper<T> mapper, @Nullable Object... parameters)
+      throws SQLException {
+    try (PreparedStatement statement = prepare(connection, sql, parameters)) {
+      return map(statement.executeQuery(), mapper);
+    }
+  }
+
+  /** Runs a statement, and returns the number of rows that it changed, or -1 for a query. */
+  public static int run(Connection connection, String sql, @Nullable Object... parameters)
+      throws SQLException {
+    try (PreparedStatement statement = prepare(connection, sql, parameters)) {
+      statement.execute();
+      return statement.getUpdateCount();
+    }
+  }
+
+  /** The caller closes the statement. */
+  public static PreparedStatement prepare(
+      Connection connection, String sql, @Nullable Object... parameters) throws SQLException {
+    PreparedStatement statement = connection.prepareStatement(sql);
+    for (int i = 0; i < parameters.length; i++) {
+      statement.setObject(i + 1, parameters[i]);
+    }
+    return statement;
+  }
+
+  /** Maps the remaining rows. */
+  public static <T> List<T> map(ResultSet rows, RowMapper<T> mapper) throws SQLException {
+    List<T> result = new ArrayList<>();
+    while (rows.next()) {
+      result.add(mapper.map(rows));
+    }
+    return result;
+  }
+}

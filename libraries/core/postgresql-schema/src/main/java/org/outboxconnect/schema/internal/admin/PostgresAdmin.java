@@ -1,0 +1,155 @@
+package org.outboxconnect.schema.internal.admin;
+
+import static java.util.Objects.requireNonNullElse;
+
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import javax.sql.DataSource;
+import org.outboxconnect.sql.SqlMigrator;
+import org.outboxconnect.sql.internal.SqlDatabase;
+import org.outboxconnect.sql.internal.UrlDataSource;
+import org.outboxconnect.sql.internal.admin.SqlAdmin;
+import org.outboxconnect.storeadmin.Finding;
+import org.outboxconnect.storeadmin.InboxAdmin;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.StoreAdmin;
+import org.outboxconnect.storeadmin.StoreAdminException;
+import org.outboxconnect.storeadmin.StoreAdminProvider;
+import org.outboxconnect.storeadmin.StoreUrl;
+
+/** The installation on the search path, or else the only one of the database. */
+public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
+
+  /** The hint for a registry without rows. */
+  public static final String EMPTY =
+      "run `outboxctl recover`, which registers the outboxes again after a TRUNCATE";
+
+  /** It reads the list of names from the function's text, because few roles may call it. */
+  private static final String HAS_SPLIT_OWNERS =
+      """
+      SELECT true FROM pg_class AS class, pg_proc AS list
+      WHERE list.oid = to_regproc('outbox_object_names') AND relnamespace = list.pronamespace AND relkind IN ('r', 'v')
+        AND relname = ANY (substring(list.prosrc FROM '[{].*[}]')::name[]) AND NOT pg_has_role(list.proowner, relowner, 'USAGE')
+        AND NOT EXISTS (SELECT FROM pg_proc WHERE pronamespace = relnamespace AND proname = relname)
+      """;
+
+  private static final String OUTBOXES =
+      """
+      SELECT format('%I.%I', nspname, relname) FROM outbox_registry
+      JOIN pg_class ON pg_class.oid = outbox_table JOIN pg_namespace ON pg_namespace.oid = relnamespace
+      JOIN pg_attribute ON attrelid = outbox_table AND attname = 'position' AND attidentity <> '' ORDER BY 1
+      """;
+
+  /** Claims {@code postgres://} and {@code jdbc:postgresql:}. */
+  public static final class Provider implements StoreAdminProvider {
+    /** Called by {@link java.util.ServiceLoader}. */
+    public Provider() {}
+
+    @Override
+    public Optional<StoreAdmin> forUrl(StoreUrl url, Duration timeout) {
+      return Optional.of(url)
+          .filter(given -> given.scheme().matches("(jdbc:)?postgres(ql)?"))
+          .map(
+              given ->
+                  new UrlDataSource(StoreUrl.parse(given.url(), given.user(), given.password())))
+          .map(source -> new PostgresAdmin(new PostgresClient(source, null, timeout)));
+    }
+  }
+
+  /**
+   * Works on one outbox in an application's database, whether that is PostgreSQL or another.
+   * Reading the status leaves the pool's connections unchanged.
+   *
+   * @param table as in SQL
+   */
+  public static <T> T withOutbox(
+      DataSource pool, String table, Duration timeout, Function<OutboxAdmin, T> work)
+      throws SQLException {
+    try (PostgresClient database = new PostgresClient(pool, null, timeout)) {
+      if (!SqlMigrator.supports(database.connection())) {
+        return work.apply(new PostgresOutboxAdmin(database, table));
+      }
+    }
+    return work.apply(new SqlAdmin(new SqlDatabase(pool, timeout)).outbox(table));
+  }
+
+  /** Whether the functions cannot use some of their tables, which belong to another role. */
+  public boolean hasSplitOwners() throws SQLException {
+    return database.holds(HAS_SPLIT_OWNERS);
+  }
+
+  /** Refuses if {@link #hasSplitOwners}. */
+  public void requireOneOwner() {
+    if (database.call(this::hasSplitOwners)) {
+      throw PostgresClient.refused(
+          "The outbox's functions and tables have different owners, so writes fail. The admin/1_roles.sql of an earlier release causes that",
+          "run `outboxctl install`, which repairs the owners");
+    }
+  }
+
+  /** Puts the installation on the search path. */
+  @Override
+  public List<String> outboxes() {
+    if (database.call(() -> database.locate("outbox_registry")).isEmpty()) {
+      if (database
+          .call(() -> database.locate("outbox_marks"))
+          .isPresent()) { // every version has it
+        throw PostgresClient.refused("The outbox has an older version", "run `outboxctl install`");
+      }
+      return List.of();
+    }
+    requireOneOwner();
+    List<String> names = database.call(() -> database.query(OUTBOXES, row -> row.getString(1)));
+    if (names.isEmpty()) {
+      throw PostgresClient.refused("No outbox is registered", EMPTY);
+    }
+    return names;
+  }
+
+  @Override
+  public OutboxAdmin outbox(String name) {
+    List<String> registered = outboxes();
+    String table = database.call(() -> database.qualify(name));
+    if (table != null && !registered.contains(table)) {
+      throw new StoreAdminException(
+          StoreAdminException.Kind.INPUT,
+          "[%s] is not a registered outbox".formatted(name),
+          "use one of " + registered);
+    }
+    return new PostgresOutboxAdmin(database, requireNonNullElse(table, name));
+  }
+
+  @Override
+  public InboxAdmin inbox() {
+    return new PostgresInboxAdmin(database);
+  }
+
+  /** The status of each outbox has its own findings. */
+  @Override
+  public List<Finding> check() {
+    return database.call(
+        () ->
+            database.query(
+                "SELECT WHERE pg_is_in_recovery()",
+                row ->
+                    new Finding(
+                        true,
+                        "read-only-server",
+                        "server",
+                        "The server is a standby",
+                        "Events cannot be written or marked here",
+                        "connect to the primary")));
+  }
+
+  @Override
+  public void close() {
+    database.call(
+        () -> {
+          database.close();
+          return true;
+        });
+  }
+}

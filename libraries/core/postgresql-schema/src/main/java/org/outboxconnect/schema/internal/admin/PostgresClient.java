@@ -1,0 +1,194 @@
+package org.outboxconnect.schema.internal.admin;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.contract.internal.Queries.RowMapper;
+import org.outboxconnect.sql.internal.UrlDataSource;
+import org.outboxconnect.storeadmin.StoreAdminException;
+
+/** One database, with a shared connection that is opened on first use. Not thread-safe. */
+public class PostgresClient implements AutoCloseable {
+  private static final String SCHEMAS_WITH_TABLE =
+      """
+      SELECT nspname, pg_catalog.pg_table_is_visible(pg_class.oid)
+      FROM pg_catalog.pg_class JOIN pg_catalog.pg_namespace ON pg_namespace.oid = relnamespace
+      WHERE relname = ?::name AND relkind IN ('r', 'p') AND nspname = coalesce(?::name, nspname) ORDER BY 1
+      """;
+
+  /** Statements with a result. */
+  @FunctionalInterface
+  public interface Work<T> {
+    /** Runs them. */
+    T run() throws SQLException;
+  }
+
+  private final DataSource source;
+  private final @Nullable String schema;
+  private final Duration timeout;
+  private @Nullable Connection connection;
+  private @Nullable String offPath;
+
+  /**
+   * Does not connect yet.
+   *
+   * @param schema if it is given, {@link #locate} looks only there
+   * @param timeout of one query; zero for none
+   */
+  public PostgresClient(DataSource source, @Nullable String schema, Duration timeout) {
+    this.source = source;
+    this.schema = schema;
+    this.timeout = timeout;
+  }
+
+  /** Opens further connections. */
+  public DataSource dataSource() {
+    return source;
+  }
+
+  /** The shared connection. Do not close it. */
+  public Connection connection() throws SQLException {
+    if (connection == null || connection.isClosed()) {
+      connection = source.getConnection();
+      if (source instanceof UrlDataSource) { // a pool's connections stay as they are
+        connection.setNetworkTimeout(Runnable::run, (int) timeout.multipliedBy(2).toMillis());
+      }
+    }
+    return connection;
+  }
+
+  /**
+   * Reports a failure by its first line, because the others can quote a row. It keeps the cause.
+   */
+  <T> T call(Work<T> work) {
+    try {
+      return work.run();
+    } catch (SQLException e) {
+      String state = String.valueOf(e.getSQLState());
+      StoreAdminException.Kind kind =
+          state.matches("28...|3D000")
+              ? StoreAdminException.Kind.LOGIN
+              : state.matches("08...|53300|57P0.")
+                  ? StoreAdminException.Kind.UNREACHABLE
+                  : StoreAdminException.Kind.REFUSED;
+      String problem = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
+      throw (StoreAdminException)
+          new StoreAdminException(kind, problem, "check the URL, the login and its roles")
+              .initCause(e);
+    }
+  }
+
+  static StoreAdminException refused(String problem, String hint) {
+    return new StoreAdminException(StoreAdminException.Kind.REFUSED, problem, hint);
+  }
+
+  /** Puts a schema first on the search path. */
+  public void prefer(String first) throws SQLException {
+    execute(
+        "SELECT set_config('search_path', concat_ws(',', quote_ident(?), nullif(current_setting('search_path'), '')), false)",
+        first);
+  }
+
+  /** A table with its schema, quoted for SQL; null if it does not exist. */
+  public @Nullable String qualify(String table) throws SQLException {
+    return text(
+        "SELECT format('%I.%I', nspname, relname) FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE pg_class.oid = to_regclass(?)",
+        table);
+  }
+
+  /** The schemas that have a table with this name, or the one of {@code --schema}. */
+  public List<String> schemasWith(String table) throws SQLException {
+    return query(SCHEMAS_WITH_TABLE, row -> row.getString(1), table, schema);
+  }
+
+  /** The outbox's schema, if {@link #locate} has found it outside the search path. */
+  public @Nullable String schemaOffPath() {
+    return offPath;
+  }
+
+  /**
+   * Finds the schema of one of our tables, such as {@code outbox_registry} or {@code inbox}, and
+   * puts it first on the search path, so that later statements need not name it.
+   *
+   * @return the schema; empty if there is no such table
+   */
+  public Optional<String> locate(String table) throws SQLException {
+    record Found(String schema, boolean visible) {}
+    List<Found> all =
+        query(
+            SCHEMAS_WITH_TABLE,
+            row -> new Found(row.getString(1), row.getBoolean(2)),
+            table,
+            schema);
+    Optional<String> visible = all.stream().filter(Found::visible).map(Found::schema).findFirst();
+    if (all.isEmpty() || visible.isPresent()) {
+      return visible;
+    }
+    if (all.size() > 1) {
+      throw new StoreAdminException(
+          StoreAdminException.Kind.INPUT,
+          "Table %s exists in the schemas %s"
+              .formatted(table, all.stream().map(Found::schema).toList()),
+          "choose one with --schema");
+    }
+    prefer(all.get(0).schema());
+    if (table.startsWith("outbox")) {
+      offPath = all.get(0).schema();
+    }
+    return Optional.of(all.get(0).schema());
+  }
+
+  /** Runs a query and maps its rows. */
+  public <T> List<T> query(String sql, RowMapper<T> mapper, @Nullable Object... arguments)
+      throws SQLException {
+    try (PreparedStatement statement = Queries.prepare(connection(), sql, arguments)) {
+      statement.setQueryTimeout((int) timeout.toSeconds());
+      return Queries.map(statement.executeQuery(), mapper);
+    }
+  }
+
+  /** The first column of the first row; null if it is NULL or there is no row. */
+  public @Nullable String text(String sql, @Nullable Object... arguments) throws SQLException {
+    List<Optional<String>> rows =
+        query(sql, row -> Optional.ofNullable(row.getString(1)), arguments);
+    return rows.isEmpty() ? null : rows.get(0).orElse(null);
+  }
+
+  /** Runs one statement and returns the number of rows that it changed, or -1 for a query. */
+  public long execute(String sql, @Nullable Object... arguments) throws SQLException {
+    return Queries.run(connection(), sql, arguments);
+  }
+
+  /** Whether the first column of the first row is true. */
+  public boolean holds(String sql, @Nullable Object... arguments) throws SQLException {
+    return "t".equals(text(sql, arguments));
+  }
+
+  /** The first column of the first row; 0 if it is NULL or there is no row. */
+  public long number(String sql, @Nullable Object... arguments) throws SQLException {
+    String text = text(sql, arguments);
+    return text == null ? 0 : Long.parseLong(text);
+  }
+
+  /** Runs SQL without parameters, in which a question mark has no special meaning. */
+  public void executeScript(String sql) throws SQLException {
+    try (Statement statement = connection().createStatement()) {
+      statement.setEscapeProcessing(false);
+      statement.execute(sql);
+    }
+  }
+
+  @Override
+  public void close() throws SQLException {
+    if (connection != null) {
+      connection.close();
+    }
+  }
+}

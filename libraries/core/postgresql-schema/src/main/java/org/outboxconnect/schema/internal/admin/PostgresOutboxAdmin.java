@@ -1,0 +1,80 @@
+package org.outboxconnect.schema.internal.admin;
+
+import java.time.Duration;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.sql.internal.PostgresExpiry;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.ParkedEvents;
+
+/** One outbox table. Only {@link #isInstalled} and {@link #status} work on any search path. */
+final class PostgresOutboxAdmin extends PostgresInstallable implements OutboxAdmin {
+  private final String table;
+
+  PostgresOutboxAdmin(PostgresClient database, String table) {
+    super(database, SchemaScripts.OUTBOX);
+    this.table = table;
+  }
+
+  @Override
+  public String name() {
+    return table;
+  }
+
+  @Override
+  public boolean isInstalled() {
+    return database.call(() -> database.qualify(table)) != null;
+  }
+
+  /** Under CDC, it includes retained rows that are delivered but not yet marked. */
+  @Override
+  public long undelivered() {
+    return isInstalled()
+        ? database.call(
+            () -> database.number("SELECT count(*) FROM " + table + " WHERE published_at IS NULL"))
+        : 0;
+  }
+
+  @Override
+  public Status status() {
+    return database.call(new PostgresStatus(database, table)::read);
+  }
+
+  @Override
+  public ParkedEvents parked() {
+    return new PostgresParkedEvents(database, table);
+  }
+
+  @Override
+  public boolean needsMarking() {
+    return database.call(
+        () ->
+            database.holds(
+                "SELECT relay <> 'polling' FROM outbox_registry WHERE outbox_table = ?::regclass",
+                table));
+  }
+
+  @Override
+  public long markPublished() {
+    return database.call(() -> PostgresExpiry.of(database.connection(), table).markPublished());
+  }
+
+  @Override
+  public long cleanUp(Duration retention) {
+    return database.call(() -> PostgresExpiry.of(database.connection(), table).cleanUp(retention));
+  }
+
+  @Override
+  public PostgresReplays replays() {
+    if (!database.call(() -> database.holds("SELECT to_regclass('outbox_replays') IS NOT NULL"))) {
+      throw PostgresClient.refused("The outbox schema is too old", "run outboxctl install");
+    }
+    return new PostgresReplays(database, table);
+  }
+
+  @Override
+  public Replay replay(Selection selection, UUID id, @Nullable String consumer) {
+    return replays().withId(selection, id, consumer);
+  }
+}

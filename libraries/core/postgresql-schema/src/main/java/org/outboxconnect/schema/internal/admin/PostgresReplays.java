@@ -1,0 +1,195 @@
+package org.outboxconnect.schema.internal.admin;
+
+import java.sql.SQLException;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.PayloadFormat;
+import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.Replays;
+
+/** The replay functions of one outbox. */
+public record PostgresReplays(PostgresClient database, String table) implements Replays {
+
+  /** The leading parameters of outbox_replay_events and outbox_replay_start. */
+  private static final String SELECTION =
+      "?::uuid[], ?::text, ?::text, ?::text, ?::timestamptz, ?::timestamptz, ?::regclass";
+
+  private static final String EVENTS = "outbox_replay_events(" + SELECTION + ")";
+
+  private static final String RUNS =
+      "SELECT id, state, label, for_consumer, events, sent, started_at FROM outbox_replays"
+          + " WHERE outbox_table = ?::regclass AND %s ORDER BY started_at DESC LIMIT 1";
+
+  private static final String IF_RUNNING =
+      " FROM outbox_replays WHERE id = ?::uuid AND state = 'running'";
+
+  @Override
+  public Optional<Run> running() {
+    return find("state = 'running'", table);
+  }
+
+  @Override
+  public Optional<Run> latest(String label, @Nullable String consumer) {
+    return find("label = ? AND for_consumer IS NOT DISTINCT FROM ?::text", table, label, consumer);
+  }
+
+  private Run get(@Nullable String id) {
+    return find("id = ?::uuid", table, id).orElseThrow();
+  }
+
+  private Optional<Run> find(String condition, @Nullable Object... arguments) {
+    Queries.RowMapper<Run> run =
+        row ->
+            new Run(
+                row.getString(1),
+                row.getString(2),
+                row.getString(3),
+                row.getString(4),
+                row.getLong(5),
+                row.getLong(6),
+                row.getTimestamp(7).toInstant());
+    return database.call(() -> database.query(RUNS.formatted(condition), run, arguments)).stream()
+        .findFirst();
+  }
+
+  @Override
+  public Prepared prepare(
+      OutboxAdmin.Selection selection, String label, @Nullable String consumer, boolean again) {
+    return database.call(() -> prepare(selection, label, consumer));
+  }
+
+  private Prepared prepare(OutboxAdmin.Selection selection, String label, @Nullable String consumer)
+      throws SQLException {
+    String obstacle = database.text("SELECT outbox_replay_obstacle(?::regclass)", table);
+    if (obstacle != null) {
+      throw PostgresClient.refused(
+          "Cannot replay events of %s, because %s".formatted(table, obstacle),
+          "get the relay working first; see outboxctl doctor");
+    }
+    @Nullable Object[] events = arguments(selection);
+    Map<String, Long> counts = new TreeMap<>();
+    database
+        .query(
+            "SELECT event_aggregate_type, count(*) FROM " + EVENTS + " GROUP BY 1",
+            row -> Map.entry(row.getString(1), row.getLong(2)),
+            events)
+        .forEach(count -> counts.put(count.getKey(), count.getValue()));
+    @Nullable Object[] start =
+        Stream.concat(Arrays.stream(events), Stream.of(consumer, label)).toArray();
+    return new Prepared(
+        counts,
+        selection.ids() == null ? discarded(events) : 0,
+        () ->
+            get(
+                database
+                    .call(
+                        () ->
+                            database.query(
+                                "SELECT outbox_replay_start(" + SELECTION + ", ?::text, ?::text)",
+                                row -> row.getString(1),
+                                start))
+                    .get(0)));
+  }
+
+  /** Without an end, the selection ends now, so that it does not grow after the plan. */
+  private @Nullable Object[] arguments(OutboxAdmin.Selection events) throws SQLException {
+    return new @Nullable Object[] {
+      events.ids() == null ? null : events.ids().toArray(String[]::new),
+      events.aggregateType(),
+      events.aggregateId(),
+      events.eventType(),
+      events.since() == null ? null : events.since().toString(),
+      events.until() == null ? database.text("SELECT now()") : events.until().toString(),
+      table
+    };
+  }
+
+  /** Discarded events are recorded from V17 on. */
+  private long discarded(@Nullable Object[] events) throws SQLException {
+    @Nullable Object[] byTheirIds = events.clone();
+    byTheirIds[0] = table;
+    return database.holds("SELECT to_regclass('outbox_discarded') IS NULL")
+        ? 0
+        : database.number(
+            "SELECT count(*) FROM "
+                + EVENTS.replace(
+                    "?::uuid[]",
+                    "ARRAY(SELECT id FROM outbox_discarded WHERE outbox_table = ?::regclass)"),
+            byTheirIds);
+  }
+
+  /** How many of the selected events, or for null of the unsent ones, are binary or tombstones. */
+  public long countBinary(OutboxAdmin.@Nullable Selection selection) throws SQLException {
+    String sql =
+        "SELECT count(*) FROM %s WHERE jsonb_exists(headers, '%s') AND (id, created_at) IN "
+            .formatted(table, PayloadFormat.MARKER);
+    return selection == null
+        ? database.number(
+            sql
+                + "(SELECT id, created_at FROM outbox_replay_queue WHERE outbox_table = ?::regclass)",
+            table)
+        : database.number(
+            sql + "(SELECT event_id, event_time FROM " + EVENTS + ")", arguments(selection));
+  }
+
+  @Override
+  public Run advance(Run run, int limit) {
+    database.call(
+        () ->
+            database.execute(
+                "SELECT outbox_replay_step(?, outbox_table)" + IF_RUNNING, limit, run.id()));
+    return get(run.id());
+  }
+
+  @Override
+  public void cancel(Run run) {
+    database.call(
+        () -> database.execute("SELECT outbox_replay_cancel(outbox_table)" + IF_RUNNING, run.id()));
+  }
+
+  /** The database generates an ID, which this replaces before the first event is sent. */
+  OutboxAdmin.Replay withId(OutboxAdmin.Selection selection, UUID id, @Nullable String consumer) {
+    Prepared prepared = prepare(selection, id.toString(), consumer, false);
+    return new OutboxAdmin.Replay() {
+      @Override
+      public Map<String, Long> remaining() {
+        return latest(id.toString(), consumer).isEmpty() ? prepared.events() : queued();
+      }
+
+      private Map<String, Long> queued() {
+        String sql =
+            "SELECT aggregate_type FROM %s JOIN outbox_replay_queue USING (id, created_at) WHERE outbox_table = (SELECT outbox_table%s)"
+                .formatted(table, IF_RUNNING);
+        return database.call(() -> database.query(sql, row -> row.getString(1), id)).stream()
+            .collect(Collectors.groupingBy(type -> type, Collectors.counting()));
+      }
+
+      @Override
+      public long discarded() {
+        return prepared.discarded();
+      }
+
+      @Override
+      public int advance(int limit) {
+        String started = latest(id.toString(), consumer).orElseGet(prepared.start()).id();
+        database.call(
+            () ->
+                database.execute(
+                    "UPDATE outbox_replays SET id = ? WHERE id = ?::uuid", id, started));
+        return (int)
+            (long)
+                database.call(
+                    () ->
+                        database.number(
+                            "SELECT outbox_replay_step(?, outbox_table)" + IF_RUNNING, limit, id));
+      }
+    };
+  }
+}

@@ -1,0 +1,174 @@
+package org.outboxconnect.schema.internal.admin;
+
+import static java.util.Objects.requireNonNullElse;
+
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.schema.internal.OutboxProblem;
+import org.outboxconnect.schema.internal.RelayInstance;
+import org.outboxconnect.storeadmin.Finding;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.ParkedEvents;
+import org.outboxconnect.storeadmin.StoreAdminException;
+
+/**
+ * Reads an outbox's row of {@code outbox_status}, in any version and with the monitor's privileges.
+ */
+public record PostgresStatus(PostgresClient database, String table) {
+
+  /** Two installations can have the same owner. */
+  private static final String HOMES =
+      """
+      SELECT pronamespace::regnamespace::text FROM pg_catalog.pg_class AS class, pg_catalog.pg_proc AS function
+      WHERE class.oid = pg_catalog.to_regclass(?) AND proname = 'outbox_read_status' AND has_function_privilege(function.oid, 'EXECUTE')
+        AND has_schema_privilege(pronamespace, 'USAGE') AND (proowner = relowner OR pg_catalog.pg_function_is_visible(function.oid))
+      ORDER BY pronamespace = relnamespace DESC, pg_catalog.pg_function_is_visible(function.oid) DESC
+      """;
+
+  private static final String ROWS =
+      """
+      SELECT status.*, nspname, relname,
+        extract(epoch FROM max_event_age) AS max_event_seconds, extract(epoch FROM relay_delay) AS delay_seconds,
+        extract(epoch FROM heartbeat_age) AS heartbeat_seconds, extract(epoch FROM fallback_age) AS fallback_seconds,
+        extract(epoch FROM clock_timestamp() - last_publish_error_at) AS error_seconds,
+        EXISTS (SELECT FROM pg_catalog.pg_publication_rel WHERE prrelid = c.oid)
+          OR EXISTS (SELECT FROM pg_catalog.pg_publication WHERE puballtables AND pubname = publication_name) AS published,
+        EXISTS (SELECT FROM pg_catalog.pg_replication_slots AS s
+                WHERE s.slot_name = ANY (slots) AND s.database = pg_catalog.current_database()) AS has_slot,
+        CASE WHEN relay IN ('polling', 'switching') THEN %s END AS instances
+      FROM %s.outbox_read_status() AS status
+      JOIN pg_catalog.pg_namespace AS n ON nspname = (pg_catalog.parse_ident(outbox_table))[1]
+      JOIN pg_catalog.pg_class AS c ON relnamespace = n.oid AND relname = (pg_catalog.parse_ident(outbox_table))[2]
+      """;
+
+  /** A running connector sends fallback rows by itself. */
+  private static final int MAX_FALLBACK_SECONDS = 180;
+
+  /**
+   * The query for all outboxes of an installation. Its tables {@code c} and {@code n} describe
+   * each.
+   */
+  public static String query(String home) {
+    return ROWS.formatted(RelayInstance.column("c.oid"), home);
+  }
+
+  /** Two readings of a clock can differ by less than zero. */
+  static Duration age(double seconds) {
+    return Duration.ofMillis(Math.max(0, Math.round(seconds * 1000)));
+  }
+
+  OutboxAdmin.Status read() throws SQLException {
+    for (String home : database.query(HOMES, row -> row.getString(1), table)) {
+      List<OutboxAdmin.Status> found =
+          database.query(query(home) + "WHERE c.oid = ?::regclass", row -> read(home, row), table);
+      if (!found.isEmpty()) {
+        return found.get(0);
+      }
+    }
+    throw new StoreAdminException(
+        StoreAdminException.Kind.INPUT,
+        "This role cannot read a status of " + table,
+        "grant it the role that SELECT outbox_role('monitor') returns, or upgrade with `outboxctl install`");
+  }
+
+  private OutboxAdmin.Status read(String home, ResultSet row) throws SQLException {
+    OutboxProblem problem = OutboxProblem.read(row);
+    String relay = row.getString("relay");
+    String name = row.getString("outbox_table");
+    boolean isSetUp =
+        !relay.equals("unknown")
+            || row.getString("possible_gap") != null
+            || row.getBoolean("published");
+    return new OutboxAdmin.Status(
+        relay.equals("polling") && mayRead(name, "published_at")
+            ? database.number(
+                "SELECT count(*) FROM (SELECT FROM %s WHERE published_at IS NULL LIMIT 100000) AS waiting"
+                    .formatted(name))
+            : row.getLong("fallback_rows"),
+        age(row.getDouble("max_event_seconds")),
+        age(row.getDouble("delay_seconds")),
+        row.getLong("parked_events"),
+        row.getLong("parked_events") == 0 ? null : oldestParked(row),
+        row.getLong("publish_errors"),
+        requireNonNullElse(row.getString("last_publish_error"), ""),
+        row.getObject("error_seconds") == null ? null : age(row.getDouble("error_seconds")),
+        RelayInstance.read(row, "instances").stream().map(RelayInstance::instance).toList(),
+        new OutboxAdmin.Relay(
+            relay,
+            isSetUp,
+            row.getObject("delay_seconds") != null,
+            row.getLong("fallback_rows"),
+            row.getLong("quarantined_events"),
+            problem == null ? null : problem.code(),
+            findings(home, row, problem)));
+  }
+
+  private boolean mayRead(String name, String column) throws SQLException {
+    return database.holds("SELECT has_column_privilege(to_regclass(?), ?, 'SELECT')", name, column);
+  }
+
+  /** The monitor's role may not read the ID from the table. */
+  private ParkedEvents.@Nullable Parked oldestParked(ResultSet status) throws SQLException {
+    String parked = status.getString("outbox_table").replaceFirst("(\"?)$", "_parked$1");
+    return !mayRead(parked, "first_at")
+        ? null
+        : database
+            .query(
+                "SELECT attempts, first_at, last_at FROM %s WHERE state = 'parked' ORDER BY first_at LIMIT 1"
+                    .formatted(parked),
+                row ->
+                    new ParkedEvents.Parked(
+                        status.getString("parked_event_id"),
+                        table,
+                        status.getString("parked_reason"),
+                        row.getInt(1),
+                        row.getTimestamp(2).toInstant(),
+                        row.getTimestamp(3).toInstant()))
+            .stream()
+            .findFirst()
+            .orElse(null);
+  }
+
+  private List<Finding> findings(String home, ResultSet row, @Nullable OutboxProblem problem)
+      throws SQLException {
+    List<Finding> findings = new ArrayList<>();
+    long fallback = row.getLong("fallback_rows");
+    if (problem != null) {
+      findings.add(
+          new Finding(
+              true,
+              "outbox-problem",
+              table,
+              problem.text(),
+              "Some or all events are not delivered",
+              problem.remedy()));
+    } else if (fallback > 0
+        && (!row.getString("relay").equals("cdc")
+            || row.getLong("fallback_seconds") > MAX_FALLBACK_SECONDS)) {
+      findings.add(
+          new Finding(
+              true,
+              "fallback-rows",
+              table,
+              fallback + " events were written without a working slot",
+              "They stay in the table until they are resent",
+              "run `outboxctl recover`"));
+    }
+    if (row.getString("possible_gap") != null) {
+      findings.add(
+          new Finding(
+              true,
+              "possible-gap",
+              table,
+              "Events may be lost: " + row.getString("possible_gap"),
+              "Consumers may never receive them",
+              "unless you have already, run `outboxctl recover`; write the lost events again (docs/operations/slot-recovery.md#what-can-still-be-lost), then run `SELECT %s.outbox_clear_gap(%s)`"
+                  .formatted(home, database.text("SELECT quote_literal(?::text)", table))));
+    }
+    return findings;
+  }
+}

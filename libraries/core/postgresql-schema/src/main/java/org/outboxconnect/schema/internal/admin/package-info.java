@@ -1,0 +1,8 @@
+/**
+ * PostgreSQL behind the administrative interface. It reads every schema version that has a
+ * registry.
+ */
+@NullMarked
+package org.outboxconnect.schema.internal.admin;
+
+import org.jspecify.annotations.NullMarked;

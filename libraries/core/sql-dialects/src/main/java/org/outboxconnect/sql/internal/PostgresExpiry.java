@@ -1,0 +1,79 @@
+package org.outboxconnect.sql.internal;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import org.outboxconnect.contract.internal.Queries;
+
+/**
+ * Calls the housekeeping functions of a PostgreSQL outbox, on a connection in autocommit.
+ *
+ * @param home the quoted schema of the functions
+ */
+public record PostgresExpiry(
+    Connection connection, String table, String home, boolean isPartitioned) {
+  /** The functions are where the table's owner ran the migrations, or on the search path. */
+  private static final String DESCRIBE =
+      """
+      SELECT pronamespace::regnamespace::text, relkind = 'p' FROM pg_catalog.pg_class, pg_catalog.pg_proc AS function
+      WHERE pg_class.oid = pg_catalog.to_regclass(?) AND proname = 'outbox_cleanup'
+        AND (proowner = relowner OR pg_catalog.pg_function_is_visible(function.oid))
+      ORDER BY pronamespace = relnamespace DESC, pg_catalog.pg_function_is_visible(function.oid) DESC LIMIT 1
+      """;
+
+  /** For a table, named as in SQL. */
+  public static PostgresExpiry of(Connection connection, String table) throws SQLException {
+    return Queries.query(
+            connection,
+            DESCRIBE,
+            row -> new PostgresExpiry(connection, table, row.getString(1), row.getBoolean(2)),
+            table)
+        .stream()
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new HintedSqlException(
+                    "Outbox %s does not exist".formatted(table),
+                    "run the outbox migrations, or correct the table's name",
+                    "42P01",
+                    0));
+  }
+
+  /** Marks the retained rows that a CDC relay has delivered, and returns their number. */
+  public long markPublished() throws SQLException {
+    return repeat("SELECT %s.outbox_mark_published(outbox => ?::regclass)", table);
+  }
+
+  /** Deletes expired rows and returns their number, or creates and drops partitions. */
+  public long cleanUp(Duration retention) throws SQLException {
+    if (!isPartitioned) {
+      return repeat(
+          "SELECT %s.outbox_cleanup(?::interval, outbox => ?::regclass)",
+          retention.toString(), table);
+    }
+    Queries.run(
+        connection, "SELECT %s.outbox_create_partitions(?::regclass)".formatted(home), table);
+    String slots =
+        "SELECT ARRAY(SELECT slot_name FROM %s.outbox_shards WHERE outbox_table = ?::regclass AND relay <> 'polling')::text"
+            .formatted(home);
+    Queries.run(
+        connection,
+        "CALL %s.outbox_drop_partitions(?::regclass, ?::interval, ?::name[])".formatted(home),
+        table,
+        retention.toString(),
+        Queries.query(connection, slots, row -> row.getString(1), table).get(0));
+    return 0;
+  }
+
+  /** Calls a function until it changes no row, or the thread is interrupted. */
+  private long repeat(String sql, Object... arguments) throws SQLException {
+    long total = 0;
+    long rows;
+    do {
+      rows =
+          Queries.query(connection, sql.formatted(home), row -> row.getLong(1), arguments).get(0);
+      total += rows;
+    } while (rows > 0 && !Thread.currentThread().isInterrupted());
+    return total;
+  }
+}

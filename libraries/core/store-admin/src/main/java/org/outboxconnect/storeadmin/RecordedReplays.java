@@ -1,0 +1,189 @@
+package org.outboxconnect.storeadmin;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNullElse;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Line;
+
+/**
+ * Replays through {@link OutboxAdmin#replay}, with their history in one text that the store keeps.
+ * It has a line for each of the last 500 commands, newest first.
+ */
+public final class RecordedReplays implements Replays {
+  private static final int MAX_COMMANDS = 500;
+  private static final long SAVE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final String RUNNING = "running";
+  private static final OutboxAdmin.Selection NO_SELECTION =
+      new OutboxAdmin.Selection(null, null, null, null, null, null);
+
+  /** Only a running replay keeps its label and selection, which can be long. */
+  private record Entry(UUID command, Run run, OutboxAdmin.Selection events) {
+
+    static Entry decode(String text) {
+      Line line = new Line(text);
+      return new Entry(
+          UUID.fromString(line.text()),
+          new Run(
+              line.text(),
+              line.text(),
+              line.optional().orElse(null),
+              line.optional().orElse(null),
+              line.number(),
+              line.number(),
+              line.time()),
+          new OutboxAdmin.Selection(
+              line.optional().map(ids -> List.of(ids.split(",", -1))).orElse(null),
+              line.optional().orElse(null),
+              line.optional().orElse(null),
+              line.optional().orElse(null),
+              line.optional().map(Instant::parse).orElse(null),
+              line.optional().map(Instant::parse).orElse(null)));
+    }
+
+    String encode() {
+      String label = isRunning(run) ? run.selection() : null;
+      OutboxAdmin.Selection kept = isRunning(run) ? events : NO_SELECTION;
+      String ids = kept.ids() == null ? null : String.join(",", kept.ids());
+      return String.join(
+          " ",
+          Line.of(command, run.id(), run.state(), label, run.forConsumer(), run.events()),
+          Line.of(run.sent(), run.startedAt(), ids, kept.aggregateType(), kept.aggregateId()),
+          Line.of(kept.eventType(), kept.since(), kept.until()));
+    }
+  }
+
+  private final OutboxAdmin outbox;
+  private final Supplier<Optional<String>> read;
+  private final Consumer<String> write;
+  private OutboxAdmin.@Nullable Replay sending;
+  private long nextSaveNanos = System.nanoTime();
+
+  /** Reads and writes the history with these two. */
+  public RecordedReplays(
+      OutboxAdmin outbox, Supplier<Optional<String>> read, Consumer<String> write) {
+    this.outbox = outbox;
+    this.read = read;
+    this.write = write;
+  }
+
+  @Override
+  public Optional<Run> running() {
+    return history().map(Entry::run).filter(RecordedReplays::isRunning).findFirst();
+  }
+
+  @Override
+  public Optional<Run> latest(String label, @Nullable String consumer) {
+    UUID command = command(label, consumer);
+    return history().filter(entry -> entry.command.equals(command)).map(Entry::run).findFirst();
+  }
+
+  /**
+   * The first run of a command has the ID that earlier releases derived, and so continues theirs.
+   */
+  @Override
+  public Prepared prepare(
+      OutboxAdmin.Selection events, String label, @Nullable String consumer, boolean again) {
+    UUID command = command(label, consumer);
+    UUID id = again || latest(label, consumer).isPresent() ? UUID.randomUUID() : command;
+    OutboxAdmin.Replay replay = outbox.replay(events, id, consumer);
+    Instant now = Instant.now();
+    Map<String, Long> counts = replay.remaining();
+    return new Prepared(
+        counts,
+        replay.discarded(),
+        () -> {
+          Run run = new Run(id.toString(), RUNNING, label, consumer, total(counts), 0, now);
+          save(new Entry(command, run, events));
+          sending = replay;
+          return run;
+        });
+  }
+
+  @Override
+  public Run advance(Run run, int limit) {
+    long sent = run.sent();
+    if (sending == null) {
+      sending = resume(entry(run).orElseThrow());
+      sent =
+          Math.max(
+              sent, run.events() - total(sending.remaining())); // it is saved only once a second
+    }
+    int taken = sending.advance(limit);
+    Run next = with(run, taken == 0 ? "completed" : RUNNING, sent + taken);
+    return taken > 0 && System.nanoTime() - nextSaveNanos < 0 ? next : update(next);
+  }
+
+  /** Events that were written after the start are not part of it. */
+  private OutboxAdmin.Replay resume(Entry entry) {
+    OutboxAdmin.Selection all = entry.events;
+    Instant start = entry.run.startedAt();
+    Instant until = all.until() == null || all.until().isAfter(start) ? start : all.until();
+    return outbox.replay(
+        new OutboxAdmin.Selection(
+            all.ids(), all.aggregateType(), all.aggregateId(), all.eventType(), all.since(), until),
+        UUID.fromString(entry.run.id()),
+        entry.run.forConsumer());
+  }
+
+  @Override
+  public void cancel(Run run) {
+    update(with(run, "cancelled", run.sent()));
+  }
+
+  /** Another process may have cancelled it. */
+  private Run update(Run run) {
+    Entry stored = entry(run).orElse(null);
+    if (stored == null) {
+      return run;
+    }
+    Run next = isRunning(stored.run) ? run : with(run, stored.run.state(), run.sent());
+    save(new Entry(stored.command, next, stored.events));
+    return next;
+  }
+
+  private void save(Entry entry) {
+    write.accept(
+        Stream.concat(Stream.of(entry), history().filter(old -> !old.command.equals(entry.command)))
+            .limit(MAX_COMMANDS)
+            .map(Entry::encode)
+            .collect(Collectors.joining("\n")));
+    nextSaveNanos = System.nanoTime() + SAVE_NANOS;
+  }
+
+  private Stream<Entry> history() {
+    return read.get().stream().flatMap(String::lines).map(Entry::decode);
+  }
+
+  private Optional<Entry> entry(Run run) {
+    return history().filter(entry -> entry.run.id().equals(run.id())).findFirst();
+  }
+
+  private static UUID command(String label, @Nullable String consumer) {
+    return UUID.nameUUIDFromBytes(
+        (label + "\0" + requireNonNullElse(consumer, "")).getBytes(UTF_8));
+  }
+
+  private static boolean isRunning(Run run) {
+    return run.state().equals(RUNNING);
+  }
+
+  private static Run with(Run run, String state, long sent) {
+    return new Run(
+        run.id(), state, run.selection(), run.forConsumer(), run.events(), sent, run.startedAt());
+  }
+
+  private static long total(Map<String, Long> counts) {
+    return counts.values().stream().mapToLong(Long::longValue).sum();
+  }
+}

@@ -1,0 +1,57 @@
+package org.outboxconnect.storeadmin;
+
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The replays of one outbox, of which at most one is unfinished. */
+public interface Replays {
+
+  /** The unfinished one. */
+  Optional<Run> running();
+
+  /** The latest one with this label and consumer. */
+  Optional<Run> latest(String label, @Nullable String consumer);
+
+  /**
+   * Selects the published events that exist now. It changes nothing.
+   *
+   * @param label identifies the selection when the same command is repeated
+   * @param again whether to send the events even if this command has sent them
+   */
+  Prepared prepare(
+      OutboxAdmin.Selection selection, String label, @Nullable String consumer, boolean again);
+
+  /** Hands the next events to the relay, and returns the new state. */
+  Run advance(Run run, int limit);
+
+  /** Ends it without sending the remaining events. */
+  void cancel(Run run);
+
+  /**
+   * A replay that has not started.
+   *
+   * @param events their number by aggregate type
+   * @param discarded how many matching events it omits: a discarded event is sent only by its ID
+   */
+  record Prepared(Map<String, Long> events, long discarded, Supplier<Run> start) {}
+
+  /**
+   * A replay that has started.
+   *
+   * @param id the header {@code outboxReplayId}
+   * @param state {@code running}, {@code completed} or {@code cancelled}
+   * @param selection its label
+   * @param sent less than the events if some were deleted before their turn
+   */
+  record Run(
+      String id,
+      String state,
+      @Nullable String selection,
+      @Nullable String forConsumer,
+      long events,
+      long sent,
+      Instant startedAt) {}
+}

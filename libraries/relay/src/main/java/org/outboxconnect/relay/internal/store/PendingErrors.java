@@ -1,0 +1,80 @@
+package org.outboxconnect.relay.internal.store;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sums publish errors and quarantined events without blocking, until another thread stores them.
+ */
+public final class PendingErrors {
+  /** The key for the relay's own outbox, or for all outboxes of its slot. */
+  private static final String OWN = "";
+
+  private static final Logger LOG = LoggerFactory.getLogger(PendingErrors.class);
+
+  /** Any role can invent names, as the prefix of a logical decoding message. */
+  private static final int MAX_NAMES = 1_000;
+
+  /** With the cause of the last error. */
+  public record Counts(int errors, String cause, int quarantined) {
+    Counts plus(Counts later) {
+      return new Counts(
+          errors + later.errors,
+          later.errors > 0 ? later.cause : cause,
+          quarantined + later.quarantined);
+    }
+  }
+
+  /** Adds counts, by the name of their table, to the stored ones. */
+  public interface Writer {
+    void write(Map<String, Counts> byTable) throws Exception;
+  }
+
+  private final Map<String, Counts> pending = new ConcurrentHashMap<>();
+  private boolean isFailing;
+
+  /** Counts a publish error. Its cause has neither payload nor secret. */
+  public void error(String cause) {
+    pending.merge(OWN, new Counts(1, cause, 0), Counts::plus);
+  }
+
+  /** Counts an event of the table {@code schema.table}, or of an unknown one. */
+  public void quarantined(@Nullable String table) {
+    pending.merge(
+        table == null || pending.size() > MAX_NAMES ? OWN : table,
+        new Counts(0, "", 1),
+        Counts::plus);
+  }
+
+  /** Never throws. What cannot be written stays for the next call. */
+  public synchronized void write(Writer writer) {
+    Map<String, Counts> written = Map.copyOf(pending);
+    try {
+      if (!written.isEmpty()) {
+        writer.write(written);
+        written.forEach(this::subtract);
+      }
+      isFailing = false;
+    } catch (Exception e) {
+      if (!isFailing) {
+        LOG.warn(
+            "Cannot report publish errors and quarantined events to the outbox's status. Delivery is not affected. Retrying: {}",
+            e.getMessage());
+      }
+      isFailing = true;
+    }
+  }
+
+  private void subtract(String table, Counts written) {
+    pending.computeIfPresent(
+        table,
+        (key, now) ->
+            now.equals(written)
+                ? null
+                : new Counts(
+                    now.errors - written.errors, now.cause, now.quarantined - written.quarantined));
+  }
+}

@@ -1,0 +1,53 @@
+package org.outboxconnect.relay.internal.store;
+
+import java.time.Duration;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.outboxconnect.contract.internal.Daemons;
+import org.outboxconnect.contract.internal.Hinted;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a session from timing out while this process runs. It has its own thread, because Connect
+ * does not poll a task that is paused or whose producer is blocked.
+ */
+public final class Renewal implements AutoCloseable {
+  /** Why a session ends that was not renewed in time. */
+  public static final Hinted EXPIRED =
+      new Hinted(
+          "The relay's lease has expired, so others may have taken its buckets",
+          "if this repeats, look for long pauses or an exhausted connection pool, or raise session.timeout.ms");
+
+  private static final Logger LOG = LoggerFactory.getLogger(Renewal.class);
+  private static final int PER_TIMEOUT = 5;
+
+  /** One renewal. */
+  public interface Action {
+    void run() throws Exception;
+  }
+
+  private final ScheduledExecutorService thread =
+      Executors.newSingleThreadScheduledExecutor(Daemons.named("outbox-polling-lease"));
+
+  /** Starts renewing. */
+  public Renewal(Duration timeout, Action action) {
+    long millis = timeout.toMillis() / PER_TIMEOUT;
+    var unused =
+        thread.scheduleWithFixedDelay(() -> renew(action), millis, millis, TimeUnit.MILLISECONDS);
+  }
+
+  private static void renew(Action action) {
+    try {
+      action.run();
+    } catch (Exception e) {
+      LOG.debug("Cannot renew the session; the next poll checks it: {}", e.getMessage());
+    }
+  }
+
+  @Override
+  public void close() {
+    thread.shutdown();
+  }
+}

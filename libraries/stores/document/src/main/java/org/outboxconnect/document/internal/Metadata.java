@@ -1,0 +1,52 @@
+package org.outboxconnect.document.internal;
+
+import java.time.Instant;
+import java.util.Optional;
+import org.outboxconnect.relay.store.Parked;
+
+/**
+ * Values that belong to an outbox. Each is stored as a released entry in no bucket: every release
+ * reads all other records of the state collection as parked entries, and ignores such a one.
+ */
+public enum Metadata {
+  /** The version of the stored form. Without it, that is 1. */
+  VERSION,
+  /** See {@link Retention}. */
+  RETENTION,
+  /** See {@link org.outboxconnect.storeadmin.RecordedReplays}. */
+  REPLAYS;
+
+  private String key() {
+    return "outbox-connect " + name();
+  }
+
+  Optional<String> read(EventCollection outbox) {
+    return outbox.entries().stream()
+        .map(ParkedEntry::decode)
+        .filter(entry -> entry.key().equals(key()))
+        .map(ParkedEntry::reason)
+        .filter(value -> !value.isEmpty())
+        .findFirst();
+  }
+
+  /** An empty value removes it. */
+  SharedState write(EventCollection outbox, String value) {
+    Instant now = Instant.now();
+    ParkedEntry entry = new ParkedEntry(key(), -1, Parked.State.RELEASED, 0, value, now, now);
+    return SharedState.update(outbox, state -> state.putUnnoticed(entry));
+  }
+
+  /** Whether nothing is missing, and the stored version is at least this release's. */
+  public static boolean isCurrent(EventCollection outbox) {
+    return outbox.isComplete()
+        && VERSION.read(outbox).map(Integer::parseInt).orElse(1) >= StoredForm.VERSION;
+  }
+
+  /** Creates what is missing, and then records the version, so that a second call resumes. */
+  public static void install(EventCollection outbox) {
+    outbox.create();
+    if (VERSION.read(outbox).map(Integer::parseInt).orElse(0) < StoredForm.VERSION) {
+      VERSION.write(outbox, String.valueOf(StoredForm.VERSION));
+    }
+  }
+}

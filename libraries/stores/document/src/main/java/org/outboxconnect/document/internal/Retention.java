@@ -1,0 +1,47 @@
+package org.outboxconnect.document.internal;
+
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How long published events are kept: as the application has stored it or as the relay's URL says,
+ * whichever is longer. Thread-safe.
+ */
+public final class Retention {
+  private static final Duration DEFAULT = Duration.ofDays(7);
+  private static final long REFRESH_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private final EventCollection outbox;
+  private final Address address;
+  private Duration current = DEFAULT;
+  private long nextReadNanos = System.nanoTime();
+
+  Retention(EventCollection outbox, Address address) {
+    this.outbox = outbox;
+    this.address = address;
+  }
+
+  /** Stores the application's retention, or for null removes it. It writes only a change. */
+  public static void store(EventCollection outbox, @Nullable Duration retention) {
+    String value = retention == null ? "" : retention.toString();
+    if (!Metadata.RETENTION.read(outbox).orElse("").equals(value)) {
+      Metadata.RETENTION.write(outbox, value);
+    }
+  }
+
+  synchronized Duration current() {
+    if (System.nanoTime() - nextReadNanos >= 0) {
+      current =
+          Stream.concat(
+                  Metadata.RETENTION.read(outbox).map(Duration::parse).stream(),
+                  Stream.ofNullable(address.retention()))
+              .max(Comparator.naturalOrder())
+              .orElse(DEFAULT);
+      nextReadNanos = System.nanoTime() + REFRESH_NANOS;
+    }
+    return current;
+  }
+}
