@@ -1,5 +1,7 @@
 package org.outboxconnect.monitor.history;
 
+import static java.util.Objects.requireNonNullElse;
+
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -9,45 +11,22 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.sample.Lsn;
 
-/** What is kept of a history over a restart of the monitor: about 12 kB and 70 bytes per slot. */
-final class KeptHistory {
+/**
+ * What is kept of a history over a restart of the monitor: about 12 kB and 70 bytes per slot. Of
+ * the marks only those are kept that still hold then: a position that is the same did not move, and
+ * nobody has used the slot.
+ */
+record KeptHistory(Continuity server, MinutePositions minutes, Map<String, Marks> marks) {
 
   private static final int MOST_SLOTS = 10_000;
-
-  private final Continuity server;
-  private final Instant oldestMinute;
-  private final long[] positions;
-  private final Map<String, Marks> marks;
-
-  KeptHistory(Continuity server, Instant oldestMinute, long[] positions, Map<String, Marks> marks) {
-    this.server = server;
-    this.oldestMinute = oldestMinute;
-    this.positions = positions.clone();
-    this.marks = Map.copyOf(marks);
-  }
-
-  Continuity server() {
-    return server;
-  }
-
-  Instant oldestMinute() {
-    return oldestMinute;
-  }
-
-  long[] positions() {
-    return positions.clone();
-  }
-
-  Map<String, Marks> marks() {
-    return marks;
-  }
 
   void write(DataOutputStream out) throws IOException {
     writeLong(out, server.systemIdentifier());
     Integer timeline = server.timeline();
     writeLong(out, timeline == null ? null : timeline.longValue());
     out.writeLong(server.head().bytes());
-    out.writeLong(oldestMinute.toEpochMilli());
+    out.writeLong(minutes.oldest().orElse(Instant.EPOCH).toEpochMilli());
+    long[] positions = minutes.positions();
     out.writeInt(positions.length);
     for (long position : positions) {
       out.writeLong(position);
@@ -55,26 +34,18 @@ final class KeptHistory {
     out.writeInt(marks.size());
     for (Map.Entry<String, Marks> slot : marks.entrySet()) {
       out.writeUTF(slot.getKey());
-      writeChange(out, slot.getValue().confirmed());
-      writeChange(out, slot.getValue().restart());
-      writeInstant(out, inactiveSince(slot.getValue().active()));
+      writeChange(out, slot.getValue().confirmed);
+      writeChange(out, slot.getValue().restart);
+      LastChange<Boolean> active = slot.getValue().active;
+      Instant inactiveSince = Boolean.FALSE.equals(active.value()) ? active.since() : null;
+      writeLong(out, inactiveSince == null ? null : inactiveSince.toEpochMilli());
     }
   }
 
-  private static @Nullable Instant inactiveSince(@Nullable LastChange<Boolean> active) {
-    return active != null && Boolean.FALSE.equals(active.value()) ? active.since() : null;
-  }
-
-  private static void writeInstant(DataOutputStream out, @Nullable Instant instant)
-      throws IOException {
-    writeLong(out, instant == null ? null : instant.toEpochMilli());
-  }
-
-  private static void writeChange(DataOutputStream out, @Nullable LastChange<Lsn> change)
-      throws IOException {
-    Lsn value = change == null ? null : change.value();
+  private static void writeChange(DataOutputStream out, LastChange<Lsn> change) throws IOException {
+    Lsn value = change.value();
     writeLong(out, value == null ? null : value.bytes());
-    out.writeLong(change == null ? 0 : change.since().toEpochMilli());
+    out.writeLong(requireNonNullElse(change.since(), Instant.EPOCH).toEpochMilli());
   }
 
   private static void writeLong(DataOutputStream out, @Nullable Long value) throws IOException {
@@ -93,29 +64,32 @@ final class KeptHistory {
     for (int index = 0; index < positions.length; index++) {
       positions[index] = in.readLong();
     }
-    return new KeptHistory(server, oldest, positions, readMarks(in));
+    MinutePositions minutes = new MinutePositions();
+    minutes.restore(oldest, positions);
+    return new KeptHistory(server, minutes, readMarks(in));
   }
 
   private static Map<String, Marks> readMarks(DataInputStream in) throws IOException {
     Map<String, Marks> marks = new HashMap<>();
     for (int left = bounded(in.readInt(), MOST_SLOTS); left > 0; left--) {
-      String name = in.readUTF();
-      LastChange<Lsn> confirmed = readChange(in);
-      LastChange<Lsn> restart = readChange(in);
-      marks.put(name, Marks.of(confirmed, restart, readInactive(in)));
+      Marks slot = new Marks();
+      marks.put(in.readUTF(), slot);
+      readChange(in, slot.confirmed);
+      readChange(in, slot.restart);
+      Long inactiveSince = readLong(in);
+      if (inactiveSince != null) {
+        slot.active.see(false, Instant.ofEpochMilli(inactiveSince));
+      }
     }
     return marks;
   }
 
-  private static @Nullable LastChange<Boolean> readInactive(DataInputStream in) throws IOException {
-    Long since = readLong(in);
-    return since == null ? null : new LastChange<>(false, Instant.ofEpochMilli(since));
-  }
-
-  private static @Nullable LastChange<Lsn> readChange(DataInputStream in) throws IOException {
+  private static void readChange(DataInputStream in, LastChange<Lsn> change) throws IOException {
     Long value = readLong(in);
     Instant since = Instant.ofEpochMilli(in.readLong());
-    return value == null ? null : new LastChange<>(new Lsn(value), since);
+    if (value != null) {
+      change.see(new Lsn(value), since);
+    }
   }
 
   private static @Nullable Long readLong(DataInputStream in) throws IOException {

@@ -6,26 +6,44 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A value and since when it has been so, by the monitor's clock and looks.
+ * A value and since when it has been so, by the monitor's clock and looks. Null is a value like any
+ * other. Not thread-safe.
  *
- * @param value what was seen last; null is a value like any other
- * @param since the first look of the present run that saw it
  * @param <T> its type
  */
-record LastChange<T>(@Nullable T value, Instant since) {
+final class LastChange<T> {
 
-  static <T> LastChange<T> next(@Nullable LastChange<T> before, @Nullable T value, Instant now) {
-    return before != null && Objects.equals(before.value, value)
-        ? before
-        : new LastChange<>(value, now);
+  private @Nullable T value;
+  private @Nullable Instant since;
+
+  void see(@Nullable T seen, Instant now) {
+    if (since == null || !Objects.equals(value, seen)) {
+      value = seen;
+      since = now;
+    }
+  }
+
+  /** Makes the next value count as a change. */
+  void forget() {
+    value = null;
+    since = null;
+  }
+
+  @Nullable T value() {
+    return value;
+  }
+
+  /** Null before the first look. */
+  @Nullable Instant since() {
+    return since;
   }
 
   Duration age(Instant now) {
-    return Duration.between(since, now);
+    return since == null ? Duration.ZERO : Duration.between(since, now);
   }
 
   /** How long it has had a value; zero if it has another one, or was never looked at. */
-  static <T> Duration ageIf(@Nullable LastChange<T> change, T value, Instant now) {
-    return change != null && value.equals(change.value) ? change.age(now) : Duration.ZERO;
+  Duration ageIf(T wanted, Instant now) {
+    return wanted.equals(value) ? age(now) : Duration.ZERO;
   }
 }

@@ -1,66 +1,110 @@
 package org.outboxconnect.monitor.history;
 
+import java.time.Duration;
 import java.time.Instant;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
+import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.Lsn;
+import org.outboxconnect.monitor.sample.OutboxStatistics;
+import org.outboxconnect.monitor.sample.ServerSample;
+import org.outboxconnect.monitor.sample.SlotSample;
+import org.outboxconnect.monitor.sample.WalSender;
+import org.outboxconnect.monitor.sample.WalStatus;
 
-/**
- * What a slot showed at the last look, each with the time since when; null before the first.
- *
- * @param confirmed what its consumer has confirmed
- * @param restart the first WAL kept for it
- * @param active whether somebody used it
- * @param pid the process that held it
- * @param reply the consumer's last word, by the consumer's clock
- * @param unreserved whether the next checkpoint may take its WAL
- * @param ahead whether it was ahead of what Kafka Connect keeps
- * @param inflow whether more rows were inserted than {@code insertedBaseline}
- * @param growing whether clearly more was retained than {@code retainedBaseline}
- * @param outstanding what was confirmed while something was outstanding
- * @param unused whether nobody used it while Kafka Connect called its connector running
- * @param insertedBaseline rows inserted when what was confirmed had settled, or {@link
- *     #NO_BASELINE}
- * @param retainedBaseline bytes retained when {@code restart} moved last, or {@link #NO_BASELINE}
- */
-record Marks(
-    @Nullable LastChange<Lsn> confirmed,
-    @Nullable LastChange<Lsn> restart,
-    @Nullable LastChange<Boolean> active,
-    @Nullable LastChange<Integer> pid,
-    @Nullable LastChange<Instant> reply,
-    @Nullable LastChange<Boolean> unreserved,
-    @Nullable LastChange<Boolean> ahead,
-    @Nullable LastChange<Boolean> inflow,
-    @Nullable LastChange<Boolean> growing,
-    @Nullable LastChange<Lsn> outstanding,
-    @Nullable LastChange<Boolean> unused,
-    long insertedBaseline,
-    long retainedBaseline) {
-
-  static final long NO_BASELINE = -1;
-  static final Marks NONE = of(null, null, null);
+/** What a slot showed at the last look, each with the time since when. Not thread-safe. */
+final class Marks {
 
   /**
-   * What can be told across a restart of the monitor: a position that is the same did not move, and
-   * nobody has used the slot then.
+   * How late a session may report its inserts. Rows counted earlier after a confirmation may be the
+   * confirmed ones.
    */
-  static Marks of(
-      @Nullable LastChange<Lsn> confirmed,
-      @Nullable LastChange<Lsn> restart,
-      @Nullable LastChange<Boolean> active) {
-    return new Marks(
-        confirmed,
-        restart,
-        active,
-        null,
-        null,
-        null,
-        null,
-        null,
-        null,
-        null,
-        null,
-        NO_BASELINE,
-        NO_BASELINE);
+  private static final Duration STATISTICS_DELAY = Duration.ofSeconds(60);
+
+  private static final long NO_BASELINE = -1;
+
+  /** What its consumer has confirmed. */
+  final LastChange<Lsn> confirmed = new LastChange<>();
+
+  /** The first WAL kept for it. */
+  final LastChange<Lsn> restart = new LastChange<>();
+
+  /** Whether somebody used it. */
+  final LastChange<Boolean> active = new LastChange<>();
+
+  /** The process that held it. */
+  final LastChange<Integer> pid = new LastChange<>();
+
+  /** The consumer's last word, by the consumer's clock. */
+  final LastChange<Instant> reply = new LastChange<>();
+
+  /** Whether the next checkpoint may take its WAL. */
+  final LastChange<Boolean> unreserved = new LastChange<>();
+
+  /** Whether it was ahead of what Kafka Connect keeps. */
+  final LastChange<Boolean> ahead = new LastChange<>();
+
+  /** Whether more rows were inserted than {@link #insertedBaseline}. */
+  final LastChange<Boolean> inflow = new LastChange<>();
+
+  /** Whether clearly more was retained than {@link #retainedBaseline}. */
+  final LastChange<Boolean> growing = new LastChange<>();
+
+  /** What was confirmed while something was outstanding. */
+  final LastChange<Lsn> outstanding = new LastChange<>();
+
+  /** Whether nobody used it while Kafka Connect called its connector running. */
+  final LastChange<Boolean> unused = new LastChange<>();
+
+  /** Rows inserted when what was confirmed had settled. */
+  private long insertedBaseline = NO_BASELINE;
+
+  /** Bytes retained when {@link #restart} moved last. */
+  private long retainedBaseline = NO_BASELINE;
+
+  void add(ServerSample sample, SlotSample slot, SlotPoint point) {
+    Instant now = sample.takenAt();
+    Lsn position = slot.holds().confirmed();
+    Long behind = point.behind();
+    ConnectSample connector = sample.connectors().get(slot.name());
+    Lsn committed = connector == null ? null : connector.committed();
+    if (hasMoved(slot)) {
+      active.forget();
+    }
+    confirmed.see(position, now);
+    restart.see(slot.keptFrom(), now);
+    active.see(slot.use().active(), now);
+    pid.see(slot.use().pid(), now);
+    reply.see(slot.sender().value().map(WalSender::replyTime).orElse(null), now);
+    unreserved.see(slot.wal().status() == WalStatus.UNRESERVED, now);
+    ahead.see(committed != null && position != null && position.compareTo(committed) > 0, now);
+    outstanding.see(behind != null && behind > ServerHistory.RESIDUE_BYTES ? position : null, now);
+    unused.see(connector != null && connector.isSaidToRun() && !slot.use().active(), now);
+
+    Optional<Long> inserted =
+        sample
+            .outboxOf(slot.name())
+            .flatMap(outbox -> outbox.statistics().value())
+            .map(OutboxStatistics::inserted);
+    boolean allConfirmed = behind != null && behind <= 0; // whatever was counted when
+    if (insertedBaseline == NO_BASELINE
+        || allConfirmed
+        || confirmed.age(now).compareTo(STATISTICS_DELAY) < 0) {
+      insertedBaseline = inserted.orElse(Long.MAX_VALUE);
+    }
+    inflow.see(inserted.filter(count -> count > insertedBaseline).isPresent(), now);
+
+    long retained = point.retained() == null ? 0 : point.retained();
+    if (retainedBaseline == NO_BASELINE || now.equals(restart.since())) {
+      retainedBaseline = retained;
+    }
+    growing.see(retained > retainedBaseline + ServerHistory.RESIDUE_BYTES, now);
+  }
+
+  /** A slot that is unused at two looks was used between them all the same if it moved. */
+  private boolean hasMoved(SlotSample slot) {
+    boolean logical = slot.identity().logical();
+    Lsn last = logical ? confirmed.value() : restart.value();
+    Lsn now = logical ? slot.holds().confirmed() : slot.keptFrom();
+    return last != null && now != null && !now.equals(last);
   }
 }

@@ -5,6 +5,8 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -43,9 +45,44 @@ final class RecentPoints {
     return points.getLast();
   }
 
-  /** Tells whether a distance was larger during the last {@code time} than in as long before. */
+  /**
+   * Tells whether every look of the last {@code time} shows more than every look of as long before.
+   * Healthy distances go up and down like a saw, so that two looks say nothing.
+   */
   boolean grow(Function<SlotPoint, @Nullable Long> measure, Duration time) {
-    return Growth.isNet(ofLast(time.multipliedBy(2)), measure, newest().at().minus(time));
+    Instant middle = newest().at().minus(time);
+    LongSummaryStatistics older = new LongSummaryStatistics();
+    LongSummaryStatistics newer = new LongSummaryStatistics();
+    for (SlotPoint point : ofLast(time.multipliedBy(2))) {
+      Long value = measure.apply(point);
+      if (value != null) {
+        (point.at().isAfter(middle) ? newer : older).accept(value);
+      }
+    }
+    return older.getCount() > 0 && newer.getCount() > 0 && newer.getMin() > older.getMax();
+  }
+
+  /**
+   * Time since the first look, of those after the last transaction was handed out, that shows more
+   * bytes on disk than the look before; zero if there is none. That nothing was handed out for a
+   * while before is no part of it: the server may have been idle.
+   */
+  Duration spilling() {
+    SlotPoint before = null;
+    Instant since = null;
+    for (SlotPoint point : points) {
+      if (before == null || !Objects.equals(before.transactions(), point.transactions())) {
+        since = null;
+      } else if (since == null && isMore(point.spilled(), before.spilled())) {
+        since = point.at();
+      }
+      before = point;
+    }
+    return since == null ? Duration.ZERO : Duration.between(since, newest().at());
+  }
+
+  private static boolean isMore(@Nullable Long now, @Nullable Long before) {
+    return now != null && before != null && now > before;
   }
 
   /** By how much a distance has changed during the last {@code window}; empty if unknown. */

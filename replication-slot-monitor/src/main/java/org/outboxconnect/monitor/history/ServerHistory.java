@@ -36,8 +36,8 @@ public final class ServerHistory implements LagSource {
   private @Nullable Boolean standby;
   private Instant lastLook = Instant.EPOCH;
   private @Nullable Instant roleChanged;
-  private @Nullable LastChange<Boolean> unexplained;
-  private @Nullable LastChange<Boolean> archiverFailing;
+  private final LastChange<Boolean> unexplained = new LastChange<>();
+  private final LastChange<Boolean> archiverFailing = new LastChange<>();
 
   /** What a look has brought that is an event of the server and no fault of a slot. */
   public enum Event {
@@ -71,7 +71,9 @@ public final class ServerHistory implements LagSource {
   private Map<Event, String> events(ServerSample sample) {
     Map<Event, String> events = new HashMap<>();
     roleChange(sample).ifPresent(text -> events.put(Event.ROLE_CHANGED, text));
-    replaced(sample).ifPresent(text -> events.put(Event.HISTORY_DROPPED, text));
+    Optional.ofNullable(continuity)
+        .flatMap(before -> before.brokenBy(Continuity.of(sample)))
+        .ifPresent(text -> events.put(Event.HISTORY_DROPPED, text));
     if (!events.isEmpty()) {
       roleChanged = sample.takenAt();
     }
@@ -90,18 +92,19 @@ public final class ServerHistory implements LagSource {
     }
     Map<String, Marks> marks = new HashMap<>();
     slots.forEach((name, slot) -> marks.put(name, slot.marks()));
-    return Optional.of(
-        new KeptHistory(
-            server, minutes.oldest().orElse(Instant.EPOCH), minutes.positions(), marks));
+    return Optional.of(new KeptHistory(server, minutes, marks));
   }
 
   /** Goes on where an earlier run of the monitor stopped; the next look checks that it may. */
   static ServerHistory restored(KeptHistory kept) {
     ServerHistory history = new ServerHistory();
     history.continuity = kept.server();
-    history.minutes.restore(kept.oldestMinute(), kept.positions());
+    history.minutes = kept.minutes();
     history.lastLook =
-        kept.oldestMinute().plus(Duration.ofMinutes(Math.max(0, kept.positions().length - 1)));
+        kept.minutes()
+            .oldest()
+            .orElse(Instant.EPOCH)
+            .plus(Duration.ofMinutes(history.minuteBytes().length));
     kept.marks().forEach((name, marks) -> history.slots.put(name, SlotHistory.restored(marks)));
     return history;
   }
@@ -114,17 +117,12 @@ public final class ServerHistory implements LagSource {
         : Optional.of(now ? "the primary has become a standby" : "the standby was promoted");
   }
 
-  private Optional<String> replaced(ServerSample sample) {
-    Continuity before = continuity;
-    return before == null ? Optional.empty() : before.brokenBy(Continuity.of(sample));
-  }
-
   private void drop() {
     recent = new RecentPositions();
     minutes = new MinutePositions();
     slots.clear();
-    unexplained = null;
-    archiverFailing = null;
+    unexplained.forget();
+    archiverFailing.forget();
     continuity = null;
     lastLook = Instant.EPOCH;
   }
@@ -141,22 +139,18 @@ public final class ServerHistory implements LagSource {
   private void addSurroundings(ServerSample sample) {
     boolean excess = UnexplainedWal.bytes(sample).filter(bytes -> bytes > 0).isPresent();
     boolean failing = sample.around().archiver().value().filter(Archiver::isFailing).isPresent();
-    unexplained = LastChange.next(unexplained, excess, sample.takenAt());
-    archiverFailing = LastChange.next(archiverFailing, failing, sample.takenAt());
+    unexplained.see(excess, sample.takenAt());
+    archiverFailing.see(failing, sample.takenAt());
   }
 
   /** How long the server has held WAL that nothing explains; zero if it doesn't, or unknown. */
   public Duration unexplainedWal() {
-    return ageIfTrue(unexplained);
+    return unexplained.ageIf(true, lastLook);
   }
 
   /** How long the archiver has failed at each look; zero if it doesn't, or unknown. */
   public Duration archiverFailing() {
-    return ageIfTrue(archiverFailing);
-  }
-
-  private Duration ageIfTrue(@Nullable LastChange<Boolean> change) {
-    return LastChange.ageIf(change, true, lastLook);
+    return archiverFailing.ageIf(true, lastLook);
   }
 
   /**

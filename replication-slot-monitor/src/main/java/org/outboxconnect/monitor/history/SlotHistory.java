@@ -8,7 +8,6 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.sample.ConnectSample;
-import org.outboxconnect.monitor.sample.Lsn;
 import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 
@@ -20,7 +19,7 @@ public final class SlotHistory {
 
   private final RecentPoints points = new RecentPoints();
   private final ConsumerSessions sessions = new ConsumerSessions();
-  private Marks marks = Marks.NONE;
+  private Marks marks = new Marks();
   private Instant firstLook = Instant.MAX;
   private Instant lastLook = Instant.MIN;
   private int looks;
@@ -55,7 +54,7 @@ public final class SlotHistory {
     SlotPoint point =
         SlotPoint.of(now, slot, sample.position(), sample.statisticsOf(slot.name()).orElse(null));
     points.add(point);
-    marks = MarkSlots.next(marks, sample, slot, point);
+    marks.add(sample, slot, point);
     if (slot.use().active()) {
       lastSilence = silent();
     } else if (confirmedFlat().compareTo(inactive()) <= 0) {
@@ -94,25 +93,22 @@ public final class SlotHistory {
 
   /** How long the consumer has confirmed nothing. */
   public Duration confirmedFlat() {
-    return age(marks.confirmed());
+    return marks.confirmed.age(lastLook);
   }
 
   /** How long something has been outstanding while nothing was confirmed; zero if nothing is. */
   public Duration unconfirmed() {
-    LastChange<Lsn> outstanding = marks.outstanding();
-    return outstanding == null || outstanding.value() == null
-        ? Duration.ZERO
-        : outstanding.age(lastLook);
+    return marks.outstanding.value() == null ? Duration.ZERO : marks.outstanding.age(lastLook);
   }
 
   /** How long the first WAL kept has been the same. */
   public Duration restartFlat() {
-    return age(marks.restart());
+    return marks.restart.age(lastLook);
   }
 
   /** How long nobody has used the slot; zero while somebody does. */
   public Duration inactive() {
-    return ageIf(marks.active(), false);
+    return marks.active.ageIf(false, lastLook);
   }
 
   /** Whether the slot was unused, or its connector paused, during the last {@code window}. */
@@ -122,7 +118,7 @@ public final class SlotHistory {
 
   /** How long the same process has held the slot. */
   public Duration samePid() {
-    return age(marks.pid());
+    return marks.pid.age(lastLook);
   }
 
   /** How many processes have taken the slot over during the last {@code window}. */
@@ -137,7 +133,7 @@ public final class SlotHistory {
 
   /** How long Kafka Connect has called the connector running while nobody uses the slot. */
   public Duration unusedWhileRunning() {
-    return ageIf(marks.unused(), true);
+    return marks.unused.ageIf(true, lastLook);
   }
 
   /** How long ago the slot was dropped and made anew between two looks; empty if never seen. */
@@ -150,8 +146,7 @@ public final class SlotHistory {
    * Unlike the server's own age of it, this doesn't depend on the consumer's clock.
    */
   public Duration silent() {
-    LastChange<Instant> reply = marks.reply();
-    return reply == null || reply.value() == null ? Duration.ZERO : reply.age(lastLook);
+    return marks.reply.value() == null ? Duration.ZERO : marks.reply.age(lastLook);
   }
 
   /** How long the last reader had been silent when it was last seen connected. */
@@ -168,22 +163,22 @@ public final class SlotHistory {
 
   /** How long the slot's WAL has been at the next checkpoint's mercy; zero while it is safe. */
   public Duration unreserved() {
-    return ageIf(marks.unreserved(), true);
+    return marks.unreserved.ageIf(true, lastLook);
   }
 
   /** How long the slot has been ahead of what Kafka Connect keeps; zero if it isn't, or unknown. */
   public Duration aheadOfConnect() {
-    return ageIf(marks.ahead(), true);
+    return marks.ahead.ageIf(true, lastLook);
   }
 
   /** How long rows have come in while nothing was confirmed; zero if none have. */
   public Duration inflow() {
-    return ageIf(marks.inflow(), true);
+    return marks.inflow.ageIf(true, lastLook);
   }
 
   /** How long WAL has grown on the slot while the first WAL kept stood still; zero if it hasn't. */
   public Duration flatGrowth() {
-    return ageIf(marks.growing(), true);
+    return marks.growing.ageIf(true, lastLook);
   }
 
   /** Tells whether for so long more has been retained than in as long before. */
@@ -215,7 +210,7 @@ public final class SlotHistory {
    * How long decoding has spilled or streamed and handed no transaction out; half an hour at most.
    */
   public Duration spilling() {
-    return Spilling.lasts(points.all());
+    return points.spilling();
   }
 
   private boolean grows(Function<SlotPoint, @Nullable Long> measure, Duration time) {
@@ -228,13 +223,5 @@ public final class SlotHistory {
 
   private boolean hasWatched(Duration time) {
     return Duration.between(firstLook, lastLook).compareTo(time) >= 0;
-  }
-
-  private Duration age(@Nullable LastChange<?> change) {
-    return change == null ? Duration.ZERO : change.age(lastLook);
-  }
-
-  private Duration ageIf(@Nullable LastChange<Boolean> change, boolean value) {
-    return LastChange.ageIf(change, value, lastLook);
   }
 }
