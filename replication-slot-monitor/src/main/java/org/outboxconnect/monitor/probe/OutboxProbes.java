@@ -20,10 +20,10 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
 /**
  * Samples the configured and the discovered outboxes.
  *
- * @param round runs the probes
+ * @param session runs the probes
  * @param lag the lag of a slot, by its name
  */
-record OutboxProbes(Round round, Function<String, Optional<Duration>> lag) {
+record OutboxProbes(Session session, Function<String, Optional<Duration>> lag) {
 
   List<OutboxSample> sample(List<OutboxWatch> configured, List<Registered> registered) {
     Map<List<String>, Registered> discovered = new LinkedHashMap<>();
@@ -68,14 +68,15 @@ record OutboxProbes(Round round, Function<String, Optional<Duration>> lag) {
 
   private OutboxSample sample(OutboxWatch outbox, @Nullable RelayStatus status) {
     String publication = outbox.publication();
+    OutboxTable table = new OutboxTable(outbox);
     return new OutboxSample(
         outbox,
         publication == null
             ? Reading.unknown(Reason.NOT_APPLICABLE, "no publication is configured")
-            : round.ask(new PublicationProbe(outbox, publication)),
-        round.ask(new OutboxStatisticsProbe(outbox)),
+            : session.ask(open -> table.publication(open, publication)),
+        session.ask(table::statistics),
         switch (outbox.mode()) {
-          case POLLING, TRANSIENT, WAL_MESSAGE -> round.ask(WaitingRowsProbe.unmarked(outbox));
+          case POLLING, TRANSIENT, WAL_MESSAGE -> table.unmarked(session);
           case RETAINED, CDC ->
               behindSlot(outbox, Optional.ofNullable(status).map(RelayStatus::relayDelay));
         },
@@ -90,6 +91,6 @@ record OutboxProbes(Round round, Function<String, Optional<Duration>> lag) {
     }
     return known.get().isZero()
         ? Reading.known(WaitingRows.NONE)
-        : round.ask(WaitingRowsProbe.behindSlot(outbox, known.get()));
+        : new OutboxTable(outbox).behindSlot(session, known.get());
   }
 }

@@ -1,12 +1,20 @@
 package org.outboxconnect.monitor.probe;
 
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.outboxconnect.monitor.sample.OutboxStatistics;
+import org.outboxconnect.monitor.sample.Publication;
+import org.outboxconnect.monitor.sample.Reading;
+import org.outboxconnect.monitor.sample.WaitingRows;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
-/** An outbox's table in SQL. */
-final class OutboxTable {
+/** The probes of one outbox's table. */
+record OutboxTable(OutboxWatch outbox) {
 
   /** The table and its partitions, from catalogs; its parameters are schema and table. */
-  static final String WITH =
+  private static final String WITH =
       """
       WITH root AS (
         SELECT c.oid FROM pg_catalog.pg_class AS c
@@ -19,11 +27,107 @@ final class OutboxTable {
           OR c.oid IN (SELECT inhrelid FROM pg_catalog.pg_inherits WHERE inhparent = root.oid))
       """;
 
-  private OutboxTable() {}
+  private static final String STATISTICS =
+      """
+      SELECT count(*) AS tables, sum(greatest(reltuples, 0))::int8 AS row_count,
+        sum(pg_catalog.pg_stat_get_dead_tuples(oid))::int8 AS dead,
+        sum(pg_catalog.pg_stat_get_tuples_inserted(oid))::int8 AS inserted,
+        sum(pg_catalog.pg_stat_get_tuples_deleted(oid))::int8 AS deleted
+      FROM outbox
+      """;
 
-  /** Its name for a FROM clause. */
-  static String name(OutboxWatch outbox) {
-    return quoted(outbox.schema()) + "." + quoted(outbox.table());
+  private static final String BY_NAME =
+      """
+      p.puballtables
+      OR EXISTS (SELECT FROM pg_catalog.pg_publication_rel AS r
+                 JOIN outbox ON outbox.oid = r.prrelid WHERE r.prpubid = p.oid)
+      """;
+
+  private static final String BY_SCHEMA =
+      """
+      OR EXISTS (SELECT FROM pg_catalog.pg_publication_namespace AS s
+                 JOIN outbox ON outbox.relnamespace = s.pnnspid WHERE s.pnpubid = p.oid)
+      """;
+
+  private static final GatedColumn HAS_TABLE =
+      new GatedColumn("has_table", "bool", Map.of(0, BY_NAME, 150000, BY_NAME + BY_SCHEMA));
+
+  private static final String PUBLICATION =
+      "SELECT p.pubinsert, %s FROM pg_catalog.pg_publication AS p WHERE p.pubname = ?";
+
+  private static final String WAITING =
+      """
+      SELECT count(*) AS waiting, max(age) AS oldest
+      FROM (SELECT extract(epoch FROM clock_timestamp() - created_at)::float8 AS age
+            FROM %s WHERE published_at IS NULL ORDER BY "position" %s LIMIT %s) AS unmarked
+      WHERE age <= ?
+      """;
+
+  /**
+   * Its counters, partitions included. They come from shared memory and catalogs, so that an ACCESS
+   * EXCLUSIVE lock on the table doesn't make the monitor wait.
+   */
+  OutboxStatistics statistics(Session session) throws SQLException {
+    return session.one(WITH + STATISTICS, this::counters, outbox.schema(), outbox.table());
+  }
+
+  private OutboxStatistics counters(Row row) throws SQLException {
+    if (row.number("tables") == 0) {
+      throw new SQLException(
+          "Table [%s.%s] does not exist".formatted(outbox.schema(), outbox.table()),
+          SqlState.UNDEFINED_TABLE);
+    }
+    return new OutboxStatistics(
+        row.number("row_count"), row.number("dead"), row.number("inserted"), row.number("deleted"));
+  }
+
+  /**
+   * What a publication publishes of it, from its own catalogs. The view pg_publication_tables would
+   * tell the same, but opens the tables, and so waits for whoever has locked one.
+   */
+  Publication publication(Session session, String name) throws SQLException {
+    List<Publication> found =
+        session.list(
+            WITH + PUBLICATION.formatted(HAS_TABLE.on(session.version())),
+            row -> new Publication(name, true, row.flag("pubinsert"), row.flag("has_table")),
+            outbox.schema(),
+            outbox.table(),
+            name);
+    return found.isEmpty() ? new Publication(name, false, false, false) : found.get(0);
+  }
+
+  /**
+   * Rows that a polling relay has left, or that were kept for want of a slot. A polling relay marks
+   * its rows, and {@code outbox_write} those that it deletes at once, so that every row without a
+   * mark waits; the oldest one is what counts, so they are read oldest first.
+   */
+  Reading<WaitingRows> unmarked(Session session) {
+    return waiting(session, Duration.ofDays(36_500), "ASC");
+  }
+
+  /**
+   * Behind a slot a row carries no mark at once: what is younger than the newest confirmed WAL
+   * waits.
+   */
+  Reading<WaitingRows> behindSlot(Session session, Duration lag) {
+    return waiting(session, lag, "DESC");
+  }
+
+  /**
+   * Rows that are not known to be published, read along the index of those, and never more than
+   * {@link WaitingRows#LIMIT}. Under a lock on the table it gives up after {@code lock_timeout}.
+   */
+  private Reading<WaitingRows> waiting(Session session, Duration youngerThan, String order) {
+    Session.Reader<WaitingRows> reader =
+        row -> new WaitingRows(row.number("waiting"), row.age("oldest"));
+    return session.ask(
+        open -> open.one(waitingQuery(order), reader, youngerThan.toMillis() / 1e3),
+        "outbox_role('monitor'), or SELECT on created_at, published_at and position");
+  }
+
+  String waitingQuery(String order) {
+    return WAITING.formatted(
+        quoted(outbox.schema()) + "." + quoted(outbox.table()), order, WaitingRows.LIMIT);
   }
 
   private static String quoted(String identifier) {

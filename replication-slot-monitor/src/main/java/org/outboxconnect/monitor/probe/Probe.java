@@ -11,9 +11,4 @@ interface Probe<T> {
 
   /** Asks; one statement in its own transaction. */
   T read(Session session) throws SQLException;
-
-  /** What to grant if the server refuses. */
-  default String privilege() {
-    return "pg_monitor";
-  }
 }

@@ -62,18 +62,8 @@ final class RegistryProbe {
     return outboxes;
   }
 
-  Discovery read(Round round, boolean standby) {
-    Reading<List<Schema>> reading =
-        round.ask(
-            session ->
-                session.list(
-                    SCHEMAS,
-                    row ->
-                        new Schema(
-                            row.text("kind"),
-                            row.text("nspname"),
-                            row.text("home"),
-                            row.text("suffix"))));
+  Discovery read(Session session, boolean standby) {
+    Reading<List<Schema>> reading = session.ask(open -> open.list(SCHEMAS, RegistryProbe::schema));
     if (reading instanceof Reading.Unknown<?> failure) {
       return new Discovery(
           false,
@@ -87,23 +77,27 @@ final class RegistryProbe {
     boolean installed = schemas.containsKey("outbox_create");
     return new Discovery(
         installed,
-        status(round, schemas.getOrDefault("outbox_read_status", List.of()), installed, standby),
+        status(session, schemas.getOrDefault("outbox_read_status", List.of()), installed, standby),
         inboxes.isEmpty() || standby
             ? Discovery.NONE.deadLetters()
-            : round.ask(session -> deadLetters(session, inboxes)),
-        schemas.isEmpty() ? elsewhere(round) : null);
+            : session.ask(open -> deadLetters(open, inboxes)),
+        schemas.isEmpty() ? elsewhere(session) : null);
   }
 
-  private static @Nullable String elsewhere(Round round) {
-    return round
-        .ask(session -> session.list(OTHER_DATABASE, row -> row.text("database")))
+  private static Schema schema(Row row) throws SQLException {
+    return new Schema(row.text("kind"), row.text("nspname"), row.text("home"), row.text("suffix"));
+  }
+
+  private static @Nullable String elsewhere(Session session) {
+    return session
+        .ask(open -> open.list(OTHER_DATABASE, row -> row.text("database")))
         .value()
         .flatMap(found -> found.stream().findFirst())
         .orElse(null);
   }
 
   private Reading<Integer> status(
-      Round round, List<Schema> homes, boolean installed, boolean standby) {
+      Session session, List<Schema> homes, boolean installed, boolean standby) {
     if (homes.isEmpty() || standby) {
       outboxes = List.of();
       if (!installed) {
@@ -115,12 +109,12 @@ final class RegistryProbe {
               Reason.NOT_ON_THIS_VERSION, "this version of the outbox schema has no outbox_status");
     }
     Reading<Integer> count =
-        round.ask(
-            session -> {
+        session.ask(
+            open -> {
               List<Registered> found = new ArrayList<>();
               for (Schema home : homes) {
                 found.addAll(
-                    session.list(
+                    open.list(
                         PostgresStatus.query(home.quoted()) + "ORDER BY nspname, relname",
                         row -> registered(home, row)));
               }

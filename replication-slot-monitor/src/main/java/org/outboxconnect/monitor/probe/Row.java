@@ -5,6 +5,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.sample.Lsn;
@@ -96,9 +97,6 @@ final class Row {
   /** Reads whole microseconds since 1970. */
   @Nullable Instant instantOrNull(String column) throws SQLException {
     Long micros = numberOrNull(column);
-    return micros == null
-        ? null
-        : Instant.ofEpochSecond(
-            Math.floorDiv(micros, 1_000_000L), Math.floorMod(micros, 1_000_000L) * 1_000L);
+    return micros == null ? null : Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
   }
 }

@@ -7,8 +7,12 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.sample.Discovery;
 import org.outboxconnect.monitor.sample.Lsn;
@@ -97,11 +101,7 @@ public final class ServerPoller implements AutoCloseable {
       return store.poll(clock.instant());
     }
     try {
-      Session current = connected();
-      try (Deadline limit = Deadline.start(timer, current.connection(), deadline)) {
-        Reading<ServerSample> sample = sample(current, lags);
-        return limit.hasPassed() ? late() : sample;
-      }
+      return withinDeadline(connected(), current -> sample(current, lags));
     } catch (SQLException failure) {
       return SqlState.reading(failure);
     } catch (RuntimeException failure) { // for one, the password could not be had
@@ -126,9 +126,9 @@ public final class ServerPoller implements AutoCloseable {
     if (current == null) {
       return Reading.unknown(Reason.FAILED, "08003: there is no connection");
     }
-    try (Deadline limit = Deadline.start(timer, current.connection(), deadline)) {
-      Reading<Lsn> written = new Round(current).ask(open -> ServerProbes.emit(open, prefix, text));
-      return limit.hasPassed() ? late() : written;
+    try {
+      return withinDeadline(
+          current, unused -> current.ask(open -> ServerProbes.emit(open, prefix, text)));
     } finally {
       dropIfClosed();
     }
@@ -143,9 +143,30 @@ public final class ServerPoller implements AutoCloseable {
     return current;
   }
 
-  private <T> Reading<T> late() {
-    return Reading.unknown(
-        Reason.TIMED_OUT, "the poll took longer than %d s".formatted(deadline.toSeconds()));
+  /**
+   * Aborts the connection if the work takes too long, whatever it waits for. A statement's own
+   * timeouts depend on the server; this one holds if the server is gone.
+   */
+  private <T> Reading<T> withinDeadline(Session current, Probe<Reading<T>> work) {
+    AtomicBoolean passed = new AtomicBoolean();
+    Callable<?> abort =
+        () -> {
+          passed.set(true);
+          current.connection().abort(Runnable::run); // fails only if it is already gone
+          return true;
+        };
+    Future<?> alarm = timer.schedule(abort, deadline.toMillis(), TimeUnit.MILLISECONDS);
+    try {
+      Reading<T> result = work.read(current);
+      return passed.get()
+          ? Reading.unknown(
+              Reason.TIMED_OUT, "the poll took longer than %d s".formatted(deadline.toSeconds()))
+          : result;
+    } catch (SQLException failure) {
+      return SqlState.reading(failure);
+    } finally {
+      alarm.cancel(false);
+    }
   }
 
   private Reading<ServerSample> sample(Session current, LagSource lags) throws SQLException {
@@ -155,8 +176,7 @@ public final class ServerPoller implements AutoCloseable {
       return Reading.unknown(Reason.TIMED_OUT, hanging.get());
     }
     Instant now = clock.instant();
-    Round round = new Round(current);
-    Reading<PositionedSlots> slots = round.ask(new SlotsProbe());
+    Reading<PositionedSlots> slots = current.ask(new SlotsProbe());
     if (slots instanceof Reading.Unknown<PositionedSlots> unknown) {
       close(current);
       return Reading.unknown(unknown.reason(), unknown.detail());
@@ -164,17 +184,17 @@ public final class ServerPoller implements AutoCloseable {
     PositionedSlots found = slots.value().orElseThrow();
     Surroundings around =
         new Surroundings(
-            round.ask(ServerProbes::identity),
-            round.ask(ServerProbes::settings),
-            round.ask(ServerProbes::checkpoint),
-            round.ask(new WritersProbe()),
-            round.ask(ServerProbes::prepared),
-            round.ask(ServerProbes::statistics),
-            round.ask(ServerProbes::archiver),
-            walDirectory.reading(round, now));
-    Discovery discovery = registry.read(round, found.position().standby());
+            current.ask(ServerProbes::identity),
+            current.ask(ServerProbes::settings),
+            current.ask(ServerProbes::checkpoint),
+            current.ask(ServerProbes::writers, "pg_read_all_stats"),
+            current.ask(ServerProbes::prepared),
+            current.ask(ServerProbes::statistics),
+            current.ask(ServerProbes::archiver),
+            walDirectory.reading(current, now));
+    Discovery discovery = registry.read(current, found.position().standby());
     List<OutboxSample> samples =
-        new OutboxProbes(round, slot -> lag(slot, found, lags))
+        new OutboxProbes(current, slot -> lag(slot, found, lags))
             .sample(outboxes, registry.outboxes());
     return Reading.known(
         new ServerSample(

@@ -2,6 +2,7 @@ package org.outboxconnect.monitor.probe;
 
 import java.sql.SQLException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -15,7 +16,7 @@ import org.outboxconnect.monitor.sample.Settings;
 import org.outboxconnect.monitor.sample.SlotStatistics;
 import org.outboxconnect.monitor.sample.WalDirectory;
 
-/** The probes of a server that are one statement each. */
+/** The probes of a server that keep no state between polls. */
 final class ServerProbes {
 
   private ServerProbes() {}
@@ -65,23 +66,59 @@ final class ServerProbes {
         row -> new Checkpoint(row.age("age"), row.lsn("redo")));
   }
 
-  static OpenTransactions prepared(Session session) throws SQLException {
-    return session
-        .list(
-            """
-      SELECT count(*) OVER () AS prepared, extract(epoch FROM clock_timestamp() - prepared) AS age,
-             database, gid
-      FROM pg_catalog.pg_prepared_xacts
-      ORDER BY pg_prepared_xacts.prepared
+  /**
+   * Sessions of all databases that hold a transaction id. Without {@code pg_read_all_stats} the
+   * server shows the ids of other roles' sessions but not when they began; then the oldest is
+   * hidden.
+   */
+  static OpenTransactions writers(Session session) throws SQLException {
+    // Asked first: else it would depend on whether anybody writes just now.
+    if (!session.one(
+        "SELECT pg_catalog.pg_has_role('pg_read_all_stats', 'USAGE') AS may_see",
+        row -> row.flag("may_see"))) {
+      throw new SQLException(
+          "transactions of other roles are hidden", SqlState.INSUFFICIENT_PRIVILEGE);
+    }
+    return transactions(
+        session,
+        """
+      SELECT count(*) OVER () AS total, count(*) FILTER (WHERE xact_start IS NULL) OVER () AS hidden,
+             extract(epoch FROM clock_timestamp() - xact_start) AS age, datname AS database,
+             pid || ' ' || coalesce(nullif(application_name, ''), backend_type, '') AS who
+      FROM pg_catalog.pg_stat_activity
+      WHERE backend_xid IS NOT NULL AND pid <> pg_catalog.pg_backend_pid()
+      ORDER BY xact_start
       LIMIT 1
-      """,
-            row ->
-                new OpenTransactions(
-                    row.number("prepared"),
-                    new Oldest(row.age("age"), row.textOrNull("database"), row.text("gid"))))
-        .stream()
-        .findFirst()
-        .orElse(new OpenTransactions(0, null));
+      """);
+  }
+
+  static OpenTransactions prepared(Session session) throws SQLException {
+    return transactions(
+        session,
+        """
+        SELECT count(*) OVER () AS total, 0 AS hidden, extract(epoch FROM clock_timestamp() - prepared) AS age,
+          database, gid AS who
+        FROM pg_catalog.pg_prepared_xacts
+        ORDER BY prepared
+        LIMIT 1
+        """);
+  }
+
+  /** The query returns the oldest transaction, or no row. */
+  private static OpenTransactions transactions(Session session, String query) throws SQLException {
+    List<OpenTransactions> found =
+        session.list(
+            query,
+            row -> {
+              if (row.number("hidden") > 0) {
+                throw new SQLException(
+                    "some transactions are hidden", SqlState.INSUFFICIENT_PRIVILEGE);
+              }
+              return new OpenTransactions(
+                  row.number("total"),
+                  new Oldest(row.age("age"), row.textOrNull("database"), row.text("who")));
+            });
+    return found.isEmpty() ? new OpenTransactions(0, null) : found.get(0);
   }
 
   static Map<String, SlotStatistics> statistics(Session session) throws SQLException {

@@ -7,6 +7,8 @@ import java.sql.SQLException;
 import java.util.List;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
+import org.outboxconnect.monitor.sample.Reading;
+import org.outboxconnect.monitor.sample.Reading.Reason;
 import org.postgresql.PGConnection;
 
 /** One connection to a server, in autocommit: no transaction outlives a statement. */
@@ -66,6 +68,25 @@ final class Session implements AutoCloseable {
   /** The server's end of it. */
   LostBackends.Backend backend() {
     return backend;
+  }
+
+  /** Runs a probe, which fails on its own. */
+  <T> Reading<T> ask(Probe<T> probe) {
+    return ask(probe, "pg_monitor");
+  }
+
+  /** The same, with what to grant if the server refuses. */
+  <T> Reading<T> ask(Probe<T> probe, String privilege) {
+    if (isClosed()) {
+      return Reading.unknown(Reason.FAILED, "08003: the connection was lost during this poll");
+    }
+    try {
+      return Reading.known(probe.read(this));
+    } catch (SQLException failure) {
+      return SqlState.reading(failure, privilege);
+    } catch (RuntimeException unexpected) { // a value that only a newer server knows
+      return Reading.unknown(Reason.FAILED, "unexpected result: " + unexpected);
+    }
   }
 
   <T> List<T> list(String sql, Reader<T> reader, Object... parameters) throws SQLException {

@@ -13,21 +13,18 @@ import org.outboxconnect.monitor.sample.SlotSample.Wal;
 import org.outboxconnect.monitor.sample.WalSender;
 import org.outboxconnect.monitor.sample.WalStatus;
 
-/**
- * One row of {@link SlotsProbe}.
- *
- * @param sample null in the row that stands for "no slot at all"
- */
-record SlotRow(@Nullable SlotSample sample) {
+/** Reads one row of {@link SlotsProbe}. */
+final class SlotRow {
 
-  static SlotRow of(Row row) throws SQLException {
+  private SlotRow() {}
+
+  /** Null for the row that stands for "no slot at all". */
+  static @Nullable SlotSample read(Row row) throws SQLException {
     String name = row.textOrNull("slot_name");
-    if (name == null) {
-      return new SlotRow(null);
-    }
-    return new SlotRow(
-        new SlotSample(
-            identity(name, row), use(row), holds(row), wal(row), flags(row), sender(row)));
+    return name == null
+        ? null
+        : new SlotSample(
+            identity(name, row), use(row), holds(row), wal(row), flags(row), sender(row));
   }
 
   private static Identity identity(String name, Row row) throws SQLException {

@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.sample.ServerPosition;
+import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
  * Slots, their walsenders and the server's position in one statement, so that the distances between
@@ -21,19 +23,19 @@ final class SlotsProbe implements Probe<PositionedSlots> {
 
   private static final List<GatedColumn> COLUMNS =
       List.of(
-          GatedColumn.of("two_phase", "bool", Map.of(140000, "sl.two_phase")),
-          GatedColumn.of(
+          new GatedColumn("two_phase", "bool", Map.of(140000, "sl.two_phase")),
+          new GatedColumn(
               "two_phase_at", "numeric", Map.of(180000, "sl.two_phase_at - '0/0'::pg_lsn")),
           // 16 has the column, but there it is true after any invalidation, not only a conflict.
-          GatedColumn.of("conflicting", "bool", Map.of(170000, "sl.conflicting")),
-          GatedColumn.of(
+          new GatedColumn("conflicting", "bool", Map.of(170000, "sl.conflicting")),
+          new GatedColumn(
               "inactive_age",
               "float8",
               Map.of(170000, "extract(epoch FROM clock_timestamp() - sl.inactive_since)")),
-          GatedColumn.of("invalidation_reason", "text", Map.of(170000, "sl.invalidation_reason")),
-          GatedColumn.of("failover", "bool", Map.of(170000, "sl.failover")),
+          new GatedColumn("invalidation_reason", "text", Map.of(170000, "sl.invalidation_reason")),
+          new GatedColumn("failover", "bool", Map.of(170000, "sl.failover")),
           // The column stays true after a promotion, when the slot is no longer a copy.
-          GatedColumn.of("synced", "bool", Map.of(170000, "sl.synced AND pos.standby")));
+          new GatedColumn("synced", "bool", Map.of(170000, "sl.synced AND pos.standby")));
 
   private static final String QUERY =
       """
@@ -65,14 +67,14 @@ final class SlotsProbe implements Probe<PositionedSlots> {
   private static final String CHECKPOINT_LSN =
       "(pg_catalog.pg_control_checkpoint()).checkpoint_lsn";
 
-  private record Found(ServerPosition position, SlotRow slot) {}
+  private record Found(ServerPosition position, @Nullable SlotSample slot) {}
 
   @Override
   public PositionedSlots read(Session session) throws SQLException {
     List<Found> rows = rows(session);
     return new PositionedSlots(
         rows.get(0).position(), // without any slot there is one row with the position alone
-        rows.stream().map(row -> row.slot().sample()).filter(Objects::nonNull).toList());
+        rows.stream().map(Found::slot).filter(Objects::nonNull).toList());
   }
 
   private static List<Found> rows(Session session) throws SQLException {
@@ -98,6 +100,6 @@ final class SlotsProbe implements Probe<PositionedSlots> {
   private static Found found(Row row) throws SQLException {
     return new Found(
         new ServerPosition(row.flag("standby"), row.lsn("head"), row.lsn("decodable")),
-        SlotRow.of(row));
+        SlotRow.read(row));
   }
 }

@@ -20,10 +20,10 @@ final class SqlState {
 
   private SqlState() {}
 
-  static <T> Reading<T> reading(SQLException failure, Probe<?> probe) {
+  static <T> Reading<T> reading(SQLException failure, String privilege) {
     String state = of(failure);
     if (state.equals(INSUFFICIENT_PRIVILEGE)) {
-      return Reading.unknown(Reason.MISSING_PRIVILEGE, probe.privilege());
+      return Reading.unknown(Reason.MISSING_PRIVILEGE, privilege);
     }
     if (state.equals(UNDEFINED_FUNCTION)) {
       return Reading.unknown(Reason.NOT_ON_THIS_VERSION, describe(failure));

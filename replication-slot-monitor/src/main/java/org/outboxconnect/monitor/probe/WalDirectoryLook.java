@@ -22,12 +22,12 @@ final class WalDirectoryLook {
     this.interval = interval;
   }
 
-  Reading<WalDirectory> reading(Round round, Instant now) {
+  Reading<WalDirectory> reading(Session session, Instant now) {
     Reading<WalDirectory> kept = last;
     if (kept != null && isFresh(now)) {
       return kept;
     }
-    Reading<WalDirectory> found = round.ask(ServerProbes::walDirectory);
+    Reading<WalDirectory> found = session.ask(ServerProbes::walDirectory);
     boolean failed = found.whyUnknown().filter(Reason.FAILED::equals).isPresent();
     last = failed ? null : found; // a missing privilege or a slow directory isn't asked for anew
     taken = now;

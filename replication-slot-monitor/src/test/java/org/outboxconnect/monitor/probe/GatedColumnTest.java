@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class GatedColumnTest {
 
   private static final GatedColumn COLUMN =
-      GatedColumn.of("x", "bool", Map.of(140000, "a.old", 170000, "a.new"));
+      new GatedColumn("x", "bool", Map.of(140000, "a.old", 170000, "a.new"));
 
   @ParameterizedTest
   @CsvSource({

@@ -10,12 +10,12 @@ import org.outboxconnect.monitor.watch.OutboxMode;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
-class WaitingRowsProbeTest {
+class OutboxTableTest {
 
   @Test
   void should_ask_in_sql_when_the_machine_has_other_digits() {
     OutboxWatch outbox = new OutboxWatch("public", "outbox", OutboxMode.POLLING, null, null);
     OtherDigits.during(
-        () -> assertThat(WaitingRowsProbe.unmarked(outbox).query()).contains("LIMIT 10001)"));
+        () -> assertThat(new OutboxTable(outbox).waitingQuery("ASC")).contains("LIMIT 10001)"));
   }
 }
