@@ -7,11 +7,11 @@ import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Instant;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.config.WebhookConfig;
 import org.outboxconnect.monitor.json.StatusJson;
 import org.outboxconnect.monitor.status.Finding;
+import org.outboxconnect.monitor.status.Words;
 
 /** The body of a request to a webhook. */
 final class AlertBody {
@@ -46,7 +46,7 @@ final class AlertBody {
     json.writeStringField("reason", message.reason().label());
     json.writeStringField("alert", finding.name());
     json.writeStringField("finding", finding.kind().label());
-    json.writeStringField("severity", finding.severity().name().toLowerCase(Locale.ROOT));
+    json.writeStringField("severity", Words.label(finding.severity()));
     json.writeStringField("server", finding.subject().server());
     json.writeStringField("subject", finding.subject().toString());
     json.writeStringField("runbook", runbook);

@@ -1,12 +1,10 @@
 package org.outboxconnect.monitor.alert;
 
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import org.outboxconnect.monitor.status.Finding;
 import org.outboxconnect.monitor.verdict.Severity;
@@ -36,12 +34,21 @@ final class AlertBook {
                 Collectors.toMap(
                     AlertKey::of, finding -> finding, (worst, other) -> worst, LinkedHashMap::new));
     found.forEach(
-        (key, finding) -> alerts.computeIfAbsent(key, unused -> begin(finding, sighting.at())));
+        (key, finding) ->
+            alerts.computeIfAbsent(
+                key, unused -> new Alert(finding, sighting.at(), repeatInterval)));
     List<AlertMessage> messages = new ArrayList<>();
     alerts.forEach(
-        (key, alert) ->
-            step(alert, key, Optional.ofNullable(found.get(key)), sighting)
-                .ifPresent(messages::add));
+        (key, alert) -> {
+          Finding seen = found.get(key);
+          if (seen != null) {
+            alert.see(seen, sighting.at()).ifPresent(messages::add);
+          } else if (sighting.covers(key)) {
+            alert.seeNothing(sighting.at()).ifPresent(messages::add);
+          } else {
+            alert.passTime(sighting.at()).ifPresent(messages::add);
+          }
+        });
     alerts.values().removeIf(Alert::isOver);
     return messages;
   }
@@ -49,17 +56,5 @@ final class AlertBook {
   /** How many alerts have been told and are not over. */
   int firing() {
     return (int) alerts.values().stream().filter(Alert::isFiring).count();
-  }
-
-  private Alert begin(Finding finding, Instant at) {
-    return new Alert(finding, at, repeatInterval);
-  }
-
-  private static Optional<AlertMessage> step(
-      Alert alert, AlertKey key, Optional<Finding> seen, Sighting sighting) {
-    if (seen.isPresent()) {
-      return alert.see(seen.get(), sighting.at());
-    }
-    return sighting.covers(key) ? alert.seeNothing(sighting.at()) : alert.passTime(sighting.at());
   }
 }

@@ -10,31 +10,18 @@ final class AlertMetrics {
 
   private static final String LABEL = "webhook";
 
-  private final Counter deliveries =
+  final Counter deliveries =
       Counter.builder()
           .name("outbox_alert_deliveries_total")
           .help("Messages that the webhook has accepted.")
           .labelNames(LABEL)
           .build();
-  private final Counter failures =
+  final Counter failures =
       Counter.builder()
           .name("outbox_alert_delivery_failures_total")
           .help("Failed delivery attempts, and dropped messages.")
           .labelNames(LABEL)
           .build();
-
-  void begin(String webhook) {
-    deliveries.initLabelValues(webhook);
-    failures.initLabelValues(webhook);
-  }
-
-  void delivered(String webhook) {
-    deliveries.labelValues(webhook).inc();
-  }
-
-  void failed(String webhook) {
-    failures.labelValues(webhook).inc();
-  }
 
   void register(PrometheusRegistry registry, List<Webhook> webhooks) {
     registry.register(deliveries);

@@ -2,9 +2,11 @@ package org.outboxconnect.monitor.alert;
 
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.net.URI;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Backoff;
 import org.outboxconnect.monitor.config.WebhookConfig;
 import org.outboxconnect.monitor.status.MonitorStatus;
 
@@ -16,6 +18,8 @@ import org.outboxconnect.monitor.status.MonitorStatus;
  */
 public final class Alerts implements AutoCloseable {
 
+  private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(5));
+
   private final AlertMetrics metrics = new AlertMetrics();
   private final Sightings sightings = new Sightings();
   private final AlertLog log = new AlertLog();
@@ -23,12 +27,12 @@ public final class Alerts implements AutoCloseable {
 
   /** Starts nothing before there is something to tell. */
   public Alerts(List<WebhookConfig> webhooks, InstantSource clock) {
-    this(webhooks, clock, Backoff.USUAL, null);
+    this(webhooks, clock, BACKOFF, null);
   }
 
   /** The same, with links to the runbooks that the monitor serves at this URL. */
   public Alerts(List<WebhookConfig> webhooks, InstantSource clock, URI monitor) {
-    this(webhooks, clock, Backoff.USUAL, monitor);
+    this(webhooks, clock, BACKOFF, monitor);
   }
 
   Alerts(

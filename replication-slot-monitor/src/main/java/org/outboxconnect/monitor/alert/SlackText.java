@@ -1,8 +1,6 @@
 package org.outboxconnect.monitor.alert;
 
-import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.Locale;
 import org.outboxconnect.monitor.status.Finding;
 
 /**
@@ -26,22 +24,14 @@ final class SlackText {
   private static String headline(AlertMessage message) {
     Finding finding = message.finding();
     String what = "%s: %s".formatted(escape(finding.subject().toString()), finding.kind().label());
-    String since = "since " + seconds(message.since());
+    String since = "since " + message.since().truncatedTo(ChronoUnit.SECONDS);
     return switch (message.reason()) {
-      case NEW -> "[%s] %s".formatted(severity(finding), what);
-      case ESCALATED -> "[%s] %s, escalated, %s".formatted(severity(finding), what, since);
-      case CHANGED -> "[%s] %s, changed, %s".formatted(severity(finding), what, since);
-      case REPEATED -> "[%s] %s, still firing, %s".formatted(severity(finding), what, since);
+      case NEW -> "[%s] %s".formatted(finding.severity(), what);
+      case ESCALATED -> "[%s] %s, escalated, %s".formatted(finding.severity(), what, since);
+      case CHANGED -> "[%s] %s, changed, %s".formatted(finding.severity(), what, since);
+      case REPEATED -> "[%s] %s, still firing, %s".formatted(finding.severity(), what, since);
       case RESOLVED -> "[RESOLVED] %s, %s".formatted(what, since);
     };
-  }
-
-  private static String severity(Finding finding) {
-    return finding.severity().name().toUpperCase(Locale.ROOT);
-  }
-
-  private static Instant seconds(Instant instant) {
-    return instant.truncatedTo(ChronoUnit.SECONDS);
   }
 
   /** The ampersand first, so that no escape is escaped again. */

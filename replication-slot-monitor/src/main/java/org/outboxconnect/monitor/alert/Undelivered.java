@@ -1,6 +1,5 @@
 package org.outboxconnect.monitor.alert;
 
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -25,9 +24,7 @@ final class Undelivered {
   synchronized boolean add(AlertMessage message) {
     boolean full = !waiting.containsKey(message.key()) && waiting.size() >= capacity;
     if (full) {
-      Iterator<AlertKey> oldest = waiting.keySet().iterator();
-      oldest.next();
-      oldest.remove();
+      waiting.remove(waiting.keySet().iterator().next());
     }
     waiting.put(message.key(), message);
     notifyAll();

@@ -1,11 +1,13 @@
 package org.outboxconnect.monitor.alert;
 
+import io.prometheus.metrics.core.datapoints.CounterDataPoint;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.URI;
 import java.time.Duration;
 import java.time.InstantSource;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Backoff;
 import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.monitor.alert.Post.Outcome;
 import org.outboxconnect.monitor.config.WebhookConfig;
@@ -22,7 +24,8 @@ final class Webhook implements AutoCloseable {
 
   private final WebhookConfig config;
   private final InstantSource clock;
-  private final AlertMetrics metrics;
+  private final CounterDataPoint deliveries;
+  private final CounterDataPoint failedAttempts;
   private final Backoff backoff;
   private final @Nullable URI monitor;
   private final AlertBook book;
@@ -40,10 +43,10 @@ final class Webhook implements AutoCloseable {
     this.monitor = monitor;
     this.config = config;
     this.clock = clock;
-    this.metrics = metrics;
+    this.deliveries = metrics.deliveries.labelValues(config.name());
+    this.failedAttempts = metrics.failures.labelValues(config.name());
     this.backoff = backoff;
     this.book = new AlertBook(config.minimum(), config.repeatInterval());
-    metrics.begin(config.name());
   }
 
   String name() {
@@ -62,7 +65,7 @@ final class Webhook implements AutoCloseable {
 
   private void enqueue(AlertMessage message) {
     if (!undelivered.add(message)) {
-      metrics.failed(name());
+      failedAttempts.inc();
       LOG.log(
           Level.ERROR,
           "Webhook [{0}]: too many messages are waiting, so the oldest was dropped",
@@ -95,48 +98,35 @@ final class Webhook implements AutoCloseable {
     Outcome outcome =
         post.send(
             config.url(), () -> AlertBody.of(message, config.format(), clock.instant(), monitor));
-    if (outcome.kind() != Outcome.Kind.FAILED) {
-      undelivered.remove(message);
-    }
-    switch (outcome.kind()) {
-      case DELIVERED -> metrics.delivered(name());
-      case FAILED, REFUSED -> metrics.failed(name());
-    }
-    log(outcome, failuresBefore);
-    return outcome.kind() == Outcome.Kind.FAILED ? failuresBefore + 1 : 0;
-  }
-
-  /** The first failure of a row and its end, not each attempt. */
-  private void log(Outcome outcome, int failuresBefore) {
-    switch (outcome.kind()) {
-      case DELIVERED -> {
-        if (failuresBefore > 0) {
-          LOG.log(Level.INFO, "Webhook [{0}] accepts messages again", name());
-        }
+    if (outcome.kind() == Outcome.Kind.FAILED) {
+      failedAttempts.inc();
+      if (failuresBefore == 0) { // only the first of consecutive failures is logged
+        LOG.log(Level.WARNING, "Webhook [{0}] failed ({1}); retrying", name(), outcome.why());
       }
-      case FAILED -> {
-        if (failuresBefore == 0) {
-          LOG.log(Level.WARNING, "Webhook [{0}] failed ({1}); retrying", name(), outcome.why());
-        }
-      }
-      case REFUSED ->
-          LOG.log(
-              Level.ERROR,
-              "Webhook [{0}] rejected a message ({1}). [Hint: check its format setting]",
-              name(),
-              outcome.why());
+      return failuresBefore + 1;
     }
+    undelivered.remove(message);
+    if (outcome.kind() == Outcome.Kind.REFUSED) {
+      failedAttempts.inc();
+      LOG.log(
+          Level.ERROR,
+          "Webhook [{0}] rejected a message ({1}). [Hint: check its format setting]",
+          name(),
+          outcome.why());
+    } else {
+      deliveries.inc();
+      if (failuresBefore > 0) {
+        LOG.log(Level.INFO, "Webhook [{0}] accepts messages again", name());
+      }
+    }
+    return 0;
   }
 
   @Override
-  public void close() {
-    Thread running;
-    synchronized (this) {
-      closed = true;
-      running = thread;
-    }
-    if (running != null) {
-      running.interrupt();
+  public synchronized void close() {
+    closed = true;
+    if (thread != null) {
+      thread.interrupt();
     }
   }
 }

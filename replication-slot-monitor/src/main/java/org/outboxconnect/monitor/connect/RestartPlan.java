@@ -3,6 +3,7 @@ package org.outboxconnect.monitor.connect;
 import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Backoff;
 import org.outboxconnect.monitor.config.ConnectClusterConfig.Restart;
 import org.outboxconnect.monitor.sample.ConnectSample;
 
@@ -61,15 +62,8 @@ final class RestartPlan {
       givenUp = true;
       return first ? Step.GIVE_UP : Step.WAIT;
     }
-    return Duration.between(since, now).compareTo(wait(attempts)) >= 0 ? Step.RESTART : Step.WAIT;
-  }
-
-  private Duration wait(int made) {
-    Duration wait = policy.firstWait();
-    for (int doubled = 0; doubled < made && wait.compareTo(policy.longestWait()) < 0; doubled++) {
-      wait = wait.multipliedBy(2);
-    }
-    return wait.compareTo(policy.longestWait()) < 0 ? wait : policy.longestWait();
+    Duration wait = new Backoff(policy.firstWait(), policy.longestWait()).after(attempts + 1);
+    return Duration.between(since, now).compareTo(wait) >= 0 ? Step.RESTART : Step.WAIT;
   }
 
   /** Notes that the task was restarted; if it stays failed, the next wait begins here. */

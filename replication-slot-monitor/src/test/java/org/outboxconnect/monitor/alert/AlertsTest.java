@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.contract.internal.Backoff;
 import org.outboxconnect.monitor.config.WebhookConfig;
 import org.outboxconnect.monitor.config.WebhookConfig.Format;
 import org.outboxconnect.monitor.status.MonitorStatus;
