@@ -34,8 +34,7 @@ final class Expected {
     Optional<Message> found =
         messages.stream().filter(message -> Token.isIn(record, message.text())).findFirst();
     if (found.isPresent()) {
-      Duration took = Duration.between(found.get().written(), now);
-      newest = took.isNegative() ? Duration.ZERO : took;
+      newest = Pending.age(found.get().written(), now);
       messages.removeIf(message -> !message.written().isAfter(found.get().written()));
       oldest = messages.isEmpty() ? null : messages.getFirst().written();
     }
@@ -49,8 +48,7 @@ final class Expected {
 
   /** How long the oldest message has waited that has not arrived; zero if none waits. */
   synchronized Duration waiting(Instant now) {
-    Duration waiting = oldest == null ? Duration.ZERO : Duration.between(oldest, now);
-    return waiting.isNegative() ? Duration.ZERO : waiting;
+    return Pending.age(oldest, now);
   }
 
   synchronized Optional<Duration> newest() {

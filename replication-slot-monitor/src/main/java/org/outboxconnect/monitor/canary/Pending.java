@@ -56,8 +56,8 @@ final class Pending {
     return oldest == null ? null : oldest.written();
   }
 
-  private static Duration age(Instant from, Instant to) {
-    Duration age = Duration.between(from, to);
-    return age.isNegative() ? Duration.ZERO : age;
+  /** Zero without a beginning, and if the clock was set back. */
+  static Duration age(@Nullable Instant from, Instant to) {
+    return from == null || to.isBefore(from) ? Duration.ZERO : Duration.between(from, to);
   }
 }

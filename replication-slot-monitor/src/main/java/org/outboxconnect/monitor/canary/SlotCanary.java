@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.config.CanaryConfig;
 import org.outboxconnect.monitor.sample.Lsn;
@@ -142,17 +143,14 @@ public final class SlotCanary implements AutoCloseable {
         : null;
   }
 
-  private interface ProblemOf {
-    @Nullable String slot(String name);
-  }
-
-  private void publish(ProblemOf problem) {
+  private void publish(Function<String, @Nullable String> problem) {
     Map<String, Seen> now = new TreeMap<>();
     slots.forEach(
         (name, pending) ->
             now.put(
                 name,
-                new Seen(written, pending.confirmedAfter(), pending.oldest(), problem.slot(name))));
+                new Seen(
+                    written, pending.confirmedAfter(), pending.oldest(), problem.apply(name))));
     seen = now;
   }
 
@@ -165,15 +163,13 @@ public final class SlotCanary implements AutoCloseable {
   }
 
   private CanaryStatus status(String slot, Seen look, Instant now) {
-    Instant oldest = look.oldest();
-    Duration waiting = oldest == null ? Duration.ZERO : Duration.between(oldest, now);
     String problem = look.problem();
     return new CanaryStatus(
         server,
         slot,
         look.written(),
         look.confirmedAfter(),
-        waiting.isNegative() ? Duration.ZERO : waiting,
+        Pending.age(look.oldest(), now),
         arrivals.newest().orElse(null),
         arrivals.waiting().orElse(null),
         problem == null ? arrivals.problem().orElse(null) : problem);

@@ -1,11 +1,10 @@
 package org.outboxconnect.monitor.canary;
 
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * The text of a message, which no other has, and the forms in which a converter may carry it: as it
@@ -24,25 +23,13 @@ final class Token {
 
   /** Tells whether the bytes of a record hold the text in one of its forms. */
   static boolean isIn(byte[] record, String text) {
-    return forms(text).stream().anyMatch(form -> contains(record, form));
-  }
-
-  private static List<byte[]> forms(String text) {
     byte[] plain = text.getBytes(StandardCharsets.UTF_8);
-    return List.of(
-        plain,
-        Base64.getEncoder().encode(plain),
-        Base64.getUrlEncoder().encode(plain),
-        HexFormat.of().formatHex(plain).getBytes(StandardCharsets.UTF_8));
-  }
-
-  private static boolean contains(byte[] whole, byte[] part) {
-    for (int begin = 0; begin + part.length <= whole.length; begin++) {
-      int end = begin + part.length;
-      if (whole[begin] == part[0] && Arrays.equals(whole, begin, end, part, 0, part.length)) {
-        return true;
-      }
-    }
-    return false;
+    String oneCharPerByte = new String(record, StandardCharsets.ISO_8859_1);
+    return Stream.of(
+            text,
+            Base64.getEncoder().encodeToString(plain),
+            Base64.getUrlEncoder().encodeToString(plain),
+            HexFormat.of().formatHex(plain))
+        .anyMatch(oneCharPerByte::contains);
   }
 }

@@ -49,13 +49,13 @@ class KafkaArrivalsTest {
     Object kafka =
         config.getConstructor(Path.class, String.class).newInstance(properties, "outbox.message");
     Method of =
-        lib.loadClass(Arrivals.class.getName()).getMethod("of", config, InstantSource.class);
+        lib.loadClass(Arrivals.class.getName()).getDeclaredMethod("of", config, InstantSource.class);
     of.setAccessible(true); // the type is of no concern to other packages
     return of.invoke(null, kafka, InstantSource.system());
   }
 
   private static Object call(Object arrivals, String name) throws Exception {
-    Method method = arrivals.getClass().getMethod(name);
+    Method method = arrivals.getClass().getDeclaredMethod(name);
     method.setAccessible(true);
     return Optional.ofNullable(method.invoke(arrivals));
   }

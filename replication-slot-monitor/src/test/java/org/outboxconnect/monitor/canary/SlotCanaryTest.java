@@ -27,7 +27,8 @@ class SlotCanaryTest {
   private final List<Instant> written = new ArrayList<>();
   private Reading<Lsn> refusal;
   private final SlotCanary canary =
-      new SlotCanary("orders", CONFIG, this::emit, () -> look.now, new NoArrivals(null));
+      new SlotCanary(
+          "orders", CONFIG, this::emit, () -> look.now, Arrivals.of(null, () -> look.now));
 
   private Reading<Lsn> emit(String prefix, String text) {
     assertThat(prefix).isEqualTo("canary");
