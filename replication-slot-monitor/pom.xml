@@ -141,13 +141,13 @@
         <directory>src/main/resources</directory>
         <filtering>true</filtering>
         <includes>
-          <include>**/monitor-version.properties</include>
+          <include>**/examples.properties</include>
         </includes>
       </resource>
       <resource>
         <directory>src/main/resources</directory>
         <excludes>
-          <exclude>**/monitor-version.properties</exclude>
+          <exclude>**/examples.properties</exclude>
         </excludes>
       </resource>
       <!-- Served under /docs/: the runbooks and the pages that they link to. -->

@@ -35,7 +35,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
     name = "replication-slot-monitor",
     scope = ScopeType.INHERIT,
     mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
+    version = "replication-slot-monitor ${bundle:build.version}",
     sortOptions = false,
     abbreviateSynopsis = true,
     usageHelpWidth = 90,

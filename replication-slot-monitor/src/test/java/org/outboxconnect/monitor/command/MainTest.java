@@ -67,9 +67,10 @@ class MainTest {
     return help.out();
   }
 
-  @Test
-  void should_say_its_version() {
-    assertThat(programs.run("--version")).isZero();
+  @ParameterizedTest
+  @ValueSource(strings = {"--version", "run --version", "check -V", "watch -V"})
+  void should_say_its_version(String arguments) {
+    assertThat(programs.run(arguments.split(" ", -1))).isZero();
     assertThat(programs.out().strip())
         .isEqualTo("replication-slot-monitor " + System.getProperty("outbox.version"));
   }
