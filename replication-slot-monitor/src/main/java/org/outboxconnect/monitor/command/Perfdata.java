@@ -64,33 +64,33 @@ final class Perfdata {
     if (!trend.isEmpty()) {
       SlotPoint newest = trend.get(trend.size() - 1);
       String warning = limited ? "" : String.valueOf(thresholds.retainedWarningBytes());
-      add("retained", number(newest.retained()), "B", warning, "");
-      add("behind", number(newest.behind()), "B", "", "");
+      add("retained", newest.retained(), "B", warning, "");
+      add("behind", newest.behind(), "B", "", "");
       add("growth", growth(trend.get(0), newest), "", "", "");
     }
     if (headroom != null && headroom.room() != null) {
-      add("headroom", (double) headroom.room().bytes(), "B", "", "");
+      add("headroom", headroom.room().bytes(), "B", "", "");
     }
   }
 
   /** Bytes a second; there is no unit of measurement for that. */
   private static @Nullable Double growth(SlotPoint first, SlotPoint last) {
-    Double from = number(first.retained());
-    Double to = number(last.retained());
+    Long from = first.retained();
+    Long to = last.retained();
     double time = seconds(Duration.between(first.at(), last.at()));
     return from == null || to == null || time <= 0 ? null : (to - from) / time;
   }
 
   private void add(
-      String figure, @Nullable Double value, String unit, String warning, String critical) {
-    if (value != null && !value.isInfinite()) {
+      String figure, @Nullable Number value, String unit, String warning, String critical) {
+    if (value != null && !Double.isInfinite(value.doubleValue())) {
       String minimum = figure.equals("growth") ? "" : "0";
       figures.add(
           "'%s %s'=%s%s;%s;%s;%s;"
               .formatted(
                   name.replace("'", "''").replaceAll("[=|\\p{Cntrl}]", "_"),
                   figure,
-                  decimal(value),
+                  decimal(value.doubleValue()),
                   unit,
                   warning,
                   critical,
@@ -101,10 +101,6 @@ final class Perfdata {
   /** A range that is left when the value is smaller. */
   private static String below(Duration limit) {
     return limit.toSeconds() + ":";
-  }
-
-  private static @Nullable Double number(@Nullable Long value) {
-    return value == null ? null : (double) value;
   }
 
   private static double seconds(Duration time) {

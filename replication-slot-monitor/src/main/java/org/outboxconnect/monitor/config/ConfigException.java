@@ -21,15 +21,10 @@ public final class ConfigException extends RuntimeException {
   }
 
   private static String message(List<ConfigProblem> problems) {
+    String count = problems.size() + (problems.size() == 1 ? " problem" : " problems");
     return problems.stream()
         .map(problem -> "\n  " + problem)
-        .collect(
-            Collectors.joining(
-                "",
-                problems.size() == 1
-                    ? "The configuration has 1 problem:"
-                    : "The configuration has %d problems:".formatted(problems.size()),
-                ""));
+        .collect(Collectors.joining("", "The configuration has " + count + ":", ""));
   }
 
   /** All that is wrong, in the order of the reference page. */

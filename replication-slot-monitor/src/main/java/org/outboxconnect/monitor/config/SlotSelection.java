@@ -3,6 +3,8 @@ package org.outboxconnect.monitor.config;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Which slots of a server to show. A slot is shown if it is expected, or if a pattern of {@code
@@ -34,10 +36,7 @@ public record SlotSelection(List<String> include, List<String> exclude, Set<Stri
   }
 
   private static boolean matches(String pattern, String slot) {
-    StringBuilder regex = new StringBuilder();
-    for (String literal : pattern.split("\\*", -1)) {
-      regex.append(regex.isEmpty() ? "" : ".*").append(Pattern.quote(literal));
-    }
-    return slot.matches(regex.toString());
+    return slot.matches(
+        Stream.of(pattern.split("\\*", -1)).map(Pattern::quote).collect(Collectors.joining(".*")));
   }
 }

@@ -11,7 +11,6 @@ import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -62,17 +61,11 @@ final class RestClient {
    * Tells whether this {@code host:port} answers as a worker that is well; without the password.
    */
   boolean answers(String worker, TimeLeft time) {
-    return health(worker).filter(request -> ask(request, time).isAlive()).isPresent();
-  }
-
-  /** Nothing for a name that no client takes for an address, such as one with an underscore. */
-  private Optional<HttpRequest> health(String worker) {
     try {
-      String scheme = workers.get(0).getScheme();
-      return Optional.of(
-          HttpRequest.newBuilder(URI.create("%s://%s/health".formatted(scheme, worker))).build());
+      URI health = URI.create("%s://%s/health".formatted(workers.get(0).getScheme(), worker));
+      return ask(HttpRequest.newBuilder(health).build(), time).isAlive();
     } catch (IllegalArgumentException noAddress) {
-      return Optional.empty();
+      return false; // a name that no client takes for an address, such as one with an underscore
     }
   }
 

@@ -1,8 +1,11 @@
 package org.outboxconnect.monitor.connect;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.ConnectSample.Task;
@@ -29,20 +32,16 @@ final class WorkerTrust {
 
   /** The tasks, those on a worker that has gone silent without their word of running. */
   List<Task> checked(List<Task> tasks, TimeLeft time) {
-    Set<String> silent = new LinkedHashSet<>();
-    tasks.stream()
-        .filter(task -> task.state().equals(ConnectSample.RUNNING))
-        .map(Task::worker)
-        .distinct()
-        .filter(worker -> isSilent(worker, time.atMost(PATIENCE)))
-        .forEach(silent::add);
-    return tasks.stream().map(task -> checked(task, silent)).toList();
-  }
-
-  private static Task checked(Task task, Set<String> silent) {
-    return task.state().equals(ConnectSample.RUNNING) && silent.contains(task.worker())
-        ? new Task(task.id(), ConnectSample.UNKNOWN, task.worker())
-        : task;
+    Map<String, Boolean> silent = new HashMap<>();
+    List<Task> checked = new ArrayList<>();
+    for (Task task : tasks) {
+      boolean isOrphaned =
+          task.state().equals(ConnectSample.RUNNING)
+              && silent.computeIfAbsent(
+                  task.worker(), worker -> isSilent(worker, time.atMost(PATIENCE)));
+      checked.add(isOrphaned ? new Task(task.id(), ConnectSample.UNKNOWN, task.worker()) : task);
+    }
+    return checked;
   }
 
   private boolean isSilent(String worker, TimeLeft time) {

@@ -2,6 +2,7 @@ package org.outboxconnect.monitor.forecast;
 
 import java.time.Duration;
 import java.util.OptionalDouble;
+import java.util.stream.DoubleStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +38,7 @@ public record Forecast(
         time == null ? OptionalDouble.empty() : OptionalDouble.of(time.left().toMillis() / 1e3);
     boolean timeRuns = time != null && time.running();
     return new Forecast(
-        boxed(min(byWal, byTime)),
+        min(byWal, byTime),
         exhaustion(byWal, byTime, stuck, timeRuns),
         limit(room, time, byWal, byTime),
         load.isLowConfidence(),
@@ -50,7 +51,7 @@ public record Forecast(
       return Double.POSITIVE_INFINITY;
     }
     OptionalDouble never = OptionalDouble.of(Double.POSITIVE_INFINITY);
-    return boxed(min(stuck ? byWal : never, timeRuns ? byTime : OptionalDouble.empty()));
+    return min(stuck ? byWal : never, timeRuns ? byTime : OptionalDouble.empty());
   }
 
   private static @Nullable Limit limit(
@@ -64,15 +65,11 @@ public record Forecast(
     return room == null ? null : room.limit();
   }
 
-  private static OptionalDouble min(OptionalDouble one, OptionalDouble other) {
-    if (one.isEmpty() || other.isEmpty()) {
-      return one.isEmpty() ? other : one;
-    }
-    return OptionalDouble.of(Math.min(one.getAsDouble(), other.getAsDouble()));
-  }
-
-  private static @Nullable Double boxed(OptionalDouble value) {
-    return value.isPresent() ? value.getAsDouble() : null;
+  private static @Nullable Double min(OptionalDouble one, OptionalDouble other) {
+    return DoubleStream.concat(one.stream(), other.stream())
+        .boxed()
+        .min(Double::compare)
+        .orElse(null);
   }
 
   /** Tells whether the end is nearer than this; false if it is unknown. */

@@ -24,11 +24,6 @@ final class ServerLimits {
   private ServerLimits() {}
 
   static void apply() {
-    DEFAULTS.forEach(
-        (property, value) -> {
-          if (System.getProperty(property) == null) {
-            System.setProperty(property, value);
-          }
-        });
+    DEFAULTS.forEach(System.getProperties()::putIfAbsent);
   }
 }

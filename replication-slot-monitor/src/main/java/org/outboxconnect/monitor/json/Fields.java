@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.monitor.forecast.Limit;
 import org.outboxconnect.monitor.sample.Lsn;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.status.Words;
@@ -38,10 +37,6 @@ record Fields(JsonGenerator json) {
 
   Fields label(String name, @Nullable Enum<?> value) throws IOException {
     return text(name, value == null ? null : Words.label(value));
-  }
-
-  Fields limit(String name, @Nullable Limit value) throws IOException {
-    return text(name, value == null ? null : value.label());
   }
 
   Fields lsn(String name, @Nullable Lsn value) throws IOException {

@@ -1,7 +1,6 @@
 package org.outboxconnect.monitor.json;
 
 import java.io.IOException;
-import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.sample.OutboxSample;
 import org.outboxconnect.monitor.sample.OutboxStatistics;
 import org.outboxconnect.monitor.sample.Publication;
@@ -27,7 +26,7 @@ record OutboxJson(Fields fields) {
         .count("kept_rows", sample.kept().map(WaitingRows::count).orElse(null))
         .seconds("oldest_kept_age_seconds", sample.kept().map(WaitingRows::oldest).orElse(null));
     fields.object("status", sample.status(), this::status);
-    statistics(sample.statistics().value().orElse(null));
+    fields.object("statistics", sample.statistics().value().orElse(null), this::statistics);
     fields.object("publication", sample.publication().value().orElse(null), this::publication);
   }
 
@@ -44,16 +43,13 @@ record OutboxJson(Fields fields) {
         .text("possible_gap", status.possibleGap());
   }
 
-  private void statistics(@Nullable OutboxStatistics known) throws IOException {
-    fields.object(
-        "statistics",
-        known,
-        statistics ->
-            fields
-                .count("rows", statistics.rows())
-                .count("dead_rows", statistics.deadRows())
-                .count("inserted_rows", statistics.inserted())
-                .count("deleted_rows", statistics.deleted()));
+  private void statistics(OutboxStatistics statistics) throws IOException {
+
+    fields
+        .count("rows", statistics.rows())
+        .count("dead_rows", statistics.deadRows())
+        .count("inserted_rows", statistics.inserted())
+        .count("deleted_rows", statistics.deleted());
   }
 
   private void publication(Publication publication) throws IOException {

@@ -2,7 +2,6 @@ package org.outboxconnect.monitor.json;
 
 import java.io.IOException;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.forecast.Forecast;
 import org.outboxconnect.monitor.forecast.Headroom;
 import org.outboxconnect.monitor.sample.SlotSample;
@@ -39,8 +38,8 @@ record SlotJson(Fields fields, SlotStatus slot) {
     SlotSample sample = slot.assessment().sample();
     fields.flag("present", sample != null).object("identity", sample, this::identity);
     figures(SlotFigures.of(slot));
-    wal(sample);
     fields
+        .object("wal", sample, this::wal)
         .object("consumer", sample, this::consumer)
         .object("headroom", slot.assessment().headroom(), this::headroom)
         .object("forecast", slot.assessment().forecast(), this::forecast);
@@ -86,18 +85,15 @@ record SlotJson(Fields fields, SlotStatus slot) {
         .count("spilled_bytes", figures.spilledBytes());
   }
 
-  private void wal(@Nullable SlotSample sample) throws IOException {
-    fields.object(
-        "wal",
-        sample,
-        known ->
-            fields
-                .label("wal_status", known.wal().status())
-                .text("invalidation_reason", known.wal().invalidationReason())
-                .flag("conflicting", known.wal().conflicting())
-                .flag("lost", known.isLost())
-                .lsn("restart_lsn", known.holds().restart())
-                .lsn("confirmed_flush_lsn", known.holds().confirmed()));
+  private void wal(SlotSample known) throws IOException {
+
+    fields
+        .label("wal_status", known.wal().status())
+        .text("invalidation_reason", known.wal().invalidationReason())
+        .flag("conflicting", known.wal().conflicting())
+        .flag("lost", known.isLost())
+        .lsn("restart_lsn", known.holds().restart())
+        .lsn("confirmed_flush_lsn", known.holds().confirmed());
   }
 
   private void consumer(SlotSample sample) throws IOException {
@@ -123,9 +119,9 @@ record SlotJson(Fields fields, SlotStatus slot) {
     Headroom.Time time = headroom.time();
     fields
         .count("room_bytes", room == null ? null : (Long) room.bytes())
-        .limit("room_limit", room == null ? null : room.limit())
+        .label("room_limit", room == null ? null : room.limit())
         .seconds("time_seconds", time == null ? null : time.left())
-        .limit("time_limit", time == null ? null : time.limit())
+        .label("time_limit", time == null ? null : time.limit())
         .flag("time_running", time == null ? null : (Boolean) time.running());
   }
 
@@ -133,7 +129,7 @@ record SlotJson(Fields fields, SlotStatus slot) {
     fields
         .endless("outage_budget", forecast.outageBudgetSeconds())
         .endless("time_to_exhaustion", forecast.timeToExhaustionSeconds())
-        .limit("limit", forecast.limit())
+        .label("limit", forecast.limit())
         .flag("low_confidence", forecast.lowConfidence())
         .flag("batch_exceeds_room", forecast.batchExceedsRoom());
   }

@@ -1,10 +1,12 @@
 package org.outboxconnect.monitor.metrics;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.status.ConnectorStatus;
+import org.outboxconnect.monitor.status.MonitorStatus;
 
 /** Metrics about connectors and their tasks. */
 final class ConnectMetrics {
@@ -13,15 +15,7 @@ final class ConnectMetrics {
   private static final List<String> TASK_STATES =
       List.of("running", "failed", "paused", "unassigned", "restarting", "destroyed", UNKNOWN);
   private static final List<String> CONNECTOR_STATES =
-      List.of(
-          "running",
-          "failed",
-          "paused",
-          "stopped",
-          "unassigned",
-          "restarting",
-          "destroyed",
-          UNKNOWN);
+      Stream.concat(TASK_STATES.stream(), Stream.of("stopped")).toList();
 
   static final Group<ConnectorStatus> CONNECTORS =
       new Group<ConnectorStatus>(
@@ -66,14 +60,16 @@ final class ConnectMetrics {
   /** A task of a connector. */
   record Task(ConnectorStatus connector, ConnectSample.Task task) {
 
-    static List<Task> of(List<ConnectorStatus> connectors) {
-      return connectors.stream().flatMap(Task::of).toList();
-    }
-
-    private static Stream<Task> of(ConnectorStatus connector) {
-      return connector.sample().value().stream()
-          .flatMap(sample -> sample.tasks().stream())
-          .map(task -> new Task(connector, task));
+    static List<Task> of(MonitorStatus status) {
+      List<Task> tasks = new ArrayList<>();
+      for (ConnectorStatus connector : status.connectors()) {
+        connector
+            .sample()
+            .value()
+            .ifPresent(
+                sample -> sample.tasks().forEach(task -> tasks.add(new Task(connector, task))));
+      }
+      return tasks;
     }
   }
 

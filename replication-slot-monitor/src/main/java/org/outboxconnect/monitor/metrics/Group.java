@@ -8,7 +8,6 @@ import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapsho
 import io.prometheus.metrics.model.snapshots.InfoSnapshot;
 import io.prometheus.metrics.model.snapshots.InfoSnapshot.InfoDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
-import io.prometheus.metrics.model.snapshots.MetricMetadata;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.StateSetSnapshot;
 import io.prometheus.metrics.model.snapshots.StateSetSnapshot.StateSetDataPointSnapshot;
@@ -17,7 +16,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -35,7 +33,8 @@ final class Group<T> {
   private final List<String> labels;
   private final Function<T, List<String>> labelValues;
   private final Predicate<T> stale;
-  private final List<Metric<T>> metrics = new ArrayList<>();
+  private final Map<Family, Function<Map<Labels, T>, MetricSnapshot>> metrics =
+      new LinkedHashMap<>();
 
   /** A value of a thing; null if it is unknown. */
   @FunctionalInterface
@@ -59,47 +58,38 @@ final class Group<T> {
 
   /** A measured value. */
   Group<T> gauge(String name, @Nullable Unit unit, String help, Value<T> value) {
-    return gauge(family(MetricType.GAUGE, name, unit, help, false), value);
+    return numbers(family(MetricType.GAUGE, name, unit, help, false), value);
   }
 
   /** A value that stays as it was last known. */
   Group<T> lasting(String name, @Nullable Unit unit, String help, Value<T> value) {
-    return gauge(family(MetricType.GAUGE, name, unit, help, true), value);
-  }
-
-  private Group<T> gauge(Family family, Value<T> value) {
-    return numbers(
-        family,
-        value,
-        GaugeSnapshot::new,
-        (labelled, number) -> new GaugeDataPointSnapshot(number, labelled, null));
+    return numbers(family(MetricType.GAUGE, name, unit, help, true), value);
   }
 
   /** A count of what the monitor or Connect did: stays. */
   Group<T> lastingCounter(String name, String help, Value<T> value) {
-    return counter(family(MetricType.COUNTER, name, null, help, true), value);
+    return numbers(family(MetricType.COUNTER, name, null, help, true), value);
   }
 
   /** A count that the server keeps. */
   Group<T> counter(String name, @Nullable Unit unit, String help, Value<T> value) {
-    return counter(family(MetricType.COUNTER, name, unit, help, false), value);
+    return numbers(family(MetricType.COUNTER, name, unit, help, false), value);
   }
 
-  private Group<T> counter(Family family, Value<T> value) {
-    return numbers(
-        family,
-        value,
-        CounterSnapshot::new,
-        (labelled, number) -> new CounterDataPointSnapshot(number, labelled, null, 0));
+  private Group<T> numbers(Family family, Value<T> value) {
+    return add(family, things -> snapshot(family, values(family, things, value)));
   }
 
-  private <P> Group<T> numbers(
-      Family family,
-      Value<T> value,
-      BiFunction<MetricMetadata, List<P>, MetricSnapshot> snapshot,
-      BiFunction<Labels, Double, P> point) {
-    return add(
-        family, things -> snapshot.apply(family.metadata(), points(family, things, value, point)));
+  private static MetricSnapshot snapshot(Family family, Map<Labels, Double> values) {
+    if (family.type() == MetricType.COUNTER) {
+      List<CounterDataPointSnapshot> points = new ArrayList<>();
+      values.forEach(
+          (labels, value) -> points.add(new CounterDataPointSnapshot(value, labels, null, 0)));
+      return new CounterSnapshot(family.metadata(), points);
+    }
+    List<GaugeDataPointSnapshot> points = new ArrayList<>();
+    values.forEach((labels, value) -> points.add(new GaugeDataPointSnapshot(value, labels, null)));
+    return new GaugeSnapshot(family.metadata(), points);
   }
 
   /** All states, 1 for the one that a thing is in and 0 for the others. */
@@ -117,11 +107,9 @@ final class Group<T> {
 
   private static StateSetDataPointSnapshot states(
       Labels labels, List<String> states, @Nullable String current) {
-    boolean[] values = new boolean[states.size()];
-    for (int i = 0; i < values.length; i++) {
-      values[i] = states.get(i).equals(current);
-    }
-    return new StateSetDataPointSnapshot(states.toArray(String[]::new), values, labels);
+    StateSetDataPointSnapshot.Builder point = StateSetDataPointSnapshot.builder().labels(labels);
+    states.forEach(state -> point.state(state, state.equals(current)));
+    return point.build();
   }
 
   /** Facts as further labels; none for a thing of which they aren't known. */
@@ -141,7 +129,9 @@ final class Group<T> {
                 family.metadata(),
                 things.entrySet().stream()
                     .filter(thing -> !values.apply(thing.getValue()).isEmpty())
-                    .map(thing -> thing.getKey().merge(of(facts, values.apply(thing.getValue()))))
+                    .map(
+                        thing ->
+                            thing.getKey().merge(Labels.of(facts, values.apply(thing.getValue()))))
                     .map(InfoDataPointSnapshot::new)
                     .toList()));
   }
@@ -153,37 +143,33 @@ final class Group<T> {
         name, type, unit, help, Stream.concat(labels.stream(), own).toList(), lasting);
   }
 
-  private Group<T> add(Family family, Metric.Series<T> series) {
-    metrics.add(new Metric<>(family, series));
+  private Group<T> add(Family family, Function<Map<Labels, T>, MetricSnapshot> series) {
+    metrics.put(family, series);
     return this;
   }
 
-  private <P> List<P> points(
-      Family family, Map<Labels, T> things, Value<T> value, BiFunction<Labels, Double, P> point) {
-    List<P> points = new ArrayList<>();
+  private Map<Labels, Double> values(Family family, Map<Labels, T> things, Value<T> value) {
+    Map<Labels, Double> values = new LinkedHashMap<>();
     things.forEach(
         (labelled, thing) -> {
           Number number = !family.lasting() && stale.test(thing) ? null : value.of(thing);
           if (number != null) {
-            points.add(point.apply(labelled, number.doubleValue()));
+            values.put(labelled, number.doubleValue());
           }
         });
-    return points;
+    return values;
   }
 
   /** What is promised about each metric, in the order of definition. */
   List<Family> families() {
-    return metrics.stream().map(Metric::family).toList();
+    return List.copyOf(metrics.keySet());
   }
 
   /** The series of all things; of two with the same labels the first counts. */
   List<MetricSnapshot> snapshots(List<T> things) {
     Map<Labels, T> labelled = new LinkedHashMap<>();
-    things.forEach(thing -> labelled.putIfAbsent(of(labels, labelValues.apply(thing)), thing));
-    return metrics.stream().map(metric -> metric.series().of(labelled)).toList();
-  }
-
-  private static Labels of(List<String> names, List<String> values) {
-    return Labels.of(names, values);
+    things.forEach(
+        thing -> labelled.putIfAbsent(Labels.of(labels, labelValues.apply(thing)), thing));
+    return metrics.values().stream().map(series -> series.apply(labelled)).toList();
   }
 }

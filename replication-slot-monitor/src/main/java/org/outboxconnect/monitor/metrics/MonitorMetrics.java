@@ -2,13 +2,11 @@ package org.outboxconnect.monitor.metrics;
 
 import static io.prometheus.metrics.model.snapshots.Unit.SECONDS;
 
-import java.time.Instant;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.status.Look;
 import org.outboxconnect.monitor.status.MonitorStatus;
 import org.outboxconnect.monitor.status.ProbeResult;
@@ -46,7 +44,7 @@ final class MonitorMetrics {
               "outbox_monitor_last_success_timestamp_seconds",
               SECONDS,
               "Time of the last successful poll",
-              watched -> Numbers.timestamp(lookedAt(watched)))
+              watched -> Numbers.timestamp(watched.look().map(Look::at).orElse(null)))
           .gauge(
               "outbox_monitor_poll_duration_seconds",
               SECONDS,
@@ -86,36 +84,33 @@ final class MonitorMetrics {
   /** A probe of a server. */
   record Probe(String server, ProbeResult result) {
 
-    static List<Probe> of(List<Watched> servers) {
-      return servers.stream().flatMap(Probe::of).toList();
-    }
-
-    private static Stream<Probe> of(Watched watched) {
-      return watched.look().stream()
-          .flatMap(look -> ProbeResult.of(look).stream())
-          .map(result -> new Probe(watched.name(), result));
+    static List<Probe> of(MonitorStatus status) {
+      List<Probe> probes = new ArrayList<>();
+      for (ServerStatus server : status.servers()) {
+        if (server.look() != null) {
+          ProbeResult.of(server.look())
+              .forEach(each -> probes.add(new Probe(server.server(), each)));
+        }
+      }
+      return probes;
     }
   }
 
   /** The newest event of its kind. */
   record Happening(String server, ServerStatus.Event event) {
 
-    static List<Happening> of(List<Watched> servers) {
-      return servers.stream().flatMap(Happening::of).toList();
-    }
-
-    private static Stream<Happening> of(Watched watched) {
-      Map<String, ServerStatus.Event> newest = new LinkedHashMap<>();
-      watched.server().events().forEach(event -> newest.put(event.kind(), event));
-      return newest.values().stream().map(event -> new Happening(watched.name(), event));
+    static List<Happening> of(MonitorStatus status) {
+      Map<List<String>, Happening> newest = new LinkedHashMap<>();
+      for (ServerStatus server : status.servers()) {
+        for (ServerStatus.Event event : server.events()) {
+          newest.put(List.of(server.server(), event.kind()), new Happening(server.server(), event));
+        }
+      }
+      return List.copyOf(newest.values());
     }
   }
 
   private MonitorMetrics() {}
-
-  private static @Nullable Instant lookedAt(Watched watched) {
-    return watched.look().map(Look::at).orElse(null);
-  }
 
   /** From the jar's manifest; classes in a folder have none. */
   private static String version() {

@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.sample.Archiver;
 import org.outboxconnect.monitor.sample.Checkpoint;
 import org.outboxconnect.monitor.sample.OpenTransactions;
-import org.outboxconnect.monitor.sample.OpenTransactions.Oldest;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Surroundings;
 import org.outboxconnect.monitor.sample.WalDirectory;
@@ -75,11 +74,9 @@ final class ServerMetrics {
 
   private static @Nullable Duration oldest(
       Watched watched, Function<Surroundings, Reading<OpenTransactions>> kind) {
-    return watched.known(kind).map(ServerMetrics::age).orElse(null);
-  }
-
-  private static Duration age(OpenTransactions open) {
-    Oldest oldest = open.oldest();
-    return oldest == null ? Duration.ZERO : oldest.age();
+    return watched
+        .known(kind)
+        .map(open -> open.oldest() == null ? Duration.ZERO : open.oldest().age())
+        .orElse(null);
   }
 }

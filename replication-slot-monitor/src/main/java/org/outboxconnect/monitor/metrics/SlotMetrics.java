@@ -2,12 +2,12 @@ package org.outboxconnect.monitor.metrics;
 
 import static io.prometheus.metrics.model.snapshots.Unit.BYTES;
 import static io.prometheus.metrics.model.snapshots.Unit.SECONDS;
+import static java.util.Objects.requireNonNullElse;
 
 import io.prometheus.metrics.model.snapshots.Unit;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.forecast.Forecast;
 import org.outboxconnect.monitor.forecast.Headroom;
@@ -24,129 +24,112 @@ final class SlotMetrics {
 
   private static final Unit TRANSACTIONS = new Unit("transactions");
 
+  static final Group<SlotStatus> GROUP =
+      new Group<SlotStatus>(
+              List.of("server", "slot"),
+              slot -> List.of(slot.server(), slot.assessment().slot()),
+              SlotStatus::stale)
+          .info(
+              "outbox_slot_info",
+              "Type of the slot; absent if the slot does not exist",
+              List.of("database", "plugin", "slot_type"),
+              SlotMetrics::facts)
+          .lasting(
+              "outbox_slot_expected",
+              null,
+              "Whether slots.expected is set and names the slot, or an outbox uses it; 1 for a missing slot",
+              slot -> Numbers.flag(slot.assessment().expected()))
+          .lasting(
+              "outbox_slot_active",
+              null,
+              "Whether a process holds the slot. This does not prove that it is being read",
+              slot -> Numbers.flag(sample(slot).map(found -> found.use().active()).orElse(null)))
+          .states(
+              "outbox_slot_wal_status",
+              "The slot's wal_status; all 0 if the slot does not exist or has never reserved WAL",
+              Arrays.stream(WalStatus.values()).map(WalStatus::label).toList(),
+              SlotMetrics::walStatus)
+          .states(
+              "outbox_slot_verdict",
+              "The most severe verdict of the slot; outbox_finding_severity has all findings",
+              Arrays.stream(Verdict.values()).map(Verdict::label).toList(),
+              slot -> slot.assessment().judgement().verdict().label())
+          .states(
+              "outbox_slot_severity",
+              "Severity of that verdict",
+              Arrays.stream(Severity.values()).map(Words::label).toList(),
+              slot -> Words.label(slot.assessment().judgement().severity()))
+          .gauge(
+              "outbox_slot_retained_wal_bytes",
+              BYTES,
+              "WAL retained for the slot; absent if the slot is lost",
+              figure(SlotFigures::retainedBytes))
+          .gauge(
+              "outbox_slot_confirmed_lag_bytes",
+              BYTES,
+              "Decodable WAL that the connector has not confirmed",
+              figure(SlotFigures::confirmedLagBytes))
+          .gauge(
+              "outbox_slot_pinned_wal_bytes",
+              BYTES,
+              "Confirmed WAL that is retained for an open transaction",
+              figure(SlotFigures::pinnedBytes))
+          .gauge(
+              "outbox_slot_lag_seconds",
+              SECONDS,
+              "Age of the oldest unconfirmed WAL; does not grow on an idle server",
+              slot -> Numbers.seconds(slot.assessment().lag()))
+          .gauge(
+              "outbox_slot_safe_wal_bytes",
+              BYTES,
+              "WAL that can be written before the slot can be invalidated; negative after that, absent without max_slot_wal_keep_size",
+              figure(SlotFigures::safeBytes))
+          .gauge(
+              "outbox_slot_reply_silence_seconds",
+              SECONDS,
+              "Time since the connector's last status update (reply_time), including any clock skew, or since the monitor saw it change if that is longer",
+              slot -> Numbers.seconds(SlotFigures.of(slot).silence()))
+          .gauge(
+              "outbox_slot_inactive_seconds",
+              SECONDS,
+              "Time since the slot was last active: from inactive_since (PostgreSQL 17 and later), or as the monitor observed it if that is longer",
+              slot -> Numbers.seconds(SlotFigures.of(slot).inactive()))
+          .gauge(
+              "outbox_slot_catalog_xmin_age_transactions",
+              TRANSACTIONS,
+              "Age of the slot's catalog_xmin",
+              figure(SlotFigures::catalogXminAge))
+          .counter(
+              "outbox_slot_spilled_bytes_total",
+              BYTES,
+              "Bytes spilled to disk to decode large transactions",
+              figure(SlotFigures::spilledBytes))
+          .gauge(
+              "outbox_slot_headroom_bytes",
+              BYTES,
+              "WAL that can be written before the nearest known limit; absent if none is known",
+              slot ->
+                  Optional.ofNullable(slot.assessment().headroom())
+                      .map(Headroom::room)
+                      .map(Headroom.Room::bytes)
+                      .orElse(null))
+          .gauge(
+              "outbox_slot_outage_budget_seconds",
+              SECONDS,
+              "How long the connector could be down from now on. Finite for healthy slots too, so use it for sizing, not for alerts",
+              forecast(Forecast::outageBudgetSeconds))
+          .gauge(
+              "outbox_slot_time_to_exhaustion_seconds",
+              SECONDS,
+              "Time until the headroom is used up while the slot is not catching up, otherwise +Inf. Alert on this one",
+              forecast(Forecast::timeToExhaustionSeconds))
+          .gauge(
+              "outbox_slot_forecast_low_confidence",
+              null,
+              "Whether the forecast rests on less than a day of history",
+              forecast(known -> Numbers.flag(known.lowConfidence())));
+
   private SlotMetrics() {}
-
-  static Group<SlotStatus> group() {
-    return forecasts(measures(states(slots())));
-  }
-
-  private static Group<SlotStatus> slots() {
-    return new Group<>(
-        List.of("server", "slot"),
-        slot -> List.of(slot.server(), slot.assessment().slot()),
-        SlotStatus::stale);
-  }
-
-  private static Group<SlotStatus> states(Group<SlotStatus> slots) {
-    return slots
-        .info(
-            "outbox_slot_info",
-            "Type of the slot; absent if the slot does not exist",
-            List.of("database", "plugin", "slot_type"),
-            SlotMetrics::facts)
-        .lasting(
-            "outbox_slot_expected",
-            null,
-            "Whether slots.expected is set and names the slot, or an outbox uses it; 1 for a missing slot",
-            slot -> Numbers.flag(slot.assessment().expected()))
-        .lasting(
-            "outbox_slot_active",
-            null,
-            "Whether a process holds the slot. This does not prove that it is being read",
-            slot -> Numbers.flag(sample(slot).map(found -> found.use().active()).orElse(null)))
-        .states(
-            "outbox_slot_wal_status",
-            "The slot's wal_status; all 0 if the slot does not exist or has never reserved WAL",
-            Arrays.stream(WalStatus.values()).map(WalStatus::label).toList(),
-            SlotMetrics::walStatus)
-        .states(
-            "outbox_slot_verdict",
-            "The most severe verdict of the slot; outbox_finding_severity has all findings",
-            Arrays.stream(Verdict.values()).map(Verdict::label).toList(),
-            slot -> slot.assessment().judgement().verdict().label())
-        .states(
-            "outbox_slot_severity",
-            "Severity of that verdict",
-            Arrays.stream(Severity.values()).map(Words::label).toList(),
-            slot -> Words.label(slot.assessment().judgement().severity()));
-  }
-
-  private static Group<SlotStatus> measures(Group<SlotStatus> slots) {
-    return slots
-        .gauge(
-            "outbox_slot_retained_wal_bytes",
-            BYTES,
-            "WAL retained for the slot; absent if the slot is lost",
-            figure(SlotFigures::retainedBytes))
-        .gauge(
-            "outbox_slot_confirmed_lag_bytes",
-            BYTES,
-            "Decodable WAL that the connector has not confirmed",
-            figure(SlotFigures::confirmedLagBytes))
-        .gauge(
-            "outbox_slot_pinned_wal_bytes",
-            BYTES,
-            "Confirmed WAL that is retained for an open transaction",
-            figure(SlotFigures::pinnedBytes))
-        .gauge(
-            "outbox_slot_lag_seconds",
-            SECONDS,
-            "Age of the oldest unconfirmed WAL; does not grow on an idle server",
-            slot -> Numbers.seconds(slot.assessment().lag()))
-        .gauge(
-            "outbox_slot_safe_wal_bytes",
-            BYTES,
-            "WAL that can be written before the slot can be invalidated; negative after that, absent without max_slot_wal_keep_size",
-            figure(SlotFigures::safeBytes))
-        .gauge(
-            "outbox_slot_reply_silence_seconds",
-            SECONDS,
-            "Time since the connector's last status update (reply_time), including any clock skew, or since the monitor saw it change if that is longer",
-            slot -> Numbers.seconds(SlotFigures.of(slot).silence()))
-        .gauge(
-            "outbox_slot_inactive_seconds",
-            SECONDS,
-            "Time since the slot was last active: from inactive_since (PostgreSQL 17 and later), or as the monitor observed it if that is longer",
-            slot -> Numbers.seconds(SlotFigures.of(slot).inactive()))
-        .gauge(
-            "outbox_slot_catalog_xmin_age_transactions",
-            TRANSACTIONS,
-            "Age of the slot's catalog_xmin",
-            figure(SlotFigures::catalogXminAge))
-        .counter(
-            "outbox_slot_spilled_bytes_total",
-            BYTES,
-            "Bytes spilled to disk to decode large transactions",
-            figure(SlotFigures::spilledBytes));
-  }
-
-  private static Group<SlotStatus> forecasts(Group<SlotStatus> slots) {
-    return slots
-        .gauge(
-            "outbox_slot_headroom_bytes",
-            BYTES,
-            "WAL that can be written before the nearest known limit; absent if none is known",
-            slot ->
-                Optional.ofNullable(slot.assessment().headroom())
-                    .map(Headroom::room)
-                    .map(Headroom.Room::bytes)
-                    .orElse(null))
-        .gauge(
-            "outbox_slot_outage_budget_seconds",
-            SECONDS,
-            "How long the connector could be down from now on. Finite for healthy slots too, so use it for sizing, not for alerts",
-            forecast(Forecast::outageBudgetSeconds))
-        .gauge(
-            "outbox_slot_time_to_exhaustion_seconds",
-            SECONDS,
-            "Time until the headroom is used up while the slot is not catching up, otherwise +Inf. Alert on this one",
-            forecast(Forecast::timeToExhaustionSeconds))
-        .gauge(
-            "outbox_slot_forecast_low_confidence",
-            null,
-            "Whether the forecast rests on less than a day of history",
-            forecast(known -> Numbers.flag(known.lowConfidence())));
-  }
 
   private static Group.Value<SlotStatus> figure(Group.Value<SlotFigures> figure) {
     return slot -> figure.of(SlotFigures.of(slot));
@@ -163,14 +146,12 @@ final class SlotMetrics {
     return Optional.ofNullable(slot.assessment().sample());
   }
 
-  private static @Nullable String walStatus(SlotStatus slot) {
-    return sample(slot).map(SlotMetrics::walStatus).orElse(null);
-  }
-
   /** A slot that was invalidated for idleness is lost whatever its WAL is. */
-  private static @Nullable String walStatus(SlotSample slot) {
-    WalStatus status = slot.isLost() ? WalStatus.LOST : slot.wal().status();
-    return status == null ? null : status.label();
+  private static @Nullable String walStatus(SlotStatus slot) {
+    return sample(slot)
+        .map(found -> found.isLost() ? WalStatus.LOST : found.wal().status())
+        .map(WalStatus::label)
+        .orElse(null);
   }
 
   private static List<String> facts(SlotStatus slot) {
@@ -178,10 +159,10 @@ final class SlotMetrics {
   }
 
   private static List<String> facts(SlotSample.Identity identity) {
-    Function<@Nullable String, String> orEmpty = text -> text == null ? "" : text;
+
     return List.of(
-        orEmpty.apply(identity.database()),
-        orEmpty.apply(identity.plugin()),
+        requireNonNullElse(identity.database(), ""),
+        requireNonNullElse(identity.plugin(), ""),
         identity.logical() ? "logical" : "physical");
   }
 }

@@ -27,19 +27,14 @@ public final class StatusMetrics implements MultiCollector {
           new Section<>("Findings", FindingMetrics.FINDINGS, MonitorStatus::findings),
           new Section<>("Monitor", MonitorMetrics.ITSELF, status -> List.of(status)),
           new Section<>("Polls", MonitorMetrics.POLLS, Watched::of),
-          new Section<>(
-              "Probes", MonitorMetrics.PROBES, status -> MonitorMetrics.Probe.of(servers(status))),
-          new Section<>(
-              "Events",
-              MonitorMetrics.EVENTS,
-              status -> MonitorMetrics.Happening.of(servers(status))),
+          new Section<>("Probes", MonitorMetrics.PROBES, MonitorMetrics.Probe::of),
+          new Section<>("Events", MonitorMetrics.EVENTS, MonitorMetrics.Happening::of),
           new Section<>("Servers", ServerMetrics.GROUP, Watched::of),
-          new Section<>("Slots", SlotMetrics.group(), MonitorStatus::slots),
+          new Section<>("Slots", SlotMetrics.GROUP, MonitorStatus::slots),
           new Section<>("Outbox tables", TableMetrics.GROUP, MonitorStatus::outboxes),
           new Section<>("Inboxes", FindingMetrics.INBOXES, FindingMetrics.Inbox::of),
           new Section<>("Connectors", ConnectMetrics.CONNECTORS, MonitorStatus::connectors),
-          new Section<>(
-              "Tasks", ConnectMetrics.TASKS, status -> ConnectMetrics.Task.of(status.connectors())),
+          new Section<>("Tasks", ConnectMetrics.TASKS, ConnectMetrics.Task::of),
           new Section<>("Canaries", CanaryMetrics.GROUP, MonitorStatus::canaries));
 
   private final StatusBoard board;
@@ -82,9 +77,5 @@ public final class StatusMetrics implements MultiCollector {
   /** All that is promised, for the documentation. */
   static List<Section<?>> sections() {
     return SECTIONS;
-  }
-
-  private static List<Watched> servers(MonitorStatus status) {
-    return Watched.of(status);
   }
 }

@@ -31,12 +31,8 @@ record Watched(ServerStatus server, boolean stale) {
     return Optional.ofNullable(server.look());
   }
 
-  Optional<Surroundings> around() {
-    return look().map(look -> look.sample().around());
-  }
-
   /** The value of a reading; empty if there is none. */
   <T> Optional<T> known(Function<Surroundings, Reading<T>> reading) {
-    return around().flatMap(around -> reading.apply(around).value());
+    return look().flatMap(look -> reading.apply(look.sample().around()).value());
   }
 }

@@ -1,12 +1,16 @@
 package org.outboxconnect.monitor.run;
 
 import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 import org.outboxconnect.monitor.file.FileTrouble;
 import org.outboxconnect.monitor.history.HistoryFile;
@@ -14,12 +18,17 @@ import org.outboxconnect.monitor.history.HistoryFile;
 /** The folder of the history files, one for each server; of one monitor until it is closed. */
 final class HistoryFolder implements AutoCloseable {
 
+  /** The file stays: to delete it would let two have a lock, each on a file of its own. */
+  static final String LOCK = "monitor.lock";
+
   private static final int LONGEST_NAME = 100;
+  private static final Pattern NOT_PLAIN = Pattern.compile("[^a-zA-Z0-9_-]+");
+  private static final HexFormat ESCAPED = HexFormat.of().withPrefix("%");
 
   private final Path folder;
-  private final FolderLock lock;
+  private final FileChannel lock;
 
-  private HistoryFolder(Path folder, FolderLock lock) {
+  private HistoryFolder(Path folder, FileChannel lock) {
     this.folder = folder;
     this.lock = lock;
   }
@@ -34,7 +43,7 @@ final class HistoryFolder implements AutoCloseable {
     try {
       Files.createDirectories(folder);
       tryOut(folder);
-      return new HistoryFolder(folder, FolderLock.of(folder));
+      return new HistoryFolder(folder, lock(folder));
     } catch (IOException | SecurityException refused) {
       throw unwritable(folder, refused);
     }
@@ -63,6 +72,29 @@ final class HistoryFolder implements AutoCloseable {
     }
   }
 
+  /** The lock lasts until the channel is closed, or the process ends. */
+  private static FileChannel lock(Path folder) throws IOException {
+    FileChannel channel =
+        FileChannel.open(folder.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    boolean locked = false;
+    try {
+      locked = channel.tryLock() != null;
+    } catch (OverlappingFileLockException ofThisProcess) {
+      // Refused below, like the lock of another process.
+    } finally {
+      if (!locked) {
+        channel.close();
+      }
+    }
+    if (!locked) {
+      throw new StartException(
+          "Another monitor is using history-directory [%s]. [Hint: stop it, or give each monitor its own directory]"
+              .formatted(folder),
+          null);
+    }
+    return channel;
+  }
+
   private static void tryOut(Path folder) throws IOException {
     Files.delete(Files.createTempFile(folder, "try-", ".next"));
   }
@@ -77,7 +109,11 @@ final class HistoryFolder implements AutoCloseable {
   /** Lets another monitor have it. */
   @Override
   public void close() {
-    lock.close();
+    try {
+      lock.close();
+    } catch (IOException atTheEnd) {
+      // The lock ends with the process.
+    }
   }
 
   HistoryFile fileOf(String server) {
@@ -86,26 +122,13 @@ final class HistoryFolder implements AutoCloseable {
 
   /** Whatever the name of a server is, it stays in the folder and has a file of its own. */
   static String fileName(String server) {
-    StringBuilder name = new StringBuilder();
-    for (byte letter : server.getBytes(StandardCharsets.UTF_8)) {
-      name.append(isPlain(letter) ? Character.toString(letter) : "%" + hex(letter));
-    }
-    String whole = name.toString();
+    String whole =
+        NOT_PLAIN
+            .matcher(server)
+            .replaceAll(run -> ESCAPED.formatHex(run.group().getBytes(StandardCharsets.UTF_8)));
     return whole.length() <= LONGEST_NAME
         ? whole + ".history"
         : whole.substring(0, LONGEST_NAME) + "%" + checksum(server) + ".history";
-  }
-
-  private static boolean isPlain(byte letter) {
-    return (letter >= 'a' && letter <= 'z')
-        || (letter >= 'A' && letter <= 'Z')
-        || (letter >= '0' && letter <= '9')
-        || letter == '-'
-        || letter == '_';
-  }
-
-  private static String hex(byte letter) {
-    return HexFormat.of().toHexDigits(letter);
   }
 
   private static String checksum(String server) {

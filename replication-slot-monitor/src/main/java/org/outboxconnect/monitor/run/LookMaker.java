@@ -72,7 +72,9 @@ final class LookMaker {
       Map<ServerHistory.Event, String> events) {
     List<SlotAssessment> slots =
         assessed.stream().filter(slot -> selection.selects(slot.slot())).toList();
-    ServerSample shown = sample.withSlots(shown(sample.slots()));
+    ServerSample shown =
+        sample.withSlots(
+            sample.slots().stream().filter(slot -> selection.selects(slot.name())).toList());
     List<OutboxStatus> outboxes =
         sample.outboxes().stream()
             .filter(
@@ -93,10 +95,6 @@ final class LookMaker {
       writtenBytes += Math.max(0, now.minus(before));
     }
     head = now;
-  }
-
-  private List<SlotSample> shown(List<SlotSample> slots) {
-    return slots.stream().filter(slot -> selection.selects(slot.name())).toList();
   }
 
   private Map<String, List<SlotPoint>> trends(ServerSample shown) {

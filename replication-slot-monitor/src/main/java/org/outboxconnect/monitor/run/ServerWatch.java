@@ -68,7 +68,9 @@ final class ServerWatch {
     try {
       look(begin);
     } catch (RuntimeException unexpected) {
-      failed(begin, unexpectedly(unexpected));
+      failed(
+          begin,
+          new Reading.Unknown<>(Reason.FAILED, "internal error in the monitor: " + unexpected));
       throw unexpected;
     }
     if (System.nanoTime() - savedAt >= TimeUnit.MINUTES.toNanos(1)) {
@@ -110,10 +112,6 @@ final class ServerWatch {
       connectors.ask(); // Kafka Connect may well answer while the database doesn't
       failed(begin, unknown);
     }
-  }
-
-  private static Reading.Unknown<ServerSample> unexpectedly(RuntimeException failure) {
-    return new Reading.Unknown<>(Reason.FAILED, "internal error in the monitor: " + failure);
   }
 
   private List<Event> events(LookMaker.Made made) {

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.outboxconnect.monitor.verdict.Diagnosis;
+import org.outboxconnect.monitor.verdict.Severity;
 
 /**
  * A finding together with those that follow from it.
@@ -29,26 +30,18 @@ public record Incident(Finding cause, List<Finding> effects) {
         (cause, group) ->
             incidents.add(
                 new Incident(
-                    with(
-                        cause,
-                        new Diagnosis(
-                            cause.kind(), group.get(0).severity(), cause.cause(), cause.actions())),
+                    with(cause, group.get(0).severity(), cause.actions()),
                     group.stream().filter(finding -> !finding.equals(cause)).toList())));
     return incidents;
   }
 
   /** The finding with the actions of its cause, so that the alerts of one incident agree. */
   static Finding advised(Finding finding, List<Finding> all, MonitorStatus status) {
-    return with(
-        finding,
-        new Diagnosis(
-            finding.kind(),
-            finding.severity(),
-            finding.cause(),
-            causeOf(finding, all, status).actions()));
+    return with(finding, finding.severity(), causeOf(finding, all, status).actions());
   }
 
-  private static Finding with(Finding finding, Diagnosis diagnosis) {
+  private static Finding with(Finding finding, Severity severity, List<String> actions) {
+    Diagnosis diagnosis = new Diagnosis(finding.kind(), severity, finding.cause(), actions);
     return new Finding(finding.subject(), diagnosis, finding.slot(), finding.outbox());
   }
 

@@ -38,7 +38,7 @@ class HistoryFolderTest {
     Path below = folder.resolve("a/b");
     HistoryFolder.at(below).close();
     try (var files = Files.list(below)) {
-      assertThat(files).containsExactly(below.resolve(FolderLock.NAME));
+      assertThat(files).containsExactly(below.resolve(HistoryFolder.LOCK));
     }
   }
 
