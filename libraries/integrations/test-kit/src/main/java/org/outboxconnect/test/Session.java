@@ -2,18 +2,17 @@ package org.outboxconnect.test;
 
 import java.nio.ByteBuffer;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.outboxconnect.contract.internal.PayloadFormat;
+import org.outboxconnect.contract.internal.Queries;
 
 /** The recorder's own connection, in auto-commit mode. */
 record Session(Connection connection) {
@@ -34,11 +33,6 @@ record Session(Connection connection) {
           "(VALUES (?::uuid, ?, ?, ?, ?::jsonb, ?::jsonb))"
               + " AS event (id, aggregate_type, aggregate_id, event_type, payload, headers)");
 
-  @FunctionalInterface
-  interface RowReader<T> {
-    T read(ResultSet row) throws SQLException;
-  }
-
   /** Runs one or more statements as one transaction. */
   void execute(String sql) throws SQLException {
     try (Statement statement = connection.createStatement()) {
@@ -51,19 +45,9 @@ record Session(Connection connection) {
     execute("SET LOCAL lock_timeout = %d; %s".formatted(lockTimeout.toMillis(), sql));
   }
 
-  <T> List<T> query(String sql, RowReader<T> reader, Object... parameters) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(sql)) {
-      for (int i = 0; i < parameters.length; i++) {
-        statement.setObject(i + 1, parameters[i]);
-      }
-      List<T> results = new ArrayList<>();
-      try (ResultSet rows = statement.executeQuery()) {
-        while (rows.next()) {
-          results.add(reader.read(rows));
-        }
-      }
-      return results;
-    }
+  <T> List<T> query(String sql, Queries.RowMapper<T> mapper, Object... parameters)
+      throws SQLException {
+    return Queries.query(connection, sql, mapper, parameters);
   }
 
   /** Parses the JSON form of an event. PostgreSQL parses it, so the kit needs no JSON library. */
@@ -90,10 +74,15 @@ record Session(Connection connection) {
       String[] pair = (String[]) header;
       headers.put(pair[0], pair[1]);
     }
+    return readEvent(row, headers);
+  }
+
+  /** Reads the columns id, aggregate_type, aggregate_id, event_type and payload, in this order. */
+  static CommittedEvent readEvent(ResultSet row, Map<String, String> headers) throws SQLException {
     byte[] value =
         PayloadFormat.named(headers.remove(PayloadFormat.MARKER)).decode(row.getString(5));
     return new CommittedEvent(
-        row.getObject(1, UUID.class),
+        UUID.fromString(row.getString(1)),
         row.getString(2),
         row.getString(3),
         row.getString(4),

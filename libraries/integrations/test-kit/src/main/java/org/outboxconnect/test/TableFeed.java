@@ -6,9 +6,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -16,8 +14,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.UUID;
-import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
@@ -48,7 +44,7 @@ final class TableFeed implements EventFeed {
             sql.query(
                 "SELECT id, aggregate_type, aggregate_id, event_type, payload, headers FROM %s WHERE id = ?"
                     .formatted(table),
-                TableFeed::event,
+                row -> Session.readEvent(row, headers(requireNonNullElse(row.getString(6), "{}"))),
                 id));
       }
     }
@@ -69,19 +65,6 @@ final class TableFeed implements EventFeed {
     }
     return sql.query(
         "SELECT id FROM %s ORDER BY position".formatted(table), row -> row.getString(1));
-  }
-
-  private static CommittedEvent event(ResultSet row) throws SQLException {
-    Map<String, String> headers = headers(requireNonNullElse(row.getString(6), "{}"));
-    byte[] value =
-        PayloadFormat.named(headers.remove(PayloadFormat.MARKER)).decode(row.getString(5));
-    return new CommittedEvent(
-        UUID.fromString(row.getString(1)),
-        row.getString(2),
-        row.getString(3),
-        row.getString(4),
-        value == null ? null : ByteBuffer.wrap(value),
-        headers);
   }
 
   /** As the relay sends them: anything but a string as its JSON text, and no header for null. */

@@ -30,12 +30,11 @@ public final class LibFolder {
     if (LOADER.equals(main.getClassLoader().getName())) {
       return false;
     }
-    Optional<Path> jar = ownJar(main);
-    List<Path> jars = jar.map(LibFolder::besides).orElse(List.of());
-    if (jar.isEmpty() || jars.isEmpty()) {
+    List<Path> jars = ownJar(main).map(LibFolder::classPath).orElse(List.of());
+    if (jars.size() < 2) {
       return false;
     }
-    run(main, urls(jar.get(), jars), arguments);
+    run(main, jars.stream().map(LibFolder::url).toArray(URL[]::new), arguments);
     return true;
   }
 
@@ -51,8 +50,9 @@ public final class LibFolder {
   /**
    * In a release, the tools' own jars are in a folder {@code lib}, and its other jars count too.
    */
-  private static List<Path> besides(Path jar) {
-    List<Path> jars = new ArrayList<>(jarsIn(jar.resolveSibling("lib")));
+  private static List<Path> classPath(Path jar) {
+    List<Path> jars = new ArrayList<>(List.of(jar)); // first, so that its own libraries win
+    jars.addAll(jarsIn(jar.resolveSibling("lib")));
     if (isReleasedTool(jar)) {
       jarsIn(jar.resolveSibling(".")).stream()
           .filter(other -> !isReleasedTool(other))
@@ -76,12 +76,6 @@ public final class LibFolder {
     } catch (IOException unreadable) {
       throw new IllegalStateException("Cannot list [%s]".formatted(folder), unreadable);
     }
-  }
-
-  private static URL[] urls(Path jar, List<Path> jars) {
-    List<Path> all = new ArrayList<>(List.of(jar)); // first, so that its own libraries win
-    all.addAll(jars);
-    return all.stream().map(LibFolder::url).toArray(URL[]::new);
   }
 
   private static URL url(Path file) {

@@ -10,11 +10,9 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.Map;
+import org.outboxconnect.contract.internal.Queries;
 
 /** Creates the CDC connector from its preset, and waits until it streams. */
 final class Connector {
@@ -43,16 +41,15 @@ final class Connector {
 
   /** PostgreSQL merges the JSON, so the kit needs no JSON library. */
   private String configuration(Map<String, String> settings) throws IOException, SQLException {
-    try (InputStream preset = ConnectContainer.resource("outbox-cdc.json");
-        PreparedStatement merge =
-            database.prepareStatement("SELECT (?::jsonb -> 'config') || jsonb_object(?, ?)")) {
-      merge.setString(1, new String(preset.readAllBytes(), UTF_8));
-      merge.setArray(2, database.createArrayOf("text", settings.keySet().toArray()));
-      merge.setArray(3, database.createArrayOf("text", settings.values().toArray()));
-      try (ResultSet row = merge.executeQuery()) {
-        row.next();
-        return row.getString(1);
-      }
+    try (InputStream preset = ConnectContainer.resource("outbox-cdc.json")) {
+      return Queries.query(
+              database,
+              "SELECT (?::jsonb -> 'config') || jsonb_object(?, ?)",
+              row -> row.getString(1),
+              new String(preset.readAllBytes(), UTF_8),
+              database.createArrayOf("text", settings.keySet().toArray()),
+              database.createArrayOf("text", settings.values().toArray()))
+          .get(0);
     }
   }
 
@@ -68,21 +65,14 @@ final class Connector {
 
   private void awaitStreaming() throws IOException, InterruptedException, SQLException {
     long start = System.nanoTime();
-    while (!isStreaming()) {
+    String streaming = "SELECT FROM pg_stat_replication WHERE state = 'streaming'";
+    while (Queries.query(database, streaming, row -> true).isEmpty()) {
       String status = send(request("status")).body();
       if (status.contains("\"state\":\"FAILED\"")
           || System.nanoTime() - start > ConnectContainer.TIMEOUT.toNanos()) {
         throw new IllegalStateException("The connector is not reading its slot. Status: " + status);
       }
       Thread.sleep(200);
-    }
-  }
-
-  private boolean isStreaming() throws SQLException {
-    try (Statement statement = database.createStatement();
-        ResultSet senders =
-            statement.executeQuery("SELECT FROM pg_stat_replication WHERE state = 'streaming'")) {
-      return senders.next();
     }
   }
 

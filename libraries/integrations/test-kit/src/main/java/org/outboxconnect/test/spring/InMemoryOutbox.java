@@ -42,9 +42,7 @@ public final class InMemoryOutbox implements Outbox {
         beans
             .getBeanProvider(OutboxWriter.class)
             .getIfAvailable(() -> OutboxWriter.builder().serializer(codec.serializer()).build());
-    converter =
-        new Events(
-            writer, () -> beans.getBeanProvider(EventHeaders.class).orderedStream().toList());
+    converter = new Events(writer, beans);
   }
 
   @Override

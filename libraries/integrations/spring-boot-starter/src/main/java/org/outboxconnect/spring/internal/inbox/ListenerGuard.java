@@ -4,9 +4,7 @@ import static org.springframework.transaction.TransactionDefinition.ISOLATION_DE
 import static org.springframework.transaction.TransactionDefinition.ISOLATION_REPEATABLE_READ;
 
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
@@ -18,6 +16,7 @@ import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.spring.internal.DataSources;
 import org.outboxconnect.sql.SqlMigrator;
 import org.springframework.jdbc.UncategorizedSQLException;
@@ -167,12 +166,9 @@ final class ListenerGuard {
         < ISOLATION_REPEATABLE_READ) {
       return;
     }
-    try (Statement statement = connection.createStatement();
-        ResultSet locks = statement.executeQuery(HAS_LOCKED_TABLE)) {
-      if (locks.next()) {
-        throw refuse(
-            "An inbox listener has run LOCK TABLE at REPEATABLE READ or SERIALIZABLE, so it may have read rows from before the lock. [Hint: use isolation READ_COMMITTED with the lock, or SERIALIZABLE without it]");
-      }
+    if (!Queries.query(connection, HAS_LOCKED_TABLE, row -> true).isEmpty()) {
+      throw refuse(
+          "An inbox listener has run LOCK TABLE at REPEATABLE READ or SERIALIZABLE, so it may have read rows from before the lock. [Hint: use isolation READ_COMMITTED with the lock, or SERIALIZABLE without it]");
     }
   }
 

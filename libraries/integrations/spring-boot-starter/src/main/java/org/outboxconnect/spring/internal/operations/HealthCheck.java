@@ -5,9 +5,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Supplier;
 import javax.sql.DataSource;
-import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.RelayHealth;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.spring.internal.ConsumerStates;
@@ -15,6 +13,7 @@ import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.spring.internal.relay.ManagedRelay;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.StoreAdminException;
+import org.springframework.beans.factory.BeanFactory;
 
 /**
  * Down if a listener or the embedded relay has died, or the outbox is missing. A late relay is only
@@ -26,26 +25,20 @@ final class HealthCheck {
 
   private final DataSource dataSource;
   private final OutboxProperties properties;
-  private final Supplier<@Nullable ConsumerStates> consumers;
-  private final Supplier<@Nullable ManagedRelay> relay;
+  private final BeanFactory beans;
 
   /** The result, independent of Boot's version. */
   record Result(boolean up, Map<String, Object> details) {}
 
-  HealthCheck(
-      DataSource dataSource,
-      OutboxProperties properties,
-      Supplier<@Nullable ConsumerStates> consumers,
-      Supplier<@Nullable ManagedRelay> relay) {
-    this.relay = relay;
+  HealthCheck(DataSource dataSource, OutboxProperties properties, BeanFactory beans) {
     this.dataSource = dataSource;
     this.properties = properties;
-    this.consumers = consumers;
+    this.beans = beans;
   }
 
   Result check() {
     Map<String, Object> details = new LinkedHashMap<>();
-    ConsumerStates states = consumers.get();
+    ConsumerStates states = beans.getBeanProvider(ConsumerStates.class).getIfAvailable();
     Map<String, Boolean> running = states == null ? Map.of() : states.running();
     running.forEach(
         (name, alive) -> details.put("consumer " + name, alive ? "running" : "stopped"));
@@ -53,29 +46,24 @@ final class HealthCheck {
       states.delays().forEach((name, delay) -> details.put("consumer " + name + " problem", delay));
     }
     boolean usable = !properties.getMigrations().isOutbox() || describeOutbox(details);
-    boolean isRelayAlive =
-        Optional.ofNullable(relay.get())
-            .flatMap(ManagedRelay::health)
-            .map(health -> describeRelay(health, details))
-            .orElse(true);
-    Optional.ofNullable(relay.get())
-        .map(ManagedRelay::tenantProblems)
-        .filter(problems -> !problems.isEmpty())
-        .ifPresent(problems -> details.put("relayTenantProblems", problems));
+    ManagedRelay embedded = beans.getBeanProvider(ManagedRelay.class).getIfAvailable();
+    boolean isRelayAlive = embedded == null || describeRelay(embedded, details);
     return new Result(usable && isRelayAlive && !running.containsValue(false), details);
   }
 
-  private static boolean describeRelay(RelayHealth health, Map<String, Object> details) {
-    details.put("relayInstance", health.instance());
-    details.put("relayBuckets", health.buckets());
-    String problem =
-        health.isRunning()
-            ? health.problem()
-            : "The relay's thread has died. Restart the application.";
-    if (problem != null) {
-      details.put("relayProblem", problem);
+  private static boolean describeRelay(ManagedRelay relay, Map<String, Object> details) {
+    RelayHealth health = relay.health().orElse(null);
+    if (health != null) {
+      details.put("relayInstance", health.instance());
+      details.put("relayBuckets", health.buckets());
+      Optional.ofNullable(ManagedRelay.problemOf(health))
+          .ifPresent(problem -> details.put("relayProblem", problem));
     }
-    return health.isRunning();
+    Map<String, String> tenants = relay.tenantProblems();
+    if (!tenants.isEmpty()) {
+      details.put("relayTenantProblems", tenants);
+    }
+    return health == null || health.isRunning();
   }
 
   private boolean describeOutbox(Map<String, Object> details) {

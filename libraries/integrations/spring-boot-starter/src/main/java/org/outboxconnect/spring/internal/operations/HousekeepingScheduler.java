@@ -1,8 +1,6 @@
 package org.outboxconnect.spring.internal.operations;
 
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,10 +13,11 @@ import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Daemons;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.spring.internal.HousekeepingTask;
 import org.outboxconnect.sql.SqlMigrator;
 import org.springframework.context.SmartLifecycle;
-import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 
 /**
  * Runs each job once per interval across all instances, one job at a time and on one connection.
@@ -30,6 +29,8 @@ final class HousekeepingScheduler implements SmartLifecycle {
 
   private static final Log LOG = LogFactory.getLog(HousekeepingScheduler.class);
   private static final long HOLD_MILLIS = 2_000;
+  private static final String TRY_LOCK =
+      "SELECT pg_catalog.pg_try_advisory_xact_lock(pg_catalog.hashtextextended(?, 0))";
 
   record Job(Duration interval, HousekeepingTask task) {
     Job {
@@ -56,9 +57,8 @@ final class HousekeepingScheduler implements SmartLifecycle {
 
   @Override
   public void start() {
-    CustomizableThreadFactory factory = new CustomizableThreadFactory("outbox-housekeeping-");
-    factory.setDaemon(true);
-    ExecutorService started = Executors.newSingleThreadExecutor(factory);
+    ExecutorService started =
+        Executors.newSingleThreadExecutor(Daemons.named("outbox-housekeeping-1"));
     threads = started;
     if (!jobs.isEmpty()) {
       started.execute(this::loop);
@@ -105,15 +105,11 @@ final class HousekeepingScheduler implements SmartLifecycle {
       throws SQLException, InterruptedException {
     List<Job> claimed = new ArrayList<>();
     connection.setAutoCommit(false);
-    try (PreparedStatement lock =
-        connection.prepareStatement(
-            "SELECT pg_catalog.pg_try_advisory_xact_lock(pg_catalog.hashtextextended(?, 0))")) {
+    try {
       for (Job job : due) {
-        lock.setString(1, "org.outboxconnect.housekeeping " + job.task().name());
-        try (ResultSet locked = lock.executeQuery()) {
-          if (locked.next() && locked.getBoolean(1)) {
-            claimed.add(job);
-          }
+        String name = "org.outboxconnect.housekeeping " + job.task().name();
+        if (Queries.query(connection, TRY_LOCK, row -> row.getBoolean(1), name).get(0)) {
+          claimed.add(job);
         }
       }
       Thread.sleep(claimed.isEmpty() ? 0 : holdMillis);

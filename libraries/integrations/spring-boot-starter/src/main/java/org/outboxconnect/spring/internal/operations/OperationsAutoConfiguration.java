@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import javax.sql.DataSource;
 import org.outboxconnect.client.OutboxHousekeeping;
-import org.outboxconnect.spring.internal.ConsumerStates;
 import org.outboxconnect.spring.internal.HousekeepingTask;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.spring.internal.operations.HousekeepingScheduler.Job;
@@ -74,15 +73,6 @@ public final class OperationsAutoConfiguration {
     }
   }
 
-  private static HealthCheck check(
-      DataSource dataSource, OutboxProperties properties, BeanFactory beans) {
-    return new HealthCheck(
-        dataSource,
-        properties,
-        beans.getBeanProvider(ConsumerStates.class)::getIfAvailable,
-        beans.getBeanProvider(ManagedRelay.class)::getIfAvailable);
-  }
-
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(name = "org.springframework.boot.actuate.health.HealthIndicator")
   @ConditionalOnProperty(name = "management.health.outbox.enabled", matchIfMissing = true)
@@ -90,7 +80,7 @@ public final class OperationsAutoConfiguration {
     @Bean
     org.springframework.boot.actuate.health.HealthIndicator outboxHealthIndicator(
         DataSource dataSource, OutboxProperties properties, BeanFactory beans) {
-      HealthCheck check = check(dataSource, properties, beans);
+      HealthCheck check = new HealthCheck(dataSource, properties, beans);
       return () -> {
         HealthCheck.Result result = check.check();
         return org.springframework.boot.actuate.health.Health.status(result.up() ? "UP" : "DOWN")
@@ -107,7 +97,7 @@ public final class OperationsAutoConfiguration {
     @Bean
     org.springframework.boot.health.contributor.HealthIndicator outboxHealthIndicator(
         DataSource dataSource, OutboxProperties properties, BeanFactory beans) {
-      HealthCheck check = check(dataSource, properties, beans);
+      HealthCheck check = new HealthCheck(dataSource, properties, beans);
       return () -> {
         HealthCheck.Result result = check.check();
         return org.springframework.boot.health.contributor.Health.status(

@@ -10,6 +10,7 @@ import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.spring.EventHeaders;
 import org.outboxconnect.spring.internal.EventClass;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -20,9 +21,12 @@ public final class Events {
   private final Supplier<List<EventHeaders>> headers;
 
   /** Asks for the header beans on first use, because they may depend on the outbox. */
-  public Events(OutboxWriter writer, Supplier<List<EventHeaders>> headers) {
+  public Events(OutboxWriter writer, BeanFactory beans) {
     this.writer = writer;
-    this.headers = SingletonSupplier.of(headers)::obtain;
+    this.headers =
+        SingletonSupplier.of(
+                () -> beans.getBeanProvider(EventHeaders.class).orderedStream().toList())
+            ::obtain;
   }
 
   /** The writer whose serializer and limits apply. */

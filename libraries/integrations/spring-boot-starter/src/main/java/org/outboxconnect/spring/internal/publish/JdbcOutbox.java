@@ -53,7 +53,8 @@ final class JdbcOutbox implements Outbox {
 
   @Override
   public List<UUID> publishAll(Collection<?> events) {
-    TransactionTracker.Tracked transaction = TransactionTracker.require(dataSource);
+    TransactionTracker.Tracked transaction =
+        TransactionTracker.of(dataSource).orElseThrow(Events::noTransaction);
     if (flushes) {
       // JPA would update at commit, and only then take the row locks that order polled events.
       transaction.flushEntities();

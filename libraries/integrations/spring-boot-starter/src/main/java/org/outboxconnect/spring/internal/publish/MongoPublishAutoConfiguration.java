@@ -47,7 +47,7 @@ public final class MongoPublishAutoConfiguration {
         new SpringDataMongoOutbox(
             databases,
             database -> MongoOutbox.of(client, database, properties.getTable(), writer),
-            PublishAutoConfiguration.events(writer, beans),
+            new Events(writer, beans),
             PublishAutoConfiguration.onCommit(beans));
     boolean installs =
         properties.getMigrations().isEnabled() && properties.getMigrations().isOutbox();

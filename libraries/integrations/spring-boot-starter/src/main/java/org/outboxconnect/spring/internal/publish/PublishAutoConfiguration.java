@@ -9,7 +9,6 @@ import javax.sql.DataSource;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.client.PayloadStore;
-import org.outboxconnect.spring.EventHeaders;
 import org.outboxconnect.spring.Outbox;
 import org.outboxconnect.spring.ReactiveOutbox;
 import org.outboxconnect.spring.internal.JsonCodec;
@@ -93,7 +92,7 @@ public final class PublishAutoConfiguration {
         new JdbcOutbox(
             dataSource,
             tracker,
-            events(writer, beans),
+            new Events(writer, beans),
             properties.isFlushBeforePublish(),
             onCommit(beans),
             beans.getBeanProvider(ManagedRelay.class).getIfAvailable());
@@ -113,11 +112,6 @@ public final class PublishAutoConfiguration {
   @Lazy(false)
   UnknownProperties outboxUnknownProperties(ConfigurableApplicationContext context) {
     return new UnknownProperties(context);
-  }
-
-  static Events events(OutboxWriter writer, BeanFactory beans) {
-    return new Events(
-        writer, () -> beans.getBeanProvider(EventHeaders.class).orderedStream().toList());
   }
 
   static Consumer<OutboxEvent> onCommit(BeanFactory beans) {
@@ -168,7 +162,7 @@ public final class PublishAutoConfiguration {
     ReactiveOutbox reactiveOutbox(
         ConnectionFactory connections, OutboxWriter writer, BeanFactory beans) {
       boolean uploads = beans.getBeanProvider(PayloadStore.class).stream().findAny().isPresent();
-      return new R2dbcOutbox(connections, events(writer, beans), uploads, onCommit(beans));
+      return new R2dbcOutbox(connections, new Events(writer, beans), uploads, onCommit(beans));
     }
   }
 }

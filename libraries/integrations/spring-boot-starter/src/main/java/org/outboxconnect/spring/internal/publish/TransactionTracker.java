@@ -129,11 +129,6 @@ final class TransactionTracker implements BeanPostProcessor {
     }
   }
 
-  /** The running transaction that holds a connection of this DataSource. */
-  static Tracked require(DataSource dataSource) {
-    return of(dataSource).orElseThrow(Events::noTransaction);
-  }
-
   /** The running transaction that holds a resource of this factory. */
   static Optional<Tracked> of(Object factory) {
     Object resource = TransactionSynchronizationManager.getResource(factory);

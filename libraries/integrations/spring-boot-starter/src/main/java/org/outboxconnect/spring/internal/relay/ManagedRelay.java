@@ -64,6 +64,13 @@ public final class ManagedRelay implements SmartLifecycle {
     return Optional.ofNullable(relay).map(OutboxRelay::health);
   }
 
+  /** Why a relay does not publish; null if it does. */
+  public static @Nullable String problemOf(RelayHealth health) {
+    return health.isRunning()
+        ? health.problem()
+        : "The relay's thread has died. Restart the application.";
+  }
+
   /** What to run when the transaction that has published on this connection has committed. */
   public Runnable afterCommitOn(Connection connection) throws SQLException {
     String database = TenantRelays.databaseOf(connection);

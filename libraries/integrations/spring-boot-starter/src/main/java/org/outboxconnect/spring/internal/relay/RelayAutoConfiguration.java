@@ -35,7 +35,7 @@ public final class RelayAutoConfiguration {
         () -> connect(builders.get(), properties, context).start(),
         () ->
             Optional.ofNullable(context.getBeanProvider(DataSource.class).getIfUnique())
-                .filter(primary -> properties.isTenants())
+                .filter(primary -> properties.tenants())
                 .map(
                     primary ->
                         new TenantRelays(
@@ -53,7 +53,7 @@ public final class RelayAutoConfiguration {
             .setting("table", outbox.quotedTable())
             .setting("topic.pattern", outbox.getTopicPattern());
     properties
-        .getProperties()
+        .properties()
         .forEach(
             (key, value) -> {
               if (DERIVED.containsKey(key)) {
@@ -64,7 +64,7 @@ public final class RelayAutoConfiguration {
               builder.setting(key, value);
             });
 
-    Optional.ofNullable(properties.getInstanceName()).ifPresent(builder::instanceName);
+    Optional.ofNullable(properties.instanceName()).ifPresent(builder::instanceName);
     if (ClassUtils.isPresent(
         "io.micrometer.core.instrument.MeterRegistry", context.getClassLoader())) {
       RelayMetrics.addTo(builder, context);
@@ -74,16 +74,16 @@ public final class RelayAutoConfiguration {
 
   private static OutboxRelay.Builder connect(
       OutboxRelay.Builder builder, RelayProperties properties, ApplicationContext context) {
-    String url = properties.getUrl();
+    String url = properties.url();
     DataSource dataSource = context.getBeanProvider(DataSource.class).getIfUnique();
-    if (url != null && (properties.getUsername() != null || url.startsWith("mongodb"))) {
-      builder.url(url, properties.getUsername(), properties.getPassword());
+    if (url != null && (properties.username() != null || url.startsWith("mongodb"))) {
+      builder.url(url, properties.username(), properties.password());
     } else if (url != null) {
       Environment environment = context.getEnvironment();
       String password =
-          properties.getPassword() == null
+          properties.password() == null
               ? environment.getProperty("spring.datasource.password")
-              : properties.getPassword();
+              : properties.password();
       builder.url(url, environment.getProperty("spring.datasource.username"), password);
     } else if (dataSource != null) {
       builder.dataSource(dataSource);

@@ -1,9 +1,7 @@
 package org.outboxconnect.spring.internal.relay;
 
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -21,10 +19,11 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Failures;
+import org.outboxconnect.contract.internal.Daemons;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.spring.internal.DataSources;
 import org.outboxconnect.sql.internal.Sql;
-import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 
 /**
  * Runs a relay for each further target of a routing data source, and reports every database that
@@ -60,9 +59,7 @@ final class TenantRelays implements AutoCloseable {
   TenantRelays(DataSource primary, Function<DataSource, OutboxRelay> starter) {
     this.primary = primary;
     this.starter = starter;
-    CustomizableThreadFactory factory = new CustomizableThreadFactory("outbox-relay-tenants-");
-    factory.setDaemon(true);
-    thread = Executors.newSingleThreadScheduledExecutor(factory);
+    thread = Executors.newSingleThreadScheduledExecutor(Daemons.named("outbox-relay-tenants-1"));
   }
 
   void start() {
@@ -169,10 +166,8 @@ final class TenantRelays implements AutoCloseable {
       return other.get().dialect().check(connection, List.of()).stream()
           .anyMatch(finding -> finding.rule().equals(Sql.READ_ONLY_RULE));
     }
-    try (Statement statement = connection.createStatement();
-        ResultSet row = statement.executeQuery("SHOW transaction_read_only")) {
-      return row.next() && row.getBoolean(1);
-    }
+    return Queries.query(connection, "SHOW transaction_read_only", row -> row.getBoolean(1))
+        .contains(true);
   }
 
   /** Why events wait, by tenant, or by database if that is no tenant's. */
@@ -188,13 +183,8 @@ final class TenantRelays implements AutoCloseable {
     }
     for (Tenant tenant : tenants.values()) {
       problems.remove(tenant.database);
-      String problem = tenant.problem;
-      if (tenant.relay != null) {
-        problem =
-            tenant.relay.health().isRunning()
-                ? tenant.relay.health().problem()
-                : "The relay's thread has died. Restart the application.";
-      }
+      String problem =
+          tenant.relay == null ? tenant.problem : ManagedRelay.problemOf(tenant.relay.health());
       if (problem != null) {
         problems.put(tenant.key, problem);
       }
