@@ -1,0 +1,47 @@
+package org.outboxconnect.relay.internal.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class EngineModelTest {
+  private static final int SEEDS = Integer.getInteger("engine.seeds", 100);
+
+  private static Map<String, Integer> runAllSeeds(Simulation.Defect defect)
+      throws InterruptedException {
+    Map<String, Integer> faults = new TreeMap<>();
+    for (int seed = 0; seed < SEEDS; seed++) {
+      Simulation simulation = new Simulation(seed, defect);
+      try {
+        simulation.run(1_500);
+      } catch (AssertionError e) {
+        throw new AssertionError("Seed " + seed + ": " + e.getMessage(), e);
+      }
+      simulation.faults.forEach((fault, count) -> faults.merge(fault, count, Integer::sum));
+    }
+    return faults;
+  }
+
+  @Test
+  void should_neither_lose_nor_reorder_events() throws InterruptedException {
+    assertThat(runAllSeeds(null))
+        .containsOnlyKeys(
+            "crash", "lost lease", "outage", "refusal", "release", "discard", "duplicate")
+        .allSatisfy((fault, count) -> assertThat(count).as(fault).isGreaterThan(SEEDS));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "KEEPS_EVENTS_QUEUED_AFTER_A_REFUSAL, overtaken",
+    "NEVER_RESCANS, overtaken|stuck",
+    "MARKS_WHAT_IT_HAS_ONLY_QUEUED, overtaken|lost"
+  })
+  void should_catch_a_planted_defect(Simulation.Defect defect, String symptom) {
+    assertThatThrownBy(() -> runAllSeeds(defect)).message().containsPattern(symptom);
+  }
+}

@@ -1,0 +1,236 @@
+package org.outboxconnect.relay.internal.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.outboxconnect.relay.RelayListener;
+import org.outboxconnect.relay.store.Event;
+import org.outboxconnect.relay.store.Parked;
+import org.outboxconnect.relay.store.StoreException;
+
+/**
+ * Two engines, writers, an operator and a broker, which take turns in the order that a seed gives.
+ */
+final class Simulation implements Ticker {
+  /** Each has the effect of one mistake in the engine. */
+  enum Defect {
+    KEEPS_EVENTS_QUEUED_AFTER_A_REFUSAL,
+    NEVER_RESCANS,
+    MARKS_WHAT_IT_HAS_ONLY_QUEUED
+  }
+
+  private static final RelaySettings SETTINGS =
+      new RelaySettings(
+          RelaySettings.addTo(new ConfigDef()), Map.of("batch.size", "4", "park.attempts", "2"));
+
+  /** How often each fault has happened. */
+  final Map<String, Integer> faults = new TreeMap<>();
+
+  private final Random random;
+  private final Defect defect;
+  private final MemoryStore store = new MemoryStore();
+  private final List<Event> committed = new ArrayList<>();
+  private final Set<Event> delivered = new HashSet<>();
+  private final Set<Event> discarded = new HashSet<>();
+  private final Set<Event> oversized = new HashSet<>();
+  private final Set<String> unavailable = new HashSet<>();
+  private final List<Relay> relays;
+  private long nanos;
+
+  Simulation(long seed, Defect defect) {
+    this.random = new Random(seed);
+    this.defect = defect;
+    this.relays = List.of(new Relay(), new Relay());
+  }
+
+  @Override
+  public long nanos() {
+    return nanos;
+  }
+
+  @Override
+  public long blockFor(long millis) {
+    nanos += TimeUnit.MILLISECONDS.toNanos(millis);
+    return 0;
+  }
+
+  void run(int steps) throws InterruptedException {
+    for (int step = 0; step < steps; step++) {
+      if (random.nextInt(8) == 0) {
+        commit();
+      } else if (random.nextInt(25) == 0) {
+        disturb();
+      }
+      work();
+    }
+    oversized.clear();
+    unavailable.clear();
+    for (int step = 0; step < 20 * steps && !store.unpublished.isEmpty(); step++) {
+      parked().forEach(this::release);
+      work();
+    }
+    relays.forEach(relay -> relay.engine.close());
+    assertThat(store.unpublished).as("stuck").isEmpty();
+    assertThat(committed.stream().filter(this::isMissing)).as("lost").isEmpty();
+  }
+
+  private boolean isMissing(Event event) {
+    return !delivered.contains(event) && !discarded.contains(event);
+  }
+
+  private void commit() {
+    int position = committed.size() + 1;
+    Event event =
+        new Event(
+            position,
+            new UUID(0, position).toString(),
+            "type" + random.nextInt(2),
+            "id" + random.nextInt(3));
+    committed.add(event);
+    store.unpublished.add(event);
+    if (random.nextInt(12) == 0) {
+      oversized.add(event);
+    }
+  }
+
+  private void work() throws InterruptedException {
+    Relay relay = relays.get(random.nextInt(relays.size()));
+    blockFor(random.nextInt(40));
+    switch (random.nextInt(3)) {
+      case 0 -> relay.poll();
+      case 1 -> relay.sender.transmit(this::receive);
+      default -> relay.sender.reportOutcome();
+    }
+  }
+
+  private void disturb() {
+    Relay relay = relays.get(random.nextInt(relays.size()));
+    String type = "type" + random.nextInt(2);
+    switch (random.nextInt(8)) {
+      case 0 -> relay.restart("crash");
+      case 1 -> relay.session.close(); // the engine does not know yet
+      case 2 -> unavailable.add(type);
+      case 3, 4 -> unavailable.remove(type);
+      case 5 -> parked().stream().limit(1).forEach(this::discard);
+      default -> parked().forEach(this::release);
+    }
+  }
+
+  private List<Event> parked() {
+    return store.parked.values().stream()
+        .filter(each -> each.state() == Parked.State.PARKED)
+        .map(Parked::event)
+        .toList();
+  }
+
+  private void release(Event event) {
+    count("release");
+    oversized.remove(event);
+    store.parked.put(event, new Parked(event, 0, Parked.State.RELEASED));
+  }
+
+  private void discard(Event event) {
+    count("discard");
+    discarded.add(event);
+    store.parked.remove(event);
+    store.unpublished.remove(event);
+  }
+
+  private Exception receive(Event event) {
+    if (unavailable.contains(event.aggregateType())) {
+      count("outage");
+      return new TopicAuthorizationException("denied");
+    } else if (oversized.contains(event)) {
+      count("refusal");
+      return new RecordTooLargeException();
+    }
+    assertThat(
+            committed.subList(0, (int) event.position() - 1).stream()
+                .filter(
+                    earlier -> earlier.aggregate().equals(event.aggregate()) && isMissing(earlier)))
+        .as("overtaken by %s", event)
+        .isEmpty();
+    if (!delivered.add(event)) {
+      count("duplicate");
+    }
+    return null;
+  }
+
+  private void count(String fault) {
+    faults.merge(fault, 1, Integer::sum);
+  }
+
+  private final class Relay {
+    MemoryStore.Session session;
+    MemorySender sender;
+    Engine engine;
+
+    Relay() {
+      start();
+    }
+
+    private void start() {
+      session =
+          store.new Session() {
+            @Override
+            public void rescan() {
+              if (defect != Defect.NEVER_RESCANS) {
+                super.rescan();
+              }
+            }
+          };
+      sender =
+          new MemorySender() {
+            @Override
+            public void add(List<Message> messages) {
+              super.add(messages);
+              if (defect == Defect.MARKS_WHAT_IT_HAS_ONLY_QUEUED) {
+                messages.forEach(message -> store.unpublished.remove(message.receipt().event()));
+              }
+            }
+
+            @Override
+            public List<Event> withdraw(Predicate<Event> unwanted) {
+              return defect == Defect.KEEPS_EVENTS_QUEUED_AFTER_A_REFUSAL
+                  ? List.of()
+                  : super.withdraw(unwanted);
+            }
+          };
+      engine =
+          new Engine(
+              SETTINGS,
+              session,
+              Buckets.balanced(),
+              sender,
+              new RelayListener() {},
+              Simulation.this);
+    }
+
+    void poll() throws InterruptedException {
+      try {
+        engine.poll();
+      } catch (StoreException e) {
+        restart("lost lease");
+      }
+    }
+
+    /** Closing marks nothing, so it leaves what a crash leaves. */
+    void restart(String fault) {
+      count(fault);
+      engine.close();
+      start();
+    }
+  }
+}
