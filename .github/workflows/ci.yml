@@ -1,0 +1,39 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  ci:
+    runs-on: ubuntu-latest
+    # .ci/run needs root on Debian. The init process reaps the servers that tests kill.
+    container:
+      image: debian:bookworm
+      options: --init --shm-size 1g
+    timeout-minutes: 90
+    steps:
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates curl git bzip2 maven python3 zip
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the compatibility tests build the releases
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: ./.github/actions/toolchain
+      - run: bash .ci/run
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: test-logs-${{ strategy.job-index }}
+          path: |
+            **/target/surefire-reports
+            **/target/failsafe-reports
+            **/target/stack-logs
