@@ -22,7 +22,7 @@ import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
 import software.amazon.awssdk.services.dynamodb.model.TransactWriteItemsRequest;
 
 /** The shop in the emulator moto. */
-final class DynamoDbShop implements DocumentStore {
+public final class DynamoDbShop implements DocumentStore {
 
   private final MotoServer server = MotoServer.start();
   private final DynamoDbClient client = connect(server);
@@ -35,7 +35,8 @@ final class DynamoDbShop implements DocumentStore {
     List.of(ORDERS, SHIPMENTS).forEach(table -> createTable(client, table));
   }
 
-  static DynamoDbClient connect(MotoServer server) {
+  /** A client of the emulator. */
+  public static DynamoDbClient connect(MotoServer server) {
     return DynamoDbClient.builder()
         .region(Region.of(MotoServer.REGION))
         .endpointOverride(MotoServer.endpoint(server.port()))
@@ -43,7 +44,7 @@ final class DynamoDbShop implements DocumentStore {
   }
 
   /** With the key {@code entry}. */
-  static void createTable(DynamoDbClient client, String name) {
+  public static void createTable(DynamoDbClient client, String name) {
     client.createTable(
         table ->
             table

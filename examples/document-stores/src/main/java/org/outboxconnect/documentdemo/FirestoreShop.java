@@ -19,7 +19,7 @@ import org.outboxconnect.firestore.internal.FirestoreProvider;
 import org.outboxconnect.stack.document.FirestoreEmulator;
 
 /** The shop in Google's emulator. */
-final class FirestoreShop implements DocumentStore {
+public final class FirestoreShop implements DocumentStore {
 
   private final FirestoreEmulator server = FirestoreEmulator.start();
   private final Firestore firestore =
@@ -68,7 +68,7 @@ final class FirestoreShop implements DocumentStore {
    * When a listener leaves, the emulator can fail a commit that it has applied. The retry then
    * finds its event.
    */
-  static void awaitCommit(Future<?> transaction) {
+  public static void awaitCommit(Future<?> transaction) {
     try {
       Calls.await(transaction);
     } catch (FirestoreException e) {

@@ -49,7 +49,14 @@ class RulesFireTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"schema", "client", "smt-extensions", "connect-plugin", "operations"})
+  @ValueSource(
+      strings = {
+        "libraries/core/postgresql-schema",
+        "libraries/client",
+        "smt-extensions",
+        "connect-plugin",
+        "operations"
+      })
   void should_fire_when_a_module_knows_too_much(String module) {
     ArchRule rule = ModuleBoundary.of(module).knowsOnlyItsNeighbours();
 

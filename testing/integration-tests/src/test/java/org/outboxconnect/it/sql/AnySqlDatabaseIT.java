@@ -167,6 +167,28 @@ abstract class AnySqlDatabaseIT {
   }
 
   @Test
+  void should_upgrade_version_1_resume_and_repair_only_what_can_be_derived() throws Exception {
+    OutboxEvent stored = event("a", "1");
+    database.write(stored);
+    String downgrade = "UPDATE outbox_schema_version SET version = 1";
+    database.run("DROP TABLE outbox_replays", downgrade);
+    assertThat(SqlMigrator.migrateOutbox(database.pool, "outbox")).isOne();
+    database.run(downgrade); // as after an interruption between the DDL and the new version
+    assertThat(SqlMigrator.migrateOutbox(database.pool, "outbox")).isOne();
+    assertThat(database.admin.outbox("outbox").installation()).isEmpty();
+    assertThat(database.texts("SELECT 1 FROM outbox_replays")).isEmpty();
+
+    database.run("ALTER TABLE outbox DROP COLUMN headers");
+    SqlMigrator.migrateOutbox(database.pool, "outbox");
+    assertThat(database.texts("SELECT id FROM outbox WHERE headers IS NULL"))
+        .containsExactly(stored.id().toString());
+
+    database.run("ALTER TABLE outbox DROP COLUMN event_type");
+    assertThatThrownBy(() -> SqlMigrator.migrateOutbox(database.pool, "outbox"))
+        .hasMessageContaining("has lost its column event_type");
+  }
+
+  @Test
   void should_keep_similar_names_apart() throws Exception {
     UUID id = UUID.randomUUID();
     for (String consumer : List.of("e", "E", "é")) { // a consumer's name cannot end in a space

@@ -63,7 +63,7 @@ class StoreToolsIT {
     assertThat(outboxctl(2, "install --relay cdc")).contains("--relay needs PostgreSQL");
     outboxctl(0, "install --inbox --yes");
     database.write(OutboxEvent.of(type, "a", "A", "1"));
-    assertThat(outboxctl(1, "status")).contains("no relay is polling it");
+    assertThat(outboxctl(1, "status")).contains("No relay is polling it");
     assertThat(outboxctl(1, "uninstall --yes")).contains("--discard-undelivered");
     outboxctl(0, "uninstall --yes --discard-undelivered");
     outboxctl(0, "uninstall --yes --inbox-only");
@@ -76,7 +76,7 @@ class StoreToolsIT {
   @Test
   @Tag("ci")
   @RequiredTool("mysqld")
-  void should_relay_park_replay_and_clean_up_on_mysql() throws Exception {
+  void should_relay_and_monitor_on_mysql() throws Exception {
     useMySql();
     database.run(outboxctl(0, "install --inbox --print-sql").strip().split(";\\s*"));
     assertThat(outboxctl(0, "install")).contains("Nothing to do");
@@ -100,12 +100,9 @@ class StoreToolsIT {
           () -> database.admin.outbox("outbox").status().publishErrors() > 0);
       assertThat(outboxctl(1, "status"))
           .contains(
-              "one (64 of 64 buckets)",
-              "events are parked",
-              "dead-lettered",
-              "--url mysql://tester@")
+              "one (64 of 64 buckets)", "are parked", "dead-lettered", "--url mysql://tester@")
           .doesNotContain(SqlDatabaseServer.PASSWORD);
-      assertThat(outboxctl(1, "doctor")).contains("events-parked", "relay-delayed", "dead-letters");
+      assertThat(outboxctl(1, "doctor")).contains("relay-delayed");
       int port = FreePorts.next();
       try (ChildProcess monitor = startMonitor(port)) {
         Wait.require(
@@ -120,9 +117,6 @@ class StoreToolsIT {
             .doesNotContain("wal_written_bytes_total{");
         assertThat(get(port, "/")).contains("outboxctl parked retry " + invalid.id());
       }
-      assertThat(outboxctl(0, "parked show " + invalid.id()))
-          .contains("headers")
-          .doesNotContain("private");
       database.run("UPDATE outbox SET headers = '{\"k\": \"v\"}' WHERE position = 1");
       outboxctl(0, "parked retry --all --yes");
       assertThat(reader.await(2))
@@ -137,12 +131,7 @@ class StoreToolsIT {
               record -> TopicReader.header(record, "k"))
           .containsExactly("shipping", "v");
       awaitPublished();
-      assertThat(outboxctl(0, "replay --yes --for-consumer shipping --id " + invalid.id()))
-          .contains("Nothing to do");
     }
-    assertThat(outboxctl(0, "cleanup --yes --keep 0s")).contains("deleted 2 rows");
-    assertThat(outboxctl(0, "dead-letters discard --yes t:0:7")).contains("Discard 1 dead letter");
-    assertThat(database.admin.inbox().undelivered()).isZero();
     assertThat(outboxctl(2, "recover")).contains("needs PostgreSQL");
   }
 

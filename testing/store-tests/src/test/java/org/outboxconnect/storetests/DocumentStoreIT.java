@@ -1,4 +1,4 @@
-package org.outboxconnect.documentdemo;
+package org.outboxconnect.storetests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
@@ -23,7 +23,6 @@ import org.outboxconnect.document.internal.Items;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.storeadmin.Finding;
-import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ParkedEvents;
 
 /** What every document store does beyond the store contract. */
@@ -127,15 +126,6 @@ abstract class DocumentStoreIT<S extends TestStore> {
               Map.of("a", List.of(UUID.fromString(ids.get(0)), UUID.fromString(ids.get(2)))));
       awaitNoBacklog();
     }
-    OutboxAdmin.Replay replay =
-        store
-            .outbox()
-            .replay(
-                new OutboxAdmin.Selection(null, received.type, "a", null, null, null),
-                UUID.randomUUID(),
-                null);
-    assertThat(replay.remaining()).containsValue(2L);
-    assertThat(replay.discarded()).isOne();
   }
 
   private Map<String, Object> item(
@@ -182,7 +172,6 @@ abstract class DocumentStoreIT<S extends TestStore> {
     assertThat(store.outbox().installation()).isEmpty();
     store.write(List.of(received.event("a")));
 
-    assertThat(tools.outboxctl(1, "doctor")).contains("no-relay");
     assertThat(tools.outboxctl(0, "config render"))
         .doesNotContain("database.user", "database.password");
     assertThat(tools.monitor())

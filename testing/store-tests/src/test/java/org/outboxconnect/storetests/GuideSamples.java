@@ -1,4 +1,4 @@
-package org.outboxconnect.documentdemo;
+package org.outboxconnect.storetests;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

@@ -1,4 +1,4 @@
-package org.outboxconnect.documentdemo;
+package org.outboxconnect.storetests;
 
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;

@@ -1,4 +1,4 @@
-package org.outboxconnect.documentdemo;
+package org.outboxconnect.storetests;
 
 import static software.amazon.awssdk.services.dynamodb.model.AttributeValue.fromN;
 import static software.amazon.awssdk.services.dynamodb.model.AttributeValue.fromS;
@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.documentdemo.DynamoDbShop;
 import org.outboxconnect.dynamodb.DynamoDbInbox;
 import org.outboxconnect.dynamodb.DynamoDbOutbox;
 import org.outboxconnect.stack.document.MotoServer;
@@ -57,13 +58,13 @@ final class DynamoDbTestStore extends TestStore {
   }
 
   @Override
-  void write(List<OutboxEvent> events) {
+  public void write(List<OutboxEvent> events) {
     writer.write(NOTHING, events);
   }
 
   @Override
   InboxOutcome consume(String consumer, UUID id, OutboxEvent effect) {
-    return DynamoDbInbox.of(name + ".inbox", consumer, DocumentStores.RETENTION)
+    return DynamoDbInbox.of(name + ".inbox", consumer, TestStore.INBOX_RETENTION)
         .apply(id, NOTHING, request -> writer.write(request, List.of(effect)));
   }
 

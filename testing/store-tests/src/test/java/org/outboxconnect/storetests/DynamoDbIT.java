@@ -1,4 +1,4 @@
-package org.outboxconnect.documentdemo;
+package org.outboxconnect.storetests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.documentdemo.DynamoDbShop;
 import org.outboxconnect.dynamodb.DynamoDbInbox;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.process.Wait;
@@ -77,7 +78,7 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
                     .build())
             .build();
     DynamoDbInbox inbox =
-        DynamoDbInbox.of(store.name + ".inbox", "shipping", DocumentStores.RETENTION);
+        DynamoDbInbox.of(store.name + ".inbox", "shipping", TestStore.INBOX_RETENTION);
     Consumer<TransactWriteItemsRequest> send =
         request -> store.writer.write(request, List.of(received.event("a")));
     UUID id = UUID.randomUUID();

@@ -1,13 +1,12 @@
-package org.outboxconnect.documentdemo;
+package org.outboxconnect.storetests;
 
 import org.junit.jupiter.api.Tag;
 import org.outboxconnect.storecontract.OutboxUnderTest;
 import org.outboxconnect.storecontract.StoreContract;
-import org.outboxconnect.testing.RequiredTool;
 
 @Tag("ci")
-@RequiredTool("mongod")
-class MongoDbContractIT extends StoreContract {
+@NeedsFirestore
+class FirestoreContractIT extends StoreContract {
 
   @Override
   protected String bootstrapServers() {
@@ -16,6 +15,6 @@ class MongoDbContractIT extends StoreContract {
 
   @Override
   protected OutboxUnderTest newOutbox() {
-    return new DocumentOutbox(new MongoTestStore());
+    return new DocumentOutbox(new FirestoreTestStore());
   }
 }

@@ -1,4 +1,4 @@
-package org.outboxconnect.documentdemo;
+package org.outboxconnect.storetests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
@@ -109,5 +109,23 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
       assertThat(received.await(3).get("a")).hasSize(3);
       Wait.require("the recovery", TestStore.PATIENCE, () -> store.admin().check().isEmpty());
     }
+  }
+
+  @Test
+  void should_record_its_version_and_keep_events_as_long_as_the_application_says() {
+    store.install();
+    assertThat(store.database.getCollection("outbox_state").find().map(Document::toJson))
+        .anyMatch(each -> each.contains("VERSION"));
+    store.writer.keepPublishedEvents(Duration.ofDays(30));
+    store.write(List.of(received.event("a")));
+    try (OutboxRelay relay = relay().start()) {
+      awaitNoBacklog();
+    }
+    Document event = store.database.getCollection("outbox").find().first();
+    assertThat(
+            Duration.between(
+                event.getDate("published_at").toInstant(), event.getDate("expires_at").toInstant()))
+        .isCloseTo(Duration.ofDays(30), Duration.ofMinutes(1));
+    assertThat(store.outbox().parked().list(null, 9)).isEmpty();
   }
 }

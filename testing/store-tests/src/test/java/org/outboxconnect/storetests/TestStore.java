@@ -1,4 +1,4 @@
-package org.outboxconnect.documentdemo;
+package org.outboxconnect.storetests;
 
 import java.time.Duration;
 import java.util.List;
@@ -20,9 +20,10 @@ import org.outboxconnect.storeadmin.StoreUrl;
  * A new database of a store, and what only its own client can do. Servers start on first use, and
  * end with the JVM.
  */
-abstract class TestStore implements AutoCloseable {
+abstract class TestStore implements OperatedStore {
 
   static final Duration PATIENCE = Duration.ofSeconds(90);
+  static final Duration INBOX_RETENTION = Duration.ofDays(14);
   private static final AtomicInteger NUMBER = new AtomicInteger();
   private static KafkaBroker broker;
 
@@ -41,7 +42,8 @@ abstract class TestStore implements AutoCloseable {
 
   abstract String url(int port);
 
-  String url() {
+  @Override
+  public String url() {
     return url(port());
   }
 
@@ -57,7 +59,8 @@ abstract class TestStore implements AutoCloseable {
   }
 
   /** As an application would, with the retries of its client. */
-  abstract void write(List<OutboxEvent> events);
+  @Override
+  public abstract void write(List<OutboxEvent> events);
 
   /** Records an ID, and writes an event if it is new. */
   abstract InboxOutcome consume(String consumer, UUID id, OutboxEvent effect);

@@ -1,4 +1,4 @@
-package org.outboxconnect.documentdemo;
+package org.outboxconnect.storetests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

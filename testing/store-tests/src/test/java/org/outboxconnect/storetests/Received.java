@@ -1,4 +1,4 @@
-package org.outboxconnect.documentdemo;
+package org.outboxconnect.storetests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -24,6 +24,7 @@ final class Received implements AutoCloseable {
   final String type = "type-" + UUID.randomUUID();
   private final Map<String, List<UUID>> firstDeliveries = new HashMap<>();
   private final Set<UUID> seen = new HashSet<>();
+  private final List<UUID> all = new ArrayList<>();
   private final KafkaConsumer<String, String> consumer =
       new KafkaConsumer<>(
           Map.of(
@@ -58,16 +59,31 @@ final class Received implements AutoCloseable {
       assertThat(end - System.nanoTime())
           .as("time for %d events, of which %d came", count, seen.size())
           .isPositive();
-      for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(100))) {
-        UUID id =
-            UUID.fromString(
-                new String(record.headers().lastHeader("id").value(), StandardCharsets.UTF_8));
-        if (seen.add(id)) {
-          firstDeliveries.computeIfAbsent(record.key(), key -> new ArrayList<>()).add(id);
-        }
-      }
+      poll();
     }
     return firstDeliveries;
+  }
+
+  /** Everything up to the end of the topic, with duplicates. */
+  List<UUID> all() {
+    TopicPartition partition = consumer.assignment().iterator().next();
+    long end = consumer.endOffsets(List.of(partition)).get(partition);
+    while (consumer.position(partition) < end) {
+      poll();
+    }
+    return all;
+  }
+
+  private void poll() {
+    for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(100))) {
+      UUID id =
+          UUID.fromString(
+              new String(record.headers().lastHeader("id").value(), StandardCharsets.UTF_8));
+      all.add(id);
+      if (seen.add(id)) {
+        firstDeliveries.computeIfAbsent(record.key(), key -> new ArrayList<>()).add(id);
+      }
+    }
   }
 
   @Override

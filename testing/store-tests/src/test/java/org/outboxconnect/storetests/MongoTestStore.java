@@ -1,4 +1,4 @@
-package org.outboxconnect.documentdemo;
+package org.outboxconnect.storetests;
 
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
@@ -67,7 +67,7 @@ final class MongoTestStore extends TestStore {
   }
 
   @Override
-  void write(List<OutboxEvent> events) {
+  public void write(List<OutboxEvent> events) {
     write(CLIENT, writer, events);
   }
 
@@ -77,7 +77,8 @@ final class MongoTestStore extends TestStore {
       return session.withTransaction(
           () -> {
             InboxOutcome outcome =
-                MongoInbox.of(CLIENT, name, consumer, DocumentStores.RETENTION).record(session, id);
+                MongoInbox.of(CLIENT, name, consumer, TestStore.INBOX_RETENTION)
+                    .record(session, id);
             if (outcome == InboxOutcome.FIRST_TIME) {
               writer.append(session, effect);
             }

@@ -1,4 +1,4 @@
-package org.outboxconnect.documentdemo;
+package org.outboxconnect.storetests;
 
 import org.junit.jupiter.api.Tag;
 import org.outboxconnect.storecontract.OutboxUnderTest;

@@ -1,12 +1,13 @@
-package org.outboxconnect.documentdemo;
+package org.outboxconnect.storetests;
 
 import org.junit.jupiter.api.Tag;
 import org.outboxconnect.storecontract.OutboxUnderTest;
 import org.outboxconnect.storecontract.StoreContract;
+import org.outboxconnect.testing.RequiredTool;
 
 @Tag("ci")
-@NeedsFirestore
-class FirestoreContractIT extends StoreContract {
+@RequiredTool("mongod")
+class MongoDbContractIT extends StoreContract {
 
   @Override
   protected String bootstrapServers() {
@@ -15,6 +16,6 @@ class FirestoreContractIT extends StoreContract {
 
   @Override
   protected OutboxUnderTest newOutbox() {
-    return new DocumentOutbox(new FirestoreTestStore());
+    return new DocumentOutbox(new MongoTestStore());
   }
 }

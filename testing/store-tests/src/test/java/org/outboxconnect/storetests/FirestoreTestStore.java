@@ -1,4 +1,4 @@
-package org.outboxconnect.documentdemo;
+package org.outboxconnect.storetests;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.documentdemo.FirestoreShop;
 import org.outboxconnect.firestore.FirestoreInbox;
 import org.outboxconnect.firestore.FirestoreOutbox;
 import org.outboxconnect.firestore.internal.Calls;
@@ -88,7 +89,7 @@ final class FirestoreTestStore extends TestStore {
   }
 
   @Override
-  void write(List<OutboxEvent> events) {
+  public void write(List<OutboxEvent> events) {
     run(
         transaction -> {
           writer.appendAll(transaction, events);
@@ -100,7 +101,7 @@ final class FirestoreTestStore extends TestStore {
   InboxOutcome consume(String consumer, UUID id, OutboxEvent effect) {
     return run(
         transaction ->
-            FirestoreInbox.of(firestore, consumer, DocumentStores.RETENTION)
+            FirestoreInbox.of(firestore, consumer, TestStore.INBOX_RETENTION)
                 .apply(transaction, id, () -> writer.append(transaction, effect)));
   }
 

@@ -1,0 +1,10 @@
+package org.outboxconnect.storetests;
+
+import org.outboxconnect.testing.RequiredTool;
+
+@RequiredTool("moto_server")
+class DynamoDbOutboxctlIT extends OutboxctlSuite<TestStore> {
+  DynamoDbOutboxctlIT() {
+    super(new DynamoDbTestStore());
+  }
+}

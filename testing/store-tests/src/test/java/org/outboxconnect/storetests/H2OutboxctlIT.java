@@ -1,0 +1,10 @@
+package org.outboxconnect.storetests;
+
+import java.sql.SQLException;
+import org.outboxconnect.stack.sql.SqlProduct;
+
+class H2OutboxctlIT extends OutboxctlSuite<JdbcStore> {
+  H2OutboxctlIT() throws SQLException {
+    super(JdbcStore.of(SqlProduct.H2));
+  }
+}

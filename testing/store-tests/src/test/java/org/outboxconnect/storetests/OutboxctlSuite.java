@@ -1,0 +1,248 @@
+package org.outboxconnect.storetests;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringReader;
+import java.io.StringWriter;
+import java.time.Clock;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.operations.internal.Outboxctl;
+import org.outboxconnect.operations.internal.cli.Json;
+import org.outboxconnect.operations.internal.cli.Terminal;
+import org.outboxconnect.relay.OutboxRelay;
+import org.outboxconnect.stack.process.Wait;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.Replays;
+import org.outboxconnect.storeadmin.StoreAdmin;
+import org.outboxconnect.storeadmin.StoreUrl;
+
+/** What the common commands do in every store. */
+@Tag("ci")
+@SuppressWarnings("try") // relays work in the background
+abstract class OutboxctlSuite<S extends OperatedStore> {
+  final S store;
+  final Received received = new Received();
+  final StoreAdmin admin;
+
+  OutboxctlSuite(S store) {
+    this.store = store;
+    this.admin = StoreAdmin.of(StoreUrl.parse(store.url(), null, null), TestStore.PATIENCE);
+  }
+
+  void install() throws Exception {
+    run(0, "install --inbox --yes");
+  }
+
+  /** The name that was released for this store. */
+  String parkedRule() {
+    return "events-parked";
+  }
+
+  /** A login that has only the privileges to handle parked events. */
+  String onCallUrl() {
+    return store.url();
+  }
+
+  record Result(String out, String text) {
+    JsonNode json() throws IOException {
+      return Json.MAPPER.readTree(out);
+    }
+  }
+
+  Result run(int exitCode, String command) {
+    return run(exitCode, command, store.url());
+  }
+
+  static Result run(int exitCode, String command, String url) {
+    StringWriter out = new StringWriter();
+    StringWriter err = new StringWriter();
+    Terminal terminal =
+        new Terminal(
+            new BufferedReader(new StringReader("")),
+            new PrintWriter(out),
+            new PrintWriter(err),
+            false,
+            Map.of("HOME", "/nonexistent", "OUTBOXCTL_URL", url),
+            Clock.systemUTC());
+    int code = Outboxctl.run(terminal, command.split(" ", -1));
+    assertThat(code).as("exit code of %s:%n%s%s", command, out, err).isEqualTo(exitCode);
+    return new Result(out.toString(), out.toString() + err);
+  }
+
+  OutboxAdmin.Status status() {
+    return admin.outbox("outbox").status();
+  }
+
+  void awaitPublished() {
+    Wait.require("the marks", TestStore.PATIENCE, () -> status().waiting() == 0);
+  }
+
+  @BeforeEach
+  void installIntoEmptyDatabase() throws Exception {
+    assertThat(run(1, "status").text).contains("outboxctl install");
+    install();
+  }
+
+  @AfterEach
+  void close() {
+    admin.close();
+    received.close();
+    store.close();
+  }
+
+  @Test
+  void should_report_retry_and_discard_parked_events_and_replay_a_discarded_one_only_by_id()
+      throws Exception {
+    byte[] bytes = new byte[6_001];
+    Arrays.fill(bytes, (byte) -1);
+    OutboxEvent retried =
+        OutboxEvent.of(received.type, "a", "Changed", '"' + "private".repeat(900) + '"');
+    OutboxEvent discarded =
+        OutboxEvent.builder()
+            .aggregateType(received.type)
+            .aggregateId("b")
+            .eventType("Changed")
+            .payloadBytes(bytes, "application/octet-stream")
+            .build();
+    OutboxEvent waiting = received.event("b");
+    store.write(List.of(retried, discarded, waiting));
+    assertThat(run(1, "status").text).contains("No relay is polling it");
+    assertThat(run(1, "doctor").text).contains("no-relay");
+
+    try (OutboxRelay relay =
+        TestStore.relay(store.url())
+            .instanceName("one")
+            .setting("payload.max.bytes", "5000")
+            .start()) {
+      Wait.require("two parked events", TestStore.PATIENCE, () -> status().parked() == 2);
+      assertThat(run(1, "status --max-delay 0s").text)
+          .contains(
+              "one (64 of 64 buckets)", "2 event(s) are parked", "resolve the parked events first");
+      assertParkedRuleHasBothNames();
+      assertThat(run(0, "parked list", onCallUrl()).text)
+          .contains(retried.id().toString(), discarded.id().toString(), "record-size");
+      assertThat(run(0, "parked show " + retried.id()).text).doesNotContain("private");
+      assertThat(run(0, "parked show --payload " + discarded.id()).text)
+          .containsPattern("later_events_waiting: +1")
+          .containsPattern("payload_form: +base64\\spayload: +/+w==");
+      run(2, "parked discard --yes", onCallUrl());
+      assertThat(run(0, "parked discard --yes " + waiting.id(), onCallUrl()).text)
+          .contains("is not parked", "Nothing to do");
+      run(
+          0,
+          "parked discard --yes " + discarded.id().toString().toUpperCase(Locale.ROOT),
+          onCallUrl());
+      assertThat(received.await(1)).isEqualTo(Received.idsOf(List.of(waiting)));
+    }
+    try (OutboxRelay relay = TestStore.relay(store.url()).start()) {
+      run(0, "parked retry --all --yes", onCallUrl());
+      awaitPublished();
+      JsonNode replay = run(0, "replay --all --yes -o json").json();
+      assertThat(replay.get("discarded").asInt()).isOne();
+      assertThat(replay.at("/replay/sent").asInt()).isEqualTo(2);
+      awaitPublished();
+      assertThat(received.all()).containsOnly(retried.id(), waiting.id()).hasSize(4);
+
+      run(0, "replay --yes --id " + discarded.id());
+      assertThat(received.await(3).get("b")).containsExactly(waiting.id(), discarded.id());
+    }
+  }
+
+  private void assertParkedRuleHasBothNames() throws IOException {
+    JsonNode findings = run(1, "doctor -o json").json().get("findings");
+    assertThat(findings.findValuesAsText("rule")).contains(parkedRule());
+    for (String name : List.of("parked-events", "events-parked")) {
+      assertThat(findings.toString()).contains(name);
+      String others =
+          String.join(",", findings.findValuesAsText("rule")).replace(parkedRule(), name);
+      run(0, "doctor --ignore relay-delayed," + others);
+    }
+  }
+
+  @Test
+  void should_replay_once_resume_cancel_and_clean_up() throws Exception {
+    store.write(List.of(received.event("a"), received.event("a"), received.event("b")));
+    try (OutboxRelay relay = TestStore.relay(store.url()).start()) {
+      awaitPublished();
+      assertThat(run(1, "replay --yes --id " + UUID.randomUUID()).text)
+          .contains("No retained event");
+
+      String command = "replay --all --for-consumer shipping --yes -o json";
+      JsonNode replay = run(0, command).json();
+      assertThat(replay.fieldNames())
+          .toIterable()
+          .contains("topics", "aggregate_types", "discarded", "replay");
+      assertThat(replay.at("/topics/0/topic").asText()).isEqualTo(received.type + ".events");
+      assertThat(replay.at("/aggregate_types/0/events").asInt()).isEqualTo(3);
+      assertThat(replay.at("/replay/for_consumer").asText()).isEqualTo("shipping");
+      store.write(List.of(received.event("later")));
+      awaitPublished();
+      assertThat(run(0, command).text).contains("Add --again");
+      awaitPublished();
+      assertThat(received.all()).hasSize(3 + 3 + 1);
+
+      interruptReplay("first");
+      assertThat(run(1, "replay --event-type Changed --yes").text).contains("--resume");
+      assertThat(run(0, "replay --resume --yes -o json").json().at("/replay/sent").asInt())
+          .isEqualTo(4);
+      awaitPublished();
+      interruptReplay("second");
+      run(0, "replay --cancel --yes");
+      assertThat(run(0, "replay --resume --yes").text).contains("no unfinished replay");
+      awaitPublished();
+      assertThat(received.all()).hasSize(7 + 4 + 1);
+      run(0, "status");
+    }
+    assertThat(run(0, "cleanup --keep 30d --yes").text)
+        .contains(
+            admin.outbox("outbox").expiry().isPresent()
+                ? "raise outbox.housekeeping.retention"
+                : "keeps the events")
+        .doesNotContain(": deleted");
+    assertThat(run(0, "cleanup --keep 0s --yes").text).containsPattern("deleted \\d+ rows");
+    run(1, "replay --all --again --yes");
+  }
+
+  private void interruptReplay(String label) {
+    Replays replays = admin.outbox("outbox").replays();
+    OutboxAdmin.Selection all = new OutboxAdmin.Selection(null, null, null, null, null, null);
+    assertThat(replays.advance(replays.prepare(all, label, null, false).start().get(), 1).sent())
+        .isOne();
+  }
+
+  @Test
+  void should_check_both_the_dead_letters_and_the_retention_of_an_inbox() throws Exception {
+    String topic = received.type + ".events";
+    boolean hasDeadLetters = store.addDeadLetter("shipping", topic, 7);
+    List<String> rules =
+        run(
+                1,
+                "doctor -o json --inbox-keep 1h --inbox-source shipping=%s --bootstrap-server %s"
+                    .formatted(topic, TestStore.broker().bootstrapServers()))
+            .json()
+            .findValuesAsText("rule");
+    if (hasDeadLetters) {
+      assertThat(rules).contains("dead-letters", "inbox-retention");
+      assertThat(run(1, "status -o json").json().at("/consumers/0/dead_letters").asInt()).isOne();
+      assertThat(run(0, "dead-letters discard --yes %s:0:7".formatted(topic)).text)
+          .contains("Discard 1 dead letter");
+      assertThat(run(0, "dead-letters list").text).contains("no dead letters");
+    } else {
+      assertThat(rules).doesNotContain("dead-letters", "inbox-retention");
+      assertThat(run(2, "dead-letters list").text).contains("keeps no dead letters");
+    }
+  }
+}

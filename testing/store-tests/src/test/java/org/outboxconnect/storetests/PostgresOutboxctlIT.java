@@ -1,0 +1,56 @@
+package org.outboxconnect.storetests;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.sql.SQLException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.StoreAdmin;
+import org.outboxconnect.storeadmin.StoreUrl;
+
+class PostgresOutboxctlIT extends OutboxctlSuite<JdbcStore> {
+  PostgresOutboxctlIT() throws SQLException {
+    super(JdbcStore.postgres());
+  }
+
+  @Override
+  void install() throws SQLException {
+    run(0, "install --inbox --relay polling --shared-roles --yes");
+    store.run("SELECT outbox_allow_binary()");
+    for (String role : List.of("housekeeper", "monitor")) {
+      store.run(
+          "CREATE ROLE %s LOGIN PASSWORD 'secret' IN ROLE outbox_%s".formatted(login(role), role));
+    }
+  }
+
+  private String login(String role) {
+    return store.url().replaceFirst(".*/", "") + role;
+  }
+
+  private String urlOf(String role) {
+    return store.url().replaceFirst("//.*@", "//%s:secret@".formatted(login(role)));
+  }
+
+  @Override
+  String onCallUrl() {
+    return urlOf("housekeeper");
+  }
+
+  @Override
+  String parkedRule() {
+    return "parked-events";
+  }
+
+  @Test
+  void should_read_the_status_with_the_privileges_of_the_monitor() throws SQLException {
+    store.write(List.of(received.event("a")));
+    try (StoreAdmin monitor =
+        StoreAdmin.of(StoreUrl.parse(urlOf("monitor"), null, null), TestStore.PATIENCE)) {
+      OutboxAdmin.Status status = monitor.outbox(monitor.outboxes().get(0)).status();
+      assertThat(status.relay().kind()).isEqualTo("polling");
+      assertThat(status.oldestAge()).isPositive();
+    }
+    assertThat(run(1, "status", urlOf("monitor")).text()).contains("grant pg_monitor");
+  }
+}

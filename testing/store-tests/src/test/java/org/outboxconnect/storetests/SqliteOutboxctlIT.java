@@ -1,0 +1,10 @@
+package org.outboxconnect.storetests;
+
+import java.sql.SQLException;
+import org.outboxconnect.stack.sql.SqlProduct;
+
+class SqliteOutboxctlIT extends OutboxctlSuite<JdbcStore> {
+  SqliteOutboxctlIT() throws SQLException {
+    super(JdbcStore.of(SqlProduct.SQLITE));
+  }
+}
