@@ -46,7 +46,9 @@ public interface OutboxAdmin extends Installable {
   }
 
   /**
-   * Prepares to send published events again, except those that this replay has already sent.
+   * Prepares to send published events again, except those that this replay has already sent. The
+   * default of {@link #replays} builds on it. PostgreSQL refuses it, because it assigns the IDs
+   * itself.
    *
    * @param id the header {@code outboxReplayId}
    * @param consumer the header {@code outboxReplayFor}

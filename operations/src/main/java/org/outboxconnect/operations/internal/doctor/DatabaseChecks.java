@@ -8,7 +8,7 @@ import org.outboxconnect.operations.internal.install.Registration;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Registry;
-import org.outboxconnect.operations.internal.server.ServerRisk;
+import org.outboxconnect.operations.internal.server.ServerRisks;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
@@ -86,22 +86,14 @@ final class DatabaseChecks {
         slots(state);
       }
     }
-    server(
-        outboxes.stream()
-            .filter(Outbox::needsSlot)
-            .flatMap(each -> each.slots().stream())
-            .toList());
+    List<String> slots =
+        outboxes.stream().filter(Outbox::needsSlot).flatMap(each -> each.slots().stream()).toList();
+    if (!slots.isEmpty()) {
+      ServerRisks.of(database, slots).forEach(report::add);
+    }
     new GrantChecks(database, report).run(outboxes);
     new AdoptionChecks(database, report).run();
     return outboxes;
-  }
-
-  private void server(List<String> slots) throws SQLException {
-    String name = database.url().database();
-    for (ServerRisk risk :
-        slots.isEmpty() ? List.<ServerRisk>of() : ServerRisk.of(database, slots)) {
-      report.add(risk.isHarmful(), risk.rule(), name, risk.problem(), risk.impact(), risk.fix());
-    }
   }
 
   private void withoutRegistry() throws SQLException {

@@ -23,7 +23,7 @@ import org.outboxconnect.operations.internal.server.Control;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Readers;
 import org.outboxconnect.operations.internal.server.Roles;
-import org.outboxconnect.operations.internal.server.ServerRisk;
+import org.outboxconnect.operations.internal.server.ServerRisks;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.schema.internal.OutboxProblem;
@@ -60,24 +60,7 @@ public final class InstallCommand extends Subcommand {
           "An existing role that may write events with a plain INSERT, as an ORM does. Such rows stay until cleanup.")
   private List<String> inserters = new ArrayList<>();
 
-  @Option(
-      names = "--inbox",
-      order = 41,
-      description = "Install the inbox too. An existing one in the same schema is always upgraded.")
-  private boolean inbox;
-
-  @Option(
-      names = "--inbox-only",
-      order = 42,
-      description = "Install only the inbox, for a consumer's database.")
-  private boolean inboxOnly;
-
-  @Option(
-      names = "--consumer",
-      paramLabel = "ROLE",
-      order = 43,
-      description = "An existing role that may use the inbox.")
-  private List<String> consumers = new ArrayList<>();
+  @Mixin private InboxSetup inbox = new InboxSetup();
 
   @Option(
       names = "--test-event",
@@ -113,7 +96,10 @@ public final class InstallCommand extends Subcommand {
 
     allowOnStore("--outbox", "--inbox", "--inbox-only", "--print-sql");
     return new StoreInstallation(context, change)
-        .install(inboxOnly ? null : requireNonNullElse(options.table, "outbox"), inbox, printSql);
+        .install(
+            inbox.isAlone ? null : requireNonNullElse(options.table, "outbox"),
+            inbox.isRequested,
+            printSql);
   }
 
   @Override
@@ -121,14 +107,14 @@ public final class InstallCommand extends Subcommand {
     Control control = new Control(context, Times.duration("--timeout", timeout));
     checkInput(context.database());
     Plan plan = new Plan(context);
-    Migrations outbox = inboxOnly ? null : Migrations.find(context, SchemaScripts.OUTBOX);
+    Migrations outbox = inbox.isAlone ? null : Migrations.find(context, SchemaScripts.OUTBOX);
     String path = context.database().text("SHOW search_path");
     if (outbox != null && outbox.hasStatus() && !correctRegistry(context, outbox, path)) {
       return ExitCode.OK;
     }
-    Migrations inboxes = findInbox(context, outbox);
+    Migrations inboxes = inbox.find(context, outbox);
     if (inboxes != null) {
-      planInbox(plan, inboxes);
+      inbox.plan(plan, inboxes);
       context.database().text("SELECT set_config('search_path', ?, false)", path);
     }
     OutboxSetup setup = outbox == null ? null : new OutboxSetup(plan, outbox, options, adoption);
@@ -183,7 +169,7 @@ public final class InstallCommand extends Subcommand {
   }
 
   private void checkInput(PostgresDatabase database) throws SQLException {
-    if (inboxOnly
+    if (inbox.isAlone
         && (options.relay != null
             || options.table != null
             || adoption.isRequested()
@@ -200,44 +186,14 @@ public final class InstallCommand extends Subcommand {
       throw CommandException.usage(
           "The database name of --url is too long", "use the 63 bytes that PostgreSQL has kept");
     }
-    for (String role : Stream.of(writers, inserters, consumers).flatMap(List::stream).toList()) {
+    for (String role :
+        Stream.of(writers, inserters, inbox.consumers).flatMap(List::stream).toList()) {
       if (!database.holds("SELECT true FROM pg_roles WHERE rolname = ?", role)) {
         throw CommandException.usage("Role [%s] does not exist".formatted(role), "create it first");
       }
     }
     adoption.resolve(database);
     ServerCheck.requireSupported(database);
-  }
-
-  private @Nullable Migrations findInbox(Context context, @Nullable Migrations outbox)
-      throws SQLException {
-    boolean wanted =
-        inbox
-            || !consumers.isEmpty()
-            || outbox == null
-            || Migrations.homes(context.database(), SchemaScripts.INBOX).contains(outbox.schema());
-    return wanted ? Migrations.find(context, SchemaScripts.INBOX) : null;
-  }
-
-  private void planInbox(Plan plan, Migrations migrations) throws SQLException {
-    List<String> others = Migrations.homes(plan.context().database(), SchemaScripts.INBOX);
-    if (migrations.installed() == 0 && !others.isEmpty()) {
-      plan.warn(
-          "The database already has an inbox in %s. A consumer that moves to the new one applies its events again."
-              .formatted(others));
-    }
-    migrations.plan(plan);
-    for (String role : consumers) {
-      plan.sql(
-          "Allow %s to use the inbox".formatted(role),
-          List.of(
-              """
-              GRANT USAGE ON SCHEMA %1$s TO %2$s;
-              GRANT SELECT, INSERT ON %1$s.inbox TO %2$s;
-              GRANT SELECT, INSERT, UPDATE, DELETE ON %1$s.inbox_progress, %1$s.inbox_attempt, %1$s.inbox_parked TO %2$s;
-              """
-                  .formatted(Sql.identifier(migrations.schema()), Sql.identifier(role))));
-    }
   }
 
   /** Returns false if it stops after the upgrade that {@code recover} needs. */
@@ -251,8 +207,8 @@ public final class InstallCommand extends Subcommand {
           .forEach(Rendered::requireUsableNames);
     }
     if (target.relay() == Relay.CDC) {
-      ServerRisk.of(context.database(), target.planned().slots())
-          .forEach(risk -> context.output().warning(risk.sentences()));
+      ServerRisks.of(context.database(), target.planned().slots())
+          .forEach(risk -> context.output().warning(risk.message()));
     }
     Roles roles = setup.planTables(adoption, sharesRoles);
     requireAdmin(context, roles, "owner");

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.Inbox;
 import org.outboxconnect.operations.internal.audit.Routing;
@@ -15,7 +14,6 @@ import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Output;
 import org.outboxconnect.operations.internal.cli.Plan;
-import org.outboxconnect.operations.internal.cli.Progress;
 import org.outboxconnect.operations.internal.cli.Subcommand;
 import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
@@ -40,7 +38,6 @@ import picocli.CommandLine.Option;
     })
 public final class ReplayCommand extends Subcommand {
 
-  private static final int MAX_BATCH = 1000;
   private static final String NOT_RETAINED =
       "only retained rows can be replayed. TRANSIENT and WAL_MESSAGE events leave no row, cleanup"
           + " deletes old rows, and rows that still wait for the relay are left to it. To read"
@@ -179,8 +176,8 @@ public final class ReplayCommand extends Subcommand {
       } else {
         long total = show(output, routing, prepared);
         plan.step(
-            "Publish %d events of %s again, %s".formatted(total, outbox.name(), pace()),
-            () -> send(output, replays, prepared.start().get()));
+            "Publish %d events of %s again, %s".formatted(total, outbox.name(), new Pace(rate)),
+            () -> new Pace(rate).send(output, replays, prepared.start().get()));
         warn(plan, consumer);
       }
     }
@@ -198,8 +195,9 @@ public final class ReplayCommand extends Subcommand {
     } else {
       precondition.require(null);
       plan.step(
-          "Resume replay %s: publish its last %d events, %s".formatted(run.id(), left, pace()),
-          () -> send(plan.context().output(), replays, run));
+          "Resume replay %s: publish its last %d events, %s"
+              .formatted(run.id(), left, new Pace(rate)),
+          () -> new Pace(rate).send(plan.context().output(), replays, run));
       warn(plan, run.forConsumer());
     }
   }
@@ -256,10 +254,6 @@ public final class ReplayCommand extends Subcommand {
     }
   }
 
-  private String pace() {
-    return rate == 0 ? "without a rate limit" : "at most %d per second".formatted(rate);
-  }
-
   private static void warn(Plan plan, @Nullable String consumer) {
     if (consumer != null) {
       plan.warn(
@@ -272,35 +266,5 @@ public final class ReplayCommand extends Subcommand {
     plan.warn(
         "The events arrive after newer events of their aggregates, and replace them in a compacted"
             + " topic.");
-  }
-
-  private void send(Output output, Replays replays, Run started) throws InterruptedException {
-    int batch = rate == 0 ? MAX_BATCH : Math.max(1, Math.min(MAX_BATCH, rate / 10));
-    Run run = started;
-    try (Progress progress = output.progress("Replay", run.events() - run.sent())) {
-      while (run.state().equals("running")) {
-        long start = System.nanoTime();
-        long before = run.sent();
-        run = replays.advance(run, batch);
-        progress.advance(run.sent() - before);
-        if (rate > 0) { // the first step of a resumed replay also counts earlier events
-          TimeUnit.NANOSECONDS.sleep(
-              TimeUnit.SECONDS.toNanos(Math.min(batch, run.sent() - before)) / rate
-                  - (System.nanoTime() - start));
-        }
-      }
-    }
-    output.field("replay", run);
-    if (!run.state().equals("completed")) {
-      throw CommandException.refused(
-          "Replay %s was cancelled after %d events".formatted(run.id(), run.sent()), "");
-    } else if (run.sent() < run.events()) {
-      output.warning(
-          "%d events were deleted before they could be replayed."
-              .formatted(run.events() - run.sent()));
-    }
-    output.message(
-        "Replay %s has handed %d events to the relay. outboxctl status shows the relay's delay."
-            .formatted(run.id(), run.sent()));
   }
 }

@@ -62,7 +62,7 @@ public final class Rules {
                   ? "resolve the parked events first, because later events of their aggregates wait for them"
                   : "read the log of "
                       + (status.instances().isEmpty() ? "its relay" : status.instances())
-                      + ", and check its connector and topics with `outboxctl doctor`"));
+                      + ", and fix what doctor finds in its connector and topics"));
     }
     if (status.parked() > 0) {
       findings.add(

@@ -105,6 +105,7 @@ class DoctorIT {
 
     assertThat(findings(shop.ctl()))
         .containsExactlyInAnyOrder(
+            "no-relay public.outbox",
             "connector-not-running connector " + name,
             "topic-missing topic " + shop.topic(),
             "topic-limit topic " + name + "small.events",

@@ -189,7 +189,7 @@ final class Faults {
         fault(
             "stalled relay",
             "relay-delayed",
-            "in that time: none",
+            "1h behind\"", // without the older error
             sql(
                 "SELECT outbox_set_relay('cdc')",
                 "UPDATE outbox_registry SET relay_since = now() - interval '1 hour', publish_error = 'older', publish_error_at = now() - interval '1 day'")),

@@ -75,6 +75,6 @@ final class PostgresOutboxAdmin extends PostgresInstallable implements OutboxAdm
 
   @Override
   public Replay replay(Selection selection, UUID id, @Nullable String consumer) {
-    return replays().withId(selection, id, consumer);
+    throw PostgresClient.refused("PostgreSQL assigns the ID of a replay itself", "use replays()");
   }
 }

@@ -5,8 +5,6 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.UUID;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.PayloadFormat;
@@ -152,44 +150,5 @@ public record PostgresReplays(PostgresClient database, String table) implements 
   public void cancel(Run run) {
     database.call(
         () -> database.execute("SELECT outbox_replay_cancel(outbox_table)" + IF_RUNNING, run.id()));
-  }
-
-  /** The database generates an ID, which this replaces before the first event is sent. */
-  OutboxAdmin.Replay withId(OutboxAdmin.Selection selection, UUID id, @Nullable String consumer) {
-    Prepared prepared = prepare(selection, id.toString(), consumer, false);
-    return new OutboxAdmin.Replay() {
-      @Override
-      public Map<String, Long> remaining() {
-        return latest(id.toString(), consumer).isEmpty() ? prepared.events() : queued();
-      }
-
-      private Map<String, Long> queued() {
-        String sql =
-            "SELECT aggregate_type FROM %s JOIN outbox_replay_queue USING (id, created_at) WHERE outbox_table = (SELECT outbox_table%s)"
-                .formatted(table, IF_RUNNING);
-        return database.call(() -> database.query(sql, row -> row.getString(1), id)).stream()
-            .collect(Collectors.groupingBy(type -> type, Collectors.counting()));
-      }
-
-      @Override
-      public long discarded() {
-        return prepared.discarded();
-      }
-
-      @Override
-      public int advance(int limit) {
-        String started = latest(id.toString(), consumer).orElseGet(prepared.start()).id();
-        database.call(
-            () ->
-                database.execute(
-                    "UPDATE outbox_replays SET id = ? WHERE id = ?::uuid", id, started));
-        return (int)
-            (long)
-                database.call(
-                    () ->
-                        database.number(
-                            "SELECT outbox_replay_step(?, outbox_table)" + IF_RUNNING, limit, id));
-      }
-    };
   }
 }

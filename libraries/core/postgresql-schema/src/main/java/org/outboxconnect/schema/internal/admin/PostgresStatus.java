@@ -166,8 +166,9 @@ public record PostgresStatus(PostgresClient database, String table) {
               table,
               "Events may be lost: " + row.getString("possible_gap"),
               "Consumers may never receive them",
-              "unless you have already, run `outboxctl recover`; write the lost events again (docs/operations/slot-recovery.md#what-can-still-be-lost), then run `SELECT %s.outbox_clear_gap(%s)`"
-                  .formatted(home, database.text("SELECT quote_literal(?::text)", table))));
+              (problem == null ? "" : "run `outboxctl recover`; ")
+                  + "write the lost events again (docs/operations/slot-recovery.md#what-can-still-be-lost), then run `SELECT %s.outbox_clear_gap(%s)`"
+                      .formatted(home, database.text("SELECT quote_literal(?::text)", table))));
     }
     return findings;
   }

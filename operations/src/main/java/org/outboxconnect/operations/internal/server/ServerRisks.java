@@ -7,14 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.outboxconnect.internal.standby.SynchronousStandbys;
+import org.outboxconnect.storeadmin.Finding;
 
-/**
- * A property of the PostgreSQL server that makes CDC unsafe, in the form of a doctor's finding.
- *
- * @param isHarmful whether it does harm already
- */
-public record ServerRisk(
-    String rule, String problem, String impact, String fix, boolean isHarmful) {
+/** The properties of a PostgreSQL server that make CDC unsafe. An error does harm already. */
+public final class ServerRisks {
 
   /** Without pg_read_all_stats, the state is hidden. */
   private static final String SYNCHRONOUS =
@@ -27,22 +23,22 @@ public record ServerRisk(
   private static final Map<Integer, Integer> MINIMUM_MINOR =
       Map.of(14, 18, 15, 15, 16, 11, 17, 7, 18, 1);
 
-  private ServerRisk(String rule, String problem, String impact, String fix) {
-    this(rule, problem, impact, fix, false);
-  }
+  private ServerRisks() {}
 
   /** The risks of the server behind a connection, for the connectors of these slots. */
-  public static List<ServerRisk> of(PostgresDatabase database, List<String> slots)
+  public static List<Finding> of(PostgresDatabase database, List<String> slots)
       throws SQLException {
-    List<ServerRisk> risks = new ArrayList<>(ofStandbys(database, slots));
+    List<Finding> risks = new ArrayList<>(ofStandbys(database, slots));
     int version = (int) database.number("SHOW server_version_num");
     int major = version / 10_000;
     int minor = version % 10_000;
     int minimum = MINIMUM_MINOR.getOrDefault(major, 0);
     if (minor < minimum) {
       risks.add(
-          new ServerRisk(
+          new Finding(
+              false,
               "postgres-outdated",
+              database.url().database(),
               "PostgreSQL %d.%d has known bugs in logical decoding".formatted(major, minor),
               "Depending on the version, decoding can skip events, fail or crash the server (docs/compatibility.md)",
               "update PostgreSQL to %d.%d or newer".formatted(major, minimum)));
@@ -52,8 +48,10 @@ public record ServerRisk(
         database.text("SELECT nullif(current_setting('idle_replication_slot_timeout', true), '0')");
     if (timeout != null) {
       risks.add(
-          new ServerRisk(
+          new Finding(
+              false,
               "slot-idle-timeout",
+              database.url().database(),
               "idle_replication_slot_timeout is " + timeout,
               "If the connector is down for that long, PostgreSQL invalidates the slot, and its undelivered transient events are lost",
               "set idle_replication_slot_timeout to 0, or write RETAINED events"));
@@ -61,7 +59,7 @@ public record ServerRisk(
     return risks;
   }
 
-  private static List<ServerRisk> ofStandbys(PostgresDatabase database, List<String> slots)
+  private static List<Finding> ofStandbys(PostgresDatabase database, List<String> slots)
       throws SQLException {
     SynchronousStandbys standbys =
         new SynchronousStandbys(requireNonNull(database.text("SHOW synchronous_standby_names")));
@@ -70,16 +68,12 @@ public record ServerRisk(
     return chosen.isEmpty() && !standbys.matchesConnector()
         ? List.of()
         : List.of(
-            new ServerRisk(
+            new Finding(
+                !chosen.isEmpty(),
                 "synchronous-standby",
+                database.url().database(),
                 standbys.problem(chosen),
                 SynchronousStandbys.IMPACT,
-                SynchronousStandbys.FIX,
-                !chosen.isEmpty()));
-  }
-
-  /** The finding as one message. */
-  public String sentences() {
-    return "%s. %s. [Hint: %s]".formatted(problem, impact, fix);
+                SynchronousStandbys.FIX));
   }
 }

@@ -1,0 +1,63 @@
+package org.outboxconnect.operations.internal.install;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.operations.internal.cli.Context;
+import org.outboxconnect.operations.internal.cli.Plan;
+import org.outboxconnect.operations.internal.server.Sql;
+import org.outboxconnect.schema.SchemaScripts;
+import picocli.CommandLine.Option;
+
+/** The options of {@code install} that concern the inbox, and their steps on PostgreSQL. */
+final class InboxSetup {
+  @Option(
+      names = "--inbox",
+      order = 41,
+      description = "Install the inbox too. An existing one in the same schema is always upgraded.")
+  boolean isRequested;
+
+  @Option(
+      names = "--inbox-only",
+      order = 42,
+      description = "Install only the inbox, for a consumer's database.")
+  boolean isAlone;
+
+  @Option(
+      names = "--consumer",
+      paramLabel = "ROLE",
+      order = 43,
+      description = "An existing role that may use the inbox.")
+  List<String> consumers = new ArrayList<>();
+
+  @Nullable Migrations find(Context context, @Nullable Migrations outbox) throws SQLException {
+    boolean wanted =
+        isRequested
+            || !consumers.isEmpty()
+            || outbox == null
+            || Migrations.homes(context.database(), SchemaScripts.INBOX).contains(outbox.schema());
+    return wanted ? Migrations.find(context, SchemaScripts.INBOX) : null;
+  }
+
+  void plan(Plan plan, Migrations migrations) throws SQLException {
+    List<String> others = Migrations.homes(plan.context().database(), SchemaScripts.INBOX);
+    if (migrations.installed() == 0 && !others.isEmpty()) {
+      plan.warn(
+          "The database already has an inbox in %s. A consumer that moves to the new one applies its events again."
+              .formatted(others));
+    }
+    migrations.plan(plan);
+    for (String role : consumers) {
+      plan.sql(
+          "Allow %s to use the inbox".formatted(role),
+          List.of(
+              """
+              GRANT USAGE ON SCHEMA %1$s TO %2$s;
+              GRANT SELECT, INSERT ON %1$s.inbox TO %2$s;
+              GRANT SELECT, INSERT, UPDATE, DELETE ON %1$s.inbox_progress, %1$s.inbox_attempt, %1$s.inbox_parked TO %2$s;
+              """
+                  .formatted(Sql.identifier(migrations.schema()), Sql.identifier(role))));
+    }
+  }
+}

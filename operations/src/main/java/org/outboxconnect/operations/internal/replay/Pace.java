@@ -1,0 +1,52 @@
+package org.outboxconnect.operations.internal.replay;
+
+import java.util.concurrent.TimeUnit;
+import org.outboxconnect.operations.internal.cli.CommandException;
+import org.outboxconnect.operations.internal.cli.Output;
+import org.outboxconnect.operations.internal.cli.Progress;
+import org.outboxconnect.storeadmin.Replays;
+import org.outboxconnect.storeadmin.Replays.Run;
+
+/**
+ * Hands the events of a replay to the relay.
+ *
+ * @param rate events per second; 0 for no limit
+ */
+record Pace(int rate) {
+  private static final int MAX_BATCH = 1000;
+
+  void send(Output output, Replays replays, Run started) throws InterruptedException {
+    int batch = rate == 0 ? MAX_BATCH : Math.max(1, Math.min(MAX_BATCH, rate / 10));
+    Run run = started;
+    try (Progress progress = output.progress("Replay", run.events() - run.sent())) {
+      while (run.state().equals("running")) {
+        long start = System.nanoTime();
+        long before = run.sent();
+        run = replays.advance(run, batch);
+        progress.advance(run.sent() - before);
+        if (rate > 0) { // the first step of a resumed replay also counts earlier events
+          TimeUnit.NANOSECONDS.sleep(
+              TimeUnit.SECONDS.toNanos(Math.min(batch, run.sent() - before)) / rate
+                  - (System.nanoTime() - start));
+        }
+      }
+    }
+    output.field("replay", run);
+    if (!run.state().equals("completed")) {
+      throw CommandException.refused(
+          "Replay %s was cancelled after %d events".formatted(run.id(), run.sent()), "");
+    } else if (run.sent() < run.events()) {
+      output.warning(
+          "%d events were deleted before they could be replayed."
+              .formatted(run.events() - run.sent()));
+    }
+    output.message(
+        "Replay %s has handed %d events to the relay. outboxctl status shows the relay's delay."
+            .formatted(run.id(), run.sent()));
+  }
+
+  @Override
+  public String toString() {
+    return rate == 0 ? "without a rate limit" : "at most %d per second".formatted(rate);
+  }
+}
