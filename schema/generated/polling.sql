@@ -1,6 +1,14 @@
 -- One topic of the schema as it is installed on PostgreSQL 18, after all migrations and admin/1_roles.sql. For
 -- review only: do not run or edit this file. SchemaDumpIT rewrites it with -Doutbox.regenerate=true.
 
+CREATE TABLE outbox_discarded (
+  outbox_table regclass NOT NULL,
+  id uuid NOT NULL,
+  CONSTRAINT outbox_discarded_pkey PRIMARY KEY (outbox_table, id)
+);
+ALTER TABLE outbox_discarded OWNER TO outbox_owner;
+COMMENT ON TABLE outbox_discarded IS 'Private: the events that outbox_discard has marked as published without sending them.';
+
 CREATE TABLE outbox_parked (
   event_id uuid NOT NULL,
   aggregate_type text NOT NULL,
@@ -100,44 +108,52 @@ COMMENT ON ROUTINE outbox_create_polling(regclass) IS 'Creates and returns the t
 CREATE OR REPLACE FUNCTION public.outbox_discard(event_ids uuid[], outbox regclass DEFAULT 'outbox'::regclass)
  RETURNS integer
  LANGUAGE plpgsql
- SET search_path TO 'pg_catalog', 'public', 'pg_temp'
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
 AS $function$
 DECLARE
-  parked CONSTANT regclass := outbox_need_parked_table('outbox_discard', outbox);
+  parked CONSTANT regclass := public.outbox_need_parked_table('outbox_discard'::text, outbox);
   discarded uuid[];
   unknown text;
 BEGIN
-  IF event_ids IS NULL THEN
+  -- The triggers of somebody else's table would run with this function's privileges.
+  IF NOT (public.outbox_is_owned(outbox) AND public.outbox_is_owned(parked)) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'insufficient_privilege',
+      MESSAGE = format('outbox_discard: %s does not belong to %I.', outbox, current_user),
+      HINT = 'Run admin/1_roles.sql for it.';
+  ELSIF event_ids IS NULL THEN
     RAISE EXCEPTION USING
       ERRCODE = 'invalid_parameter_value',
       MESSAGE = 'outbox_discard: expected the ids of parked events, found NULL.',
-      HINT = pg_catalog.format('Pass the ID of each event to discard. They are listed in %s.', parked);
+      HINT = format('Pass the ID of each event to discard. They are listed in %s.', parked);
   END IF;
 
-  EXECUTE pg_catalog.format(
-    'WITH discarded AS (
-       DELETE FROM %s WHERE event_id = ANY ($1) AND state = ''parked'' RETURNING event_id)
-     SELECT coalesce(pg_catalog.array_agg(event_id), ''{}'') FROM discarded', parked)
+  EXECUTE format(
+    'WITH discarded AS (DELETE FROM %s WHERE event_id = ANY ($1) AND state = ''parked'' RETURNING event_id)
+     SELECT ARRAY(TABLE discarded)', parked)
   INTO STRICT discarded USING event_ids;
   SELECT coalesce(given.id::text, 'NULL') INTO unknown
-  FROM pg_catalog.unnest(event_ids) AS given (id)
-  WHERE (given.id = ANY (discarded)) IS NOT TRUE
-  LIMIT 1;
+  FROM unnest(event_ids) AS given (id) WHERE (given.id = ANY (discarded)) IS NOT TRUE LIMIT 1;
   IF FOUND THEN
     RAISE EXCEPTION USING
       ERRCODE = 'invalid_parameter_value',
-      MESSAGE = pg_catalog.format('outbox_discard: expected the ids of parked events, found %s, which is not parked.', unknown),
-      HINT = pg_catalog.format('Look for it in %s: only events in state parked can be discarded. Nothing has been changed.', parked);
+      MESSAGE = format('outbox_discard: expected the ids of parked events, found %s, which is not parked.', unknown),
+      HINT = format('Look for it in %s: only events in state parked can be discarded. Nothing has been changed.', parked);
   END IF;
 
-  EXECUTE pg_catalog.format(
-    'UPDATE %s SET published_at = pg_catalog.clock_timestamp() WHERE id = ANY ($1) AND published_at IS NULL', outbox)
-  USING discarded;
-  RETURN pg_catalog.cardinality(discarded);
+  EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND published_at IS NULL', outbox) USING discarded;
+  -- Cleanup has deleted these events since.
+  EXECUTE format(
+    'DELETE FROM %s AS old WHERE outbox_table = $1 AND NOT EXISTS (SELECT FROM %s WHERE id = old.id)',
+    $name$public.outbox_discarded$name$, outbox)
+  USING outbox;
+  INSERT INTO public.outbox_discarded SELECT outbox, unnest(discarded) ON CONFLICT DO NOTHING;
+  RETURN cardinality(discarded);
 END
 $function$;
 ALTER ROUTINE outbox_discard(uuid[],regclass) OWNER TO outbox_owner;
-COMMENT ON ROUTINE outbox_discard(uuid[],regclass) IS 'Marks parked events as published without sending them, so that later events of their aggregates follow. Returns their number. It changes nothing if one of them is not parked.';
+COMMENT ON ROUTINE outbox_discard(uuid[],regclass) IS 'Marks parked events as published without sending them, so that later events of their aggregates follow. A replay sends them only by their IDs. Returns their number. It changes nothing if one of them is not parked.';
 GRANT EXECUTE ON ROUTINE outbox_discard(uuid[],regclass) TO outbox_housekeeper;
 
 CREATE OR REPLACE FUNCTION public.outbox_need_parked_table(called text, outbox regclass)

@@ -216,13 +216,14 @@ BEGIN
        AND ($4 IS NULL OR event_type = $4) AND ($5 IS NULL OR created_at >= $5) AND ($6 IS NULL OR created_at < $6)
        AND NOT headers ? ''__outbox.eventId''
        AND (published_at IS NOT NULL OR $7 AND NOT EXISTS (
-         SELECT FROM %s AS flag WHERE (flag.outbox_table, flag.position, flag.id) = ($8, event.position, event.id)))',
-    $name$public.outbox_replay_fits$name$, outbox, $name$public.outbox_fallback$name$)
+         SELECT FROM %s AS flag WHERE (flag.outbox_table, flag.position, flag.id) = ($8, event.position, event.id)))
+       AND ($1 IS NOT NULL OR NOT EXISTS (SELECT FROM %s AS discarded WHERE (discarded.outbox_table, discarded.id) = ($8, event.id)))',
+    $name$public.outbox_replay_fits$name$, outbox, $name$public.outbox_fallback$name$, $name$public.outbox_discarded$name$)
   USING ids, aggregate_type, aggregate_id, event_type, since, until, (public.outbox_entry(outbox)).relay <> 'polling', outbox;
 END
 $function$;
 ALTER ROUTINE outbox_replay_events(uuid[],text,text,text,timestamp with time zone,timestamp with time zone,regclass) OWNER TO outbox_owner;
-COMMENT ON ROUTINE outbox_replay_events(uuid[],text,text,text,timestamp with time zone,timestamp with time zone,regclass) IS 'Lists the retained events that outbox_replay_start would queue. NULL matches everything; `since` is inclusive and `until` exclusive. It omits fallback rows, and under polling all unpublished rows.';
+COMMENT ON ROUTINE outbox_replay_events(uuid[],text,text,text,timestamp with time zone,timestamp with time zone,regclass) IS 'Lists the retained events that outbox_replay_start would queue. NULL matches everything; `since` is inclusive and `until` exclusive. It omits fallback rows, under polling all unpublished rows, and discarded events unless `ids` names them.';
 
 CREATE OR REPLACE FUNCTION public.outbox_replay_fits(aggregate_id text, event_type text, headers jsonb)
  RETURNS boolean
