@@ -15,9 +15,14 @@ public final class Nearest {
 
   /** The known name that differs least, if at most a third of its letters do. */
   public static Optional<String> to(String name, Collection<String> known) {
+    return to(name, known, 3);
+  }
+
+  /** The known name that differs least, if at most one in {@code lettersPerEdit} letters does. */
+  public static Optional<String> to(String name, Collection<String> known, int lettersPerEdit) {
     ToIntFunction<String> edits = candidate -> distance(letters(name), letters(candidate));
     return known.stream()
-        .filter(candidate -> edits.applyAsInt(candidate) <= candidate.length() / 3)
+        .filter(candidate -> edits.applyAsInt(candidate) <= candidate.length() / lettersPerEdit)
         .min(Comparator.comparingInt(edits));
   }
 

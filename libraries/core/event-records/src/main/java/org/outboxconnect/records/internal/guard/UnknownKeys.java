@@ -64,7 +64,7 @@ public final class UnknownKeys {
   }
 
   private static String hint(String unknown, Set<String> known) {
-    return Nearest.to(unknown, known)
+    return Nearest.to(unknown, known, 2)
         .map(name -> "did you mean " + name + " instead of " + unknown + "?")
         .orElse("remove " + unknown);
   }
