@@ -14,4 +14,15 @@ public final class Daemons {
       return thread;
     };
   }
+
+  /** Runs work that may hang on a new thread, and waits for it for at most this long. */
+  public static void runAndWait(String name, Runnable work, long maxMillis) {
+    Thread thread = named(name).newThread(work);
+    thread.start();
+    try {
+      thread.join(maxMillis);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
 }

@@ -1,8 +1,10 @@
 package org.outboxconnect.contract.internal;
 
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** Hexadecimal digits as UUIDs and trace contexts have them. */
+/** Hexadecimal digits as UUIDs, hashes and trace contexts have them. */
 public final class Hex {
 
   private static final int LOWER_CASE_BIT = 0x20; // set in 0-9 and a-f, not in A-F
@@ -14,5 +16,14 @@ public final class Hex {
    */
   public static boolean isLowerCaseDigit(char c) {
     return HexFormat.isHexDigit(c) && (c & LOWER_CASE_BIT) != 0;
+  }
+
+  /** The SHA-256 of the bytes, in lower case. */
+  public static String sha256(byte[] content) {
+    try {
+      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(content));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("Every JDK has SHA-256", e);
+    }
   }
 }

@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,20 @@ public final class Queries {
       throws SQLException {
     try (PreparedStatement statement = prepare(connection, sql, parameters)) {
       return map(statement.executeQuery(), mapper);
+    }
+  }
+
+  /** Runs a query that always has a row, and maps that row. */
+  public static <T> T one(
+      Connection connection, String sql, RowMapper<T> mapper, @Nullable Object... parameters)
+      throws SQLException {
+    return query(connection, sql, mapper, parameters).get(0);
+  }
+
+  /** Runs a statement without preparing it. */
+  public static void execute(Connection connection, String sql) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      statement.execute(sql);
     }
   }
 

@@ -19,6 +19,21 @@ public final class TerminalText {
     return printable.toString();
   }
 
+  /** Whether the character is assigned, and cannot break, hide or reverse a line. */
+  public static boolean prints(int codePoint) {
+    return switch (Character.getType(codePoint)) {
+      case Character.CONTROL, // line ends and terminal sequences
+          Character.FORMAT, // zero width, bidirectional overrides, tags
+          Character.LINE_SEPARATOR,
+          Character.PARAGRAPH_SEPARATOR,
+          Character.SURROGATE,
+          Character.PRIVATE_USE,
+          Character.UNASSIGNED ->
+          false;
+      default -> true;
+    };
+  }
+
   /** The text as one word of a POSIX shell. */
   public static String shellWord(String text) {
     return text.matches("[\\w@%+:,./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";

@@ -1,11 +1,11 @@
 package org.outboxconnect.contract.internal.postgresql;
 
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.outboxconnect.contract.internal.Queries;
 
 /**
  * The server settings of a connection that we open. Each starts from {@link #BASE}, because the
@@ -69,11 +69,11 @@ public final class SessionSettings {
   }
 
   private void run(Connection connection, String sql) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(sql)) {
-      statement.setObject(1, values.keySet().toArray(String[]::new));
-      statement.setObject(2, values.values().toArray(String[]::new));
-      statement.execute();
-    }
+    Queries.run(
+        connection,
+        sql,
+        values.keySet().toArray(String[]::new),
+        values.values().toArray(String[]::new));
   }
 
   /** The driver's {@code options}, with the settings that every supported server knows. */
