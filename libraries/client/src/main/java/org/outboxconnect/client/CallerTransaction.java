@@ -2,10 +2,10 @@ package org.outboxconnect.client;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.internal.Backend;
+import org.outboxconnect.contract.internal.Queries;
 
 /** What a call needs of the caller's connection and of its transaction. */
 final class CallerTransaction {
@@ -47,8 +47,8 @@ final class CallerTransaction {
       case USABLE -> {}
       case ABORTED -> throw aborted(COMMIT.what(), null);
       case UNKNOWN -> {
-        try (Statement statement = connection.createStatement()) {
-          statement.execute("SELECT 1");
+        try {
+          Queries.execute(connection, "SELECT 1");
         } catch (SQLException e) {
           throw ServerRefusal.explain(e, COMMIT);
         }

@@ -2,6 +2,7 @@ package org.outboxconnect.client;
 
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.outboxconnect.contract.internal.Blank;
 import org.outboxconnect.contract.internal.HeaderNames;
 import org.outboxconnect.contract.internal.Limits;
@@ -37,29 +38,22 @@ record EventRules(TopicPattern topics) {
     if (Blank.faultOf(text) != null) {
       throw new EventFault(what + " is blank", "set a non-blank " + what);
     }
-    checkStorable(what, text);
+    checkStorable(() -> what, text);
   }
 
-  private static void checkStorable(String what, String text) throws EventFault {
+  private static void checkStorable(Supplier<String> what, String text) throws EventFault {
     Optional<String> unstorable = Text.unstorable(text);
     if (unstorable.isPresent()) {
-      throw unstorable(what, unstorable.get());
+      throw new EventFault(
+          "%s contains %s, which PostgreSQL cannot store".formatted(what.get(), unstorable.get()),
+          "remove the character, and do not truncate strings inside a surrogate pair");
     }
-  }
-
-  private static EventFault unstorable(String what, String character) {
-    return new EventFault(
-        "%s contains %s, which PostgreSQL cannot store".formatted(what, character),
-        "remove the character, and do not truncate strings inside a surrogate pair");
   }
 
   private static void checkHeaders(Map<String, String> headers) throws EventFault {
     for (Map.Entry<String, String> header : headers.entrySet()) {
       checkHeaderName(header.getKey());
-      Optional<String> unstorable = Text.unstorable(header.getValue());
-      if (unstorable.isPresent()) {
-        throw unstorable("the value of " + shown(header.getKey()), unstorable.get());
-      }
+      checkStorable(() -> "the value of " + shown(header.getKey()), header.getValue());
     }
   }
 
@@ -69,10 +63,7 @@ record EventRules(TopicPattern topics) {
           shown(name) + " has a reserved name",
           "rename the header; the reserved names are " + HeaderNames.reserved());
     }
-    Optional<String> unstorable = Text.unstorable(name);
-    if (unstorable.isPresent()) {
-      throw unstorable("the name of " + shown(name), unstorable.get());
-    }
+    checkStorable(() -> "the name of " + shown(name), name);
   }
 
   private static String shown(String headerName) {

@@ -12,6 +12,7 @@ import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.client.internal.InboxSchema;
+import org.outboxconnect.client.internal.StandardBackend;
 import org.outboxconnect.client.internal.Transactions;
 
 /**
@@ -47,7 +48,7 @@ public final class Inbox {
   }
 
   private InboxRecorder recorder(Connection connection) throws SQLException {
-    return Backend.of(connection).choose(postgres, standard);
+    return Backend.of(connection) instanceof StandardBackend ? standard : postgres;
   }
 
   /**

@@ -3,13 +3,13 @@ package org.outboxconnect.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
-import java.util.Arrays;
 import java.util.Map;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Utf8;
 
 /**
  * Adapts a Kafka {@link Serializer}, such as that of a schema registry. It needs {@code
@@ -69,8 +69,8 @@ public final class KafkaPayloadSerializer<T> implements BinarySerializer<T> {
     if (value == null) {
       throw rejected(payload, header.key(), "without a value");
     }
-    String text = new String(value, UTF_8);
-    if (text.indexOf('\0') >= 0 || !Arrays.equals(value, text.getBytes(UTF_8))) {
+    String text = Utf8.decode(value);
+    if (text == null || text.indexOf('\0') >= 0) {
       throw rejected(payload, header.key(), "with a binary value");
     }
     return text;

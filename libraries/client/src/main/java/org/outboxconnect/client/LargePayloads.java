@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import java.io.IOException;
 import org.outboxconnect.client.internal.PayloadReference;
+import org.outboxconnect.contract.internal.Hex;
 
 /** A writer's payload store and its limits. */
 record LargePayloads(PayloadStore store, int thresholdBytes, int maxBytes) {
@@ -47,7 +48,7 @@ record LargePayloads(PayloadStore store, int thresholdBytes, int maxBytes) {
   /** Uploads the event's payload, and returns the JSON that refers to it. */
   String upload(OutboxEvent event, int index) {
     byte[] bytes = requireNonNull(event.payload().bytes());
-    String sha256 = PayloadReference.sha256(bytes);
+    String sha256 = Hex.sha256(bytes);
     try {
       // With the hash in its name, an event that reuses an ID cannot overwrite a published object.
       String location = requireNonNull(store.put(event.id() + "-" + sha256, bytes), "location");

@@ -3,9 +3,9 @@ package org.outboxconnect.client;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
-import java.sql.Statement;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Queries;
 
 /**
  * A savepoint that also works in a JTA or XA transaction. Drivers and pools refuse JDBC's savepoint
@@ -30,7 +30,7 @@ record ManagedSavepoint(Connection connection, String name, @Nullable Savepoint 
 
   void release() throws SQLException {
     if (savepoint == null) {
-      execute(connection, "RELEASE SAVEPOINT " + name);
+      Queries.execute(connection, "RELEASE SAVEPOINT " + name);
     } else {
       connection.releaseSavepoint(savepoint);
     }
@@ -39,7 +39,7 @@ record ManagedSavepoint(Connection connection, String name, @Nullable Savepoint 
   void rollBack() throws SQLException {
     String sql = "ROLLBACK TO SAVEPOINT " + name;
     if (savepoint == null) {
-      execute(connection, sql);
+      Queries.execute(connection, sql);
       return;
     }
     try {
@@ -52,15 +52,9 @@ record ManagedSavepoint(Connection connection, String name, @Nullable Savepoint 
   private static void executeInstead(Connection connection, String sql, SQLException refused)
       throws SQLException {
     try {
-      execute(connection, sql);
+      Queries.execute(connection, sql);
     } catch (SQLException alsoRefused) {
       throw refused;
-    }
-  }
-
-  private static void execute(Connection connection, String sql) throws SQLException {
-    try (Statement statement = connection.createStatement()) {
-      statement.execute(sql);
     }
   }
 }

@@ -48,8 +48,8 @@ public final class OutboxWriter {
   private final TraceSource traceSource;
   private final PayloadRules payloads;
   private final WriteStatements statements;
-  private final Writes postgres;
-  private final Writes standard;
+  private final PayloadRules textPayloads;
+  private final SqlWrites inserts;
 
   private OutboxWriter(Builder builder) {
     serializer = builder.serializer;
@@ -61,14 +61,8 @@ public final class OutboxWriter {
     statements =
         new WriteStatements(
             builder.table.function(builder.mode.functionSuffix()), builder.locksAggregates);
-    SqlWrites inserts = new SqlWrites(builder.table, builder.mode, builder.locksAggregates);
-    PayloadRules asText = payloads.forText(Integer.MAX_VALUE);
-    postgres =
-        (connection, events, what) ->
-            statements.execute(connection, columns(events, payloads), what);
-    standard =
-        (connection, events, what) ->
-            inserts.execute(StandardBackend.sql(connection), columns(events, asText), what);
+    inserts = new SqlWrites(builder.table, builder.mode, builder.locksAggregates);
+    textPayloads = payloads.forText(Integer.MAX_VALUE);
   }
 
   /** A builder for mode transient and the table {@code outbox} on the search path. */
@@ -126,11 +120,11 @@ public final class OutboxWriter {
     if (batch.isEmpty()) {
       return;
     }
-    Backend.of(connection).choose(postgres, standard).write(connection, batch, what);
-  }
-
-  private interface Writes {
-    void write(Connection connection, List<OutboxEvent> events, String what) throws SQLException;
+    if (Backend.of(connection) instanceof StandardBackend standard) {
+      inserts.execute(standard.sql(), columns(batch, textPayloads), what);
+    } else {
+      statements.execute(connection, columns(batch, payloads), what);
+    }
   }
 
   /**

@@ -10,6 +10,7 @@ import java.util.ServiceConfigurationError;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.internal.Redacted;
 import org.outboxconnect.client.internal.json.Jackson2;
 import org.outboxconnect.client.internal.json.Jackson3;
 import org.outboxconnect.client.internal.json.SerializationFailure;
@@ -150,7 +151,7 @@ final class Payloads {
         "%s: %s was thrown".formatted(where(failure), cause.getClass().getName()),
         "see the stack trace of the cause; its message is omitted because it may"
             + " contain payload data",
-        new Wordless(cause));
+        new Redacted(cause, each -> each.getClass().getName()));
   }
 
   private static InvalidEventException unsupported(Object payload, SerializationFailure failure) {

@@ -1,6 +1,7 @@
 package org.outboxconnect.client;
 
 import java.util.Optional;
+import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.contract.internal.Utf8;
 
 /** What PostgreSQL can't store in any text, and how text is shown in messages. */
@@ -58,22 +59,10 @@ final class Text {
   }
 
   private static boolean isVisible(int point) {
-    if (INVISIBLE.indexOf(point) >= 0) {
-      return false;
-    }
-    return switch (Character.getType(point)) {
-      case Character.CONTROL, // line ends and terminal sequences
-          Character.FORMAT, // zero width, bidirectional overrides, tags
-          Character.LINE_SEPARATOR,
-          Character.PARAGRAPH_SEPARATOR,
-          Character.SURROGATE,
-          Character.PRIVATE_USE,
-          Character.UNASSIGNED ->
-          false;
-      // Of the blanks only the common one: others look like it, or like nothing.
-      case Character.SPACE_SEPARATOR -> point == ' ';
-      default -> true;
-    };
+    // Of the blanks only the common one: others look like it, or like nothing.
+    return TerminalText.prints(point)
+        && INVISIBLE.indexOf(point) < 0
+        && (point == ' ' || Character.getType(point) != Character.SPACE_SEPARATOR);
   }
 
   /** A pair is read as one code point, above the surrogates. */

@@ -12,7 +12,7 @@ import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.UnreadablePayloadException;
-import org.outboxconnect.client.consumer.internal.Utf8;
+import org.outboxconnect.contract.internal.Utf8;
 
 /**
  * A record of the topic. Immutable. If the record refers to a stored payload, the handler gets that

@@ -10,12 +10,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.KafkaVersion;
 import org.outboxconnect.client.consumer.internal.SafeListener;
+import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.pruning.PruneChecker;
 import org.outboxconnect.client.consumer.internal.pruning.PruneTerms;
 import org.outboxconnect.client.internal.Backend;
@@ -50,7 +49,7 @@ public final class InboxPruner {
   private final Duration pause;
   private final int batchSize;
   private final SafeListener<PruneListener> listener;
-  private final CountDownLatch stopped = new CountDownLatch(1);
+  private final Stop stopped = new Stop();
 
   private InboxPruner(Builder builder) {
     this.pause = builder.pause;
@@ -114,7 +113,7 @@ public final class InboxPruner {
     long deleted = 0;
     int batches = 0;
     OffsetDateTime after = OffsetDateTime.MIN; // the driver writes it as -infinity
-    while (!isStopped(batches == 0 ? Duration.ZERO : pause)) {
+    while (!stopped.await(batches == 0 ? Duration.ZERO : pause)) {
       long began = System.nanoTime();
       OffsetDateTime from = after;
       Backend.Pruned batch =
@@ -133,19 +132,9 @@ public final class InboxPruner {
     return new PruneReport(check, deleted, batches, false);
   }
 
-  /** Waits for the end of the pause; an interrupt stops as well. */
-  private boolean isStopped(Duration wait) {
-    try {
-      return stopped.await(wait.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return true;
-    }
-  }
-
   /** Stops running calls after their batch and later ones at once. Does not block. */
   public void stop() {
-    stopped.countDown();
+    stopped.request();
   }
 
   /** Prepares a pruner. For one thread; what is built doesn't change with it any more. */

@@ -34,9 +34,6 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
     return SqlDatabase.borrow(pool, connection -> work.on(of(connection)));
   }
 
-  /** Chooses between the two implementations of a part of the client. */
-  <T> T choose(T postgres, T standard);
-
   /** Whether an error aborts the whole transaction. Otherwise the client has to roll it back. */
   boolean abortsTransactions();
 

@@ -34,11 +34,6 @@ public record PostgresBackend(Connection connection) implements Backend {
       SELECT consumer FROM names WHERE consumer IS NOT NULL""";
 
   @Override
-  public <T> T choose(T postgres, T standard) {
-    return postgres;
-  }
-
-  @Override
   public boolean abortsTransactions() {
     return true;
   }
@@ -55,11 +50,10 @@ public record PostgresBackend(Connection connection) implements Backend {
 
   @Override
   public Optional<InboxDefect> findDefect(InboxSchema schema) throws SQLException {
-    return Queries.query(
+    return Queries.one(
             connection,
             schema.qualify(InboxDefect.QUERY),
             row -> Optional.ofNullable(row.getString(1)))
-        .get(0)
         .map(InboxDefect::valueOf);
   }
 
@@ -76,12 +70,8 @@ public record PostgresBackend(Connection connection) implements Backend {
   @Override
   public OffsetDateTime ago(InboxSchema schema, Duration time) throws SQLException {
     String sql = "SELECT clock_timestamp() - make_interval(secs => ?)";
-    return Queries.query(
-            connection,
-            sql,
-            row -> row.getObject(1, OffsetDateTime.class),
-            time.toMillis() / 1000.0)
-        .get(0);
+    return Queries.one(
+        connection, sql, row -> row.getObject(1, OffsetDateTime.class), time.toMillis() / 1000.0);
   }
 
   @Override
@@ -95,7 +85,7 @@ public record PostgresBackend(Connection connection) implements Backend {
     String sql = schema.qualify("SELECT deleted, reached FROM inbox_prune_until(?, ?, ?)");
     Queries.RowMapper<Pruned> pruned =
         row -> new Pruned(row.getInt(1), row.getObject(2, OffsetDateTime.class));
-    return Queries.query(connection, sql, pruned, until, after, limit).get(0);
+    return Queries.one(connection, sql, pruned, until, after, limit);
   }
 
   @Override

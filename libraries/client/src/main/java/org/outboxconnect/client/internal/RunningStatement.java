@@ -32,13 +32,7 @@ public final class RunningStatement {
    */
   public static void cancel(Connection connection) {
     // A separate thread, because the drivers open a second connection, which may hang.
-    Thread thread = Daemons.named("inbox-cancel").newThread(() -> cancelNow(connection));
-    thread.start();
-    try {
-      thread.join(TIMEOUT_MILLIS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    Daemons.runAndWait("inbox-cancel", () -> cancelNow(connection), TIMEOUT_MILLIS);
   }
 
   private static void cancelNow(Connection connection) {

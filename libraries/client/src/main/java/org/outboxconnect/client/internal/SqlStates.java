@@ -7,15 +7,13 @@ import java.sql.SQLTransientConnectionException;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Causes;
 
 /**
  * What the SQL errors say that an exception holds. Frameworks wrap them, so all causes are looked
  * at.
  */
 public final class SqlStates {
-
-  private static final int MAX_CAUSES = 20; // also ends a chain that runs in a circle
 
   private static final int MYSQL_UNKNOWN_DATABASE = 1049;
 
@@ -85,10 +83,6 @@ public final class SqlStates {
   }
 
   private static Stream<SQLException> sqlErrors(Throwable failure) {
-    return Stream.<@Nullable Throwable>iterate(
-            failure, cause -> cause == null ? null : cause.getCause())
-        .limit(MAX_CAUSES)
-        .filter(SQLException.class::isInstance)
-        .map(SQLException.class::cast);
+    return Causes.of(failure, SQLException.class);
   }
 }

@@ -16,14 +16,9 @@ import org.outboxconnect.sql.internal.Table;
 /** A database that has an {@link SqlDialect}. */
 public record StandardBackend(Sql sql) implements Backend {
 
-  /** For the implementations that {@link #choose} returns. */
+  /** For code that runs only on such a database. */
   public static Sql sql(Connection connection) throws SQLException {
     return ((StandardBackend) Backend.of(connection)).sql();
-  }
-
-  @Override
-  public <T> T choose(T postgres, T standard) {
-    return standard;
   }
 
   @Override

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.RecordReader;
 import org.outboxconnect.client.consumer.internal.Settings;
@@ -157,6 +158,6 @@ class InboxTracingTest {
             null,
             headers,
             Optional.empty());
-    return (Received.WithMessage) new RecordReader(Map.of()).read(raw);
+    return (Received.WithMessage) new RecordReader(Map.of(), Inbox.forConsumer("c")).read(raw);
   }
 }

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.RecordReader;
@@ -77,20 +78,17 @@ class ManyParkedIT {
     ParkedTable rows =
         new ConsumerTables("c", InboxSchema.SEARCH_PATH, KeyPolicy.WAIT).on(connection).parked();
     ParkedRecords parked =
-        rows.find(
-            connection,
-            List.of(busy, other),
-            Map.of(busy.partition(), new Range(ROWS + 1, ROWS + 3)));
+        rows.find(List.of(busy, other), Map.of(busy.partition(), new Range(ROWS + 1, ROWS + 3)));
 
     assertThat(parked.blocks(busy)).isTrue();
     assertThat(parked.blocks(other)).isFalse();
-    assertThat(rows.lock(connection, record("busy", ROWS))).isPresent();
-    assertThat(rows.hasEarlier(connection, busy, new RecordPosition("t", 0, 1))).isFalse();
-    assertThat(rows.hasEarlier(connection, busy, new RecordPosition("t", 0, ROWS))).isTrue();
+    assertThat(rows.lock(record("busy", ROWS))).isPresent();
+    assertThat(rows.hasEarlier(busy, new RecordPosition("t", 0, 1))).isFalse();
+    assertThat(rows.hasEarlier(busy, new RecordPosition("t", 0, ROWS))).isTrue();
   }
 
   private static Received record(String key, long offset) {
-    return new RecordReader(Map.of())
+    return new RecordReader(Map.of(), Inbox.forConsumer("c"))
         .read(new ConsumerRecord<>("t", 0, offset, key.getBytes(UTF_8), null));
   }
 

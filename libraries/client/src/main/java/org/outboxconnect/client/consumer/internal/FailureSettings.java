@@ -5,6 +5,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.DeadLetterNotice;
 import org.outboxconnect.client.consumer.FailurePolicy;
+import org.outboxconnect.client.internal.Redacted;
 
 /**
  * How a consumer treats handlers that fail or hang.
@@ -23,6 +24,6 @@ public record FailureSettings(
 
   /** The failure as it may be logged. */
   public Throwable loggable(Throwable failure) {
-    return logsMessages ? failure : Failures.withoutMessages(failure);
+    return logsMessages ? failure : new Redacted(failure, Failures::describe);
   }
 }

@@ -5,16 +5,14 @@ import java.net.NoRouteToHostException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.nio.channels.UnresolvedAddressException;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.UnreadablePayloadException;
 import org.outboxconnect.client.internal.SqlStates;
+import org.outboxconnect.contract.internal.Causes;
 
 /** Describes failures without their messages, which may quote a record. */
 public final class Failures {
@@ -34,15 +32,14 @@ public final class Failures {
 
   /** The problem of an {@link UnreadablePayloadException} among the causes, if there is one. */
   public static Optional<String> unreadable(Throwable failure) {
-    return causes(failure)
-        .filter(UnreadablePayloadException.class::isInstance)
+    return Causes.of(failure, UnreadablePayloadException.class)
         .findFirst()
         .map(cause -> String.valueOf(cause.getMessage()).replace('\0', ' '));
   }
 
   /** Whether a connection could not be opened, or an HTTP server says that it is unavailable. */
   public static boolean isUnavailable(Throwable failure) {
-    return causes(failure)
+    return Causes.of(failure)
         .anyMatch(
             cause ->
                 HttpStatuses.isUnavailable(cause)
@@ -56,24 +53,6 @@ public final class Failures {
                         && "connect timed out".equalsIgnoreCase(cause.getMessage())));
   }
 
-  private static Stream<Throwable> causes(Throwable failure) {
-    List<Throwable> causes = new ArrayList<>();
-    for (Throwable cause = failure; cause != null && causes.size() < 20; cause = cause.getCause()) {
-      causes.add(cause);
-    }
-    return causes.stream();
-  }
-
-  /** A copy with the types and stack frames of the failure and its causes. */
-  public static Throwable withoutMessages(Throwable failure) {
-    List<Throwable> causes = causes(failure).toList();
-    Throwable copy = new Redacted(causes.get(causes.size() - 1), null);
-    for (int i = causes.size() - 2; i >= 0; i--) {
-      copy = new Redacted(causes.get(i), copy);
-    }
-    return copy;
-  }
-
   /** The trace ID in a record's header {@code traceparent}, as a suffix for a log line. */
   public static String trace(Received record) {
     Matcher parent =
@@ -84,21 +63,9 @@ public final class Failures {
     return parent.lookingAt() ? " (trace " + parent.group(1) + ")" : "";
   }
 
-  private static final class Redacted extends Exception {
-    private static final long serialVersionUID = 1L;
-
-    Redacted(Throwable original, @Nullable Throwable cause) {
-      super(describe(original), cause);
-      setStackTrace(original.getStackTrace());
-    }
-  }
-
   /** Adds the application's stack frame that the root cause came from. */
   public static String locate(Throwable failure) {
-    Throwable root = failure;
-    for (int depth = 0; root.getCause() != null && depth < 20; depth++) {
-      root = root.getCause();
-    }
+    Throwable root = Causes.root(failure);
     String cause = root == failure ? "" : ", caused by " + root.getClass().getName();
     return describe(failure) + cause + frame(root);
   }

@@ -13,6 +13,7 @@ import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.MessageIds;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.RecordPosition;
+import org.outboxconnect.contract.internal.Utf8;
 
 /** Decodes records. The texts of its faults are stored in dead letters, so they must not change. */
 public final class RecordReader {
@@ -20,15 +21,10 @@ public final class RecordReader {
   private static final int UUID_LENGTH = 36;
 
   private final Map<String, String> idSources;
-  private final @Nullable Inbox inbox;
+  private final Inbox inbox;
 
-  /** Takes the source of IDs that are not UUIDs, by topic. */
-  public RecordReader(Map<String, String> idSources) {
-    this(idSources, null);
-  }
-
-  /** Also recognises the records that are replayed for the consumer of this inbox. */
-  public RecordReader(Map<String, String> idSources, @Nullable Inbox inbox) {
+  /** Takes the source of IDs that are not UUIDs, by topic, and the inbox that replays address. */
+  public RecordReader(Map<String, String> idSources, Inbox inbox) {
     this.idSources = Map.copyOf(idSources);
     this.inbox = inbox;
   }
@@ -41,12 +37,9 @@ public final class RecordReader {
       key = key(raw.key());
       InboxMessage message =
           InboxMessage.ofBytes(id(raw), position, key, raw.value(), texts(raw.headers()));
-      return new Received.WithMessage(
-          raw,
-          message,
-          inbox == null ? message.id() : inbox.idFor(message.id(), message.headers()));
+      return new Received.WithMessage(raw, message, inbox.idFor(message.id(), message.headers()));
     } catch (Fault fault) {
-      return new Received.Unreadable(raw, position, key, fault.problem);
+      return new Received.Unreadable(raw, position, key, String.valueOf(fault.getMessage()));
     }
   }
 
@@ -114,11 +107,9 @@ public final class RecordReader {
   /** Without a cause, which would quote the record. */
   private static final class Fault extends Exception {
     private static final long serialVersionUID = 1L;
-    private final String problem;
 
     Fault(String problem) {
       super(problem, null, false, false);
-      this.problem = problem;
     }
   }
 }

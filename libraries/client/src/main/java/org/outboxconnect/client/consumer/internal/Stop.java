@@ -26,13 +26,18 @@ public final class Stop {
 
   /** Sleeps. Throws {@link Stopped} on a request or an interrupt, and keeps the interrupt flag. */
   public void pause(Duration duration) {
+    if (await(duration)) {
+      throw new Stopped();
+    }
+  }
+
+  /** Sleeps, and returns whether a request or an interrupt has ended the sleep. */
+  public boolean await(Duration duration) {
     try {
-      if (requested.await(duration.toNanos(), TimeUnit.NANOSECONDS)) {
-        throw new Stopped();
-      }
+      return requested.await(TimeUnit.NANOSECONDS.convert(duration), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new Stopped();
+      return true;
     }
   }
 

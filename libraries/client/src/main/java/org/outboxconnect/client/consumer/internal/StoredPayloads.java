@@ -10,6 +10,7 @@ import org.outboxconnect.client.PayloadStore;
 import org.outboxconnect.client.UnreadablePayloadException;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.internal.PayloadReference;
+import org.outboxconnect.contract.internal.Hex;
 
 /**
  * Replaces references with the payloads that they refer to.
@@ -87,7 +88,7 @@ public record StoredPayloads(@Nullable PayloadStore store, int maxBytes) {
               .formatted(reference.size(), maxBytes));
     }
     byte[] payload = read(store, reference);
-    if (!PayloadReference.sha256(payload).equals(reference.sha256())) {
+    if (!Hex.sha256(payload).equals(reference.sha256())) {
       throw new UnreadablePayloadException("the stored payload was altered: its SHA-256 differs");
     }
     return payload;

@@ -9,6 +9,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.consumer.InboxMessage;
 
 /** What is read of a record, and what makes it unreadable. */
@@ -16,7 +17,7 @@ import org.outboxconnect.client.consumer.InboxMessage;
 class RecordReaderTest {
 
   private static final String ID = "0198f1c7-9a3e-7b60-8a52-3f0d2c4b5a69";
-  private static final RecordReader READER = new RecordReader(Map.of());
+  private static final RecordReader READER = new RecordReader(Map.of(), Inbox.forConsumer("c"));
   private static final byte[] NO_UTF_8 = {'a', (byte) 0xC3, '('};
 
   @Test
@@ -65,7 +66,9 @@ class RecordReaderTest {
   }
 
   private static UUID id(Map<String, String> sources, ConsumerRecord<byte[], byte[]> record) {
-    return ((Received.WithMessage) new RecordReader(sources).read(record)).message().id();
+    return ((Received.WithMessage) new RecordReader(sources, Inbox.forConsumer("c")).read(record))
+        .message()
+        .id();
   }
 
   @Test

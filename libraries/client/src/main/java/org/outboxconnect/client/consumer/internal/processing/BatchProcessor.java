@@ -1,6 +1,5 @@
 package org.outboxconnect.client.consumer.internal.processing;
 
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,7 +23,7 @@ import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
 import org.outboxconnect.client.consumer.internal.processing.RecordProcessor.Counting;
-import org.outboxconnect.client.consumer.internal.tables.ConsumerTables;
+import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
 import org.outboxconnect.client.consumer.internal.tables.ProgressTable.Progress;
 import org.outboxconnect.client.internal.Backend;
@@ -41,7 +40,6 @@ final class BatchProcessor {
   private final DeadLetterTopic topic;
   private final Stop stop;
   private final Pauses pauses;
-  private final ConsumerTables tables;
   private final RecordProcessor processor;
   private final RequestedRetries retries;
 
@@ -57,9 +55,8 @@ final class BatchProcessor {
     this.database = database;
     this.topic = topic;
     this.stop = stop;
-    this.tables = new ConsumerTables(settings.name(), settings.schema(), settings.keyPolicy());
-    this.processor = new RecordProcessor(settings, database, tables, topic, outages, pauses, stop);
-    this.retries = new RequestedRetries(settings, database, tables, stop);
+    this.processor = new RecordProcessor(settings, database, topic, outages, pauses, stop);
+    this.retries = new RequestedRetries(settings, database, stop);
   }
 
   /** A batch's records, and what the tables held about them when it began. */
@@ -79,7 +76,7 @@ final class BatchProcessor {
    */
   void process(Batch batch) {
     List<Received> records = batch.records().stream().map(settings.reader()::read).toList();
-    Begun begun = database.query(connection -> begin(connection, batch, records));
+    Begun begun = database.query(tables -> begin(tables, batch, records));
     if (!records.isEmpty()) {
       processRecords(begun);
     }
@@ -165,22 +162,20 @@ final class BatchProcessor {
     Set<TopicPartition> idle = new HashSet<>(partitions);
     idle.removeIf(pauses::hasAttempts);
     if (!idle.isEmpty()) {
-      database.execute(connection -> tables.on(connection).progress().cancel(connection, idle));
+      database.execute(tables -> tables.progress().cancel(idle));
     }
   }
 
-  private Begun begin(Connection connection, Batch batch, List<Received> records)
-      throws SQLException {
-    List<Progress> previous =
-        tables.on(connection).progress().begin(connection, batch.assignedRanges(), records);
-    requireCheckpoints(connection, batch, previous);
+  private Begun begin(Tables tables, Batch batch, List<Received> records) throws SQLException {
+    List<Progress> previous = tables.progress().begin(batch.assignedRanges(), records);
+    requireCheckpoints(tables, batch, previous);
     ParkedRecords parked =
         !records.isEmpty() && previous.stream().anyMatch(Progress::anyParked)
-            ? tables.on(connection).parked().find(connection, records, batch.ranges())
+            ? tables.parked().find(records, batch.ranges())
             : new ParkedRecords(settings.keyPolicy());
     Begun begun = new Begun(batch, records, previous, parked);
     if (records.isEmpty() || begun.hasDeadLetters()) { // otherwise the first insert checks it
-      Optional<InboxDefect> defect = Backend.of(connection).findDefect(settings.schema());
+      Optional<InboxDefect> defect = Backend.of(tables.connection()).findDefect(settings.schema());
       if (defect.isPresent()) {
         throw new InboxConsumerException(
             "Inbox consumer [%s] cannot continue: %s"
@@ -192,7 +187,7 @@ final class BatchProcessor {
   }
 
   /** Rolls back and requests a rewind if the database is behind what it has committed. */
-  private void requireCheckpoints(Connection connection, Batch batch, List<Progress> previous)
+  private void requireCheckpoints(Tables tables, Batch batch, List<Progress> previous)
       throws SQLException {
     List<Progress> behind = new ArrayList<>();
     for (Progress row : previous) {
@@ -201,10 +196,7 @@ final class BatchProcessor {
       if (row.unfinished().first() < batch.checkpoint(row.partition())
           && !(row.run() == null
               && mirrored != null
-              && tables
-                  .on(connection)
-                  .progress()
-                  .hasReachedUnderOtherName(connection, row.partition(), mirrored))) {
+              && tables.progress().hasReachedUnderOtherName(row.partition(), mirrored))) {
         behind.add(row);
       }
     }
@@ -317,8 +309,7 @@ final class BatchProcessor {
   }
 
   private ConsumerDatabase.Write finish(Batch batch, Map<TopicPartition, Long> ends) {
-    return connection ->
-        tables.on(connection).progress().finish(connection, ends, batch::checkpoint);
+    return tables -> tables.progress().finish(ends, batch::checkpoint);
   }
 
   private static final class NotReleased extends Stopped {

@@ -14,6 +14,8 @@ import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.StoredPayloads;
+import org.outboxconnect.client.consumer.internal.tables.ConsumerTables;
+import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.internal.RunningStatement;
 import org.outboxconnect.client.internal.SqlStates;
 import org.outboxconnect.client.internal.Transactions;
@@ -29,6 +31,7 @@ final class ConsumerDatabase {
   private final Settings settings;
   private final Stop stop;
   private final HandlerClock clock;
+  private final ConsumerTables tables;
   private volatile @Nullable Connection inUse;
   private @Nullable Exception workFailure;
   private boolean committing;
@@ -37,6 +40,7 @@ final class ConsumerDatabase {
     this.settings = settings;
     this.stop = stop;
     this.clock = new HandlerClock(settings);
+    this.tables = new ConsumerTables(settings.name(), settings.schema(), settings.keyPolicy());
   }
 
   /** Calls the handler, so that a call that hangs can be ended together with its transaction. */
@@ -47,7 +51,13 @@ final class ConsumerDatabase {
   /** Statements without a result. Like all work here, they may run several times. */
   @FunctionalInterface
   interface Write {
-    void on(Connection connection) throws SQLException;
+    void on(Tables tables) throws SQLException;
+  }
+
+  /** Statements with a result. */
+  @FunctionalInterface
+  interface Query<T> {
+    T on(Tables tables) throws SQLException;
   }
 
   /**
@@ -61,10 +71,15 @@ final class ConsumerDatabase {
     return retrying(work, true);
   }
 
+  /** For work that calls the handler. */
+  Tables tablesOn(Connection connection) throws SQLException {
+    return tables.on(connection);
+  }
+
   /** Commits the consumer's own bookkeeping. */
-  <T> T query(TransactionRunner.Work<T> work) {
+  <T> T query(Query<T> work) {
     try {
-      return retrying(work, false);
+      return retrying(connection -> work.on(tables.on(connection)), false);
     } catch (HandlerFailure impossible) {
       throw new IllegalStateException(impossible);
     }
@@ -72,8 +87,8 @@ final class ConsumerDatabase {
 
   void execute(Write write) {
     query(
-        connection -> {
-          write.on(connection);
+        bound -> {
+          write.on(bound);
           return true;
         });
   }

@@ -20,6 +20,7 @@ import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.processing.HandlerFailure.Phase;
+import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.internal.Backend;
 
 /**
@@ -153,9 +154,9 @@ final class HandlerTransactions {
     return failure;
   }
 
-  private void deleteInboxRows(Connection connection) throws SQLException {
+  private void deleteInboxRows(Tables tables) throws SQLException {
     for (Received.WithMessage record : handled) {
-      Backend.of(connection).forget(settings.schema(), settings.name(), record.inboxId());
+      Backend.of(tables.connection()).forget(settings.schema(), settings.name(), record.inboxId());
     }
   }
 
@@ -163,8 +164,11 @@ final class HandlerTransactions {
   private boolean isRecorded(List<UUID> ids) {
     try {
       return database.query(
-          connection -> {
-            if (settings.inbox().recordAll(connection, ids).contains(InboxOutcome.FIRST_TIME)) {
+          tables -> {
+            if (settings
+                .inbox()
+                .recordAll(tables.connection(), ids)
+                .contains(InboxOutcome.FIRST_TIME)) {
               throw new NotRecorded();
             }
             return true;

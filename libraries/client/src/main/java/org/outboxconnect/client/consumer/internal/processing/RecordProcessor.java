@@ -23,7 +23,7 @@ import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
-import org.outboxconnect.client.consumer.internal.tables.ConsumerTables;
+import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
 import org.outboxconnect.client.internal.Backend;
 
@@ -37,7 +37,6 @@ final class RecordProcessor {
 
   private final Settings settings;
   private final ConsumerDatabase database;
-  private final ConsumerTables tables;
   private final DeadLetterTopic topic;
   private final Stop stop;
   private final RetryPolicy policy;
@@ -49,7 +48,6 @@ final class RecordProcessor {
   RecordProcessor(
       Settings settings,
       ConsumerDatabase database,
-      ConsumerTables tables,
       DeadLetterTopic topic,
       Outages outages,
       Pauses pauses,
@@ -59,7 +57,6 @@ final class RecordProcessor {
     this.unhandled = new Unhandled(settings);
     this.settings = settings;
     this.database = database;
-    this.tables = tables;
     this.topic = topic;
     this.stop = stop;
     this.policy = new RetryPolicy(settings.attempts(), settings.backoff());
@@ -170,9 +167,7 @@ final class RecordProcessor {
       return;
     }
     int crashes = counting == Counting.INCLUDING_LAST_CRASH ? policy.attemptsForCrash() : 0;
-    RetryState stored =
-        database.query(
-            connection -> tables.on(connection).attempts().start(connection, record, crashes));
+    RetryState stored = database.query(tables -> tables.attempts().start(record, crashes));
     try {
       if (policy.decide(record, parked, stored) instanceof RetryPolicy.Reject reject) {
         parked.add(record); // earlier processes have used up its attempts
@@ -180,14 +175,13 @@ final class RecordProcessor {
       } else {
         applyOrPostpone(
             record,
-            connection -> {
-              tables.on(connection).attempts().delete(connection, List.of(record));
-              finish.on(connection);
+            tables -> {
+              tables.attempts().delete(List.of(record));
+              finish.on(tables);
             });
       }
     } catch (Stopped | InboxConsumerException notAnAttempt) {
-      database.execute(
-          connection -> tables.on(connection).attempts().cancel(connection, record, stored));
+      database.execute(tables -> tables.attempts().cancel(record, stored));
       throw notAnAttempt;
     }
   }
@@ -196,12 +190,7 @@ final class RecordProcessor {
   private RetryState countFailure(Received record, HandlerFailure failure) {
     Throwable reason = failure.reason();
     RetryState state =
-        database.query(
-            connection ->
-                tables
-                    .on(connection)
-                    .attempts()
-                    .fail(connection, record, Failures.describe(reason)));
+        database.query(tables -> tables.attempts().fail(record, Failures.describe(reason)));
     LOG.log(
         Level.WARNING,
         "%s failed at attempt %d of %d: %s%s"
@@ -252,14 +241,14 @@ final class RecordProcessor {
             accepted,
             (connection, hasContext) -> {
               int count = transactions.apply(connection, accepted, beforeHandler);
+              Tables tables = database.tablesOn(connection);
               boolean finishes =
-                  !hasContext
-                      || tables
-                          .on(connection)
-                          .progress()
-                          .isVisible(connection, accepted.get(0).partition());
-              (finishes ? finish : (ConsumerDatabase.Write) RecordProcessor::requireDurable)
-                  .on(connection);
+                  !hasContext || tables.progress().isVisible(accepted.get(0).partition());
+              if (finishes) {
+                finish.on(tables);
+              } else {
+                requireDurable(tables);
+              }
               return new Applied(count, finishes);
             });
     if (!applied.isFinished) {
@@ -281,13 +270,10 @@ final class RecordProcessor {
       List<DeadLetter> letters, @Nullable Throwable failure, ConsumerDatabase.Write makeDurable) {
     topic.send(letters);
     database.execute(
-        connection -> {
-          tables.on(connection).parked().insert(connection, letters);
-          tables
-              .on(connection)
-              .attempts()
-              .delete(connection, letters.stream().map(DeadLetter::record).toList());
-          makeDurable.on(connection);
+        tables -> {
+          tables.parked().insert(letters);
+          tables.attempts().delete(letters.stream().map(DeadLetter::record).toList());
+          makeDurable.on(tables);
         });
     for (DeadLetter letter : letters) {
       RecordPosition position = letter.record().position();
@@ -309,7 +295,7 @@ final class RecordProcessor {
     }
   }
 
-  private static void requireDurable(Connection connection) throws SQLException {
-    Backend.of(connection).requireDurableCommit();
+  private static void requireDurable(Tables tables) throws SQLException {
+    Backend.of(tables.connection()).requireDurableCommit();
   }
 }

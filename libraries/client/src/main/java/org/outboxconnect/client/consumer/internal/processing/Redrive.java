@@ -22,8 +22,7 @@ import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterReader;
-import org.outboxconnect.client.consumer.internal.tables.ConsumerTables;
-import org.outboxconnect.client.consumer.internal.tables.ParkedTable;
+import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.internal.Backend;
 
 /** One redrive by the application, or one round of {@link RequestedRetries}. */
@@ -35,7 +34,6 @@ public final class Redrive {
   private final ConsumerDatabase database;
   private final HandlerTransactions transactions;
   private final Unhandled unhandled;
-  private final ConsumerTables tables;
   private final Set<Identity> failed = new HashSet<>();
   private final Set<Identity> waiting = new HashSet<>();
   private int applied;
@@ -51,14 +49,12 @@ public final class Redrive {
     this.database = database;
     transactions = new HandlerTransactions(settings, database, database.clock()::handle);
     unhandled = new Unhandled(settings);
-    tables = new ConsumerTables(settings.name(), settings.schema(), settings.keyPolicy());
   }
 
   /** Reads the topic again for as long as that applies more records. */
   public RedriveResult run() {
     try {
-      return run(
-          record -> true, () -> database.query(connection -> parked(connection).count(connection)));
+      return run(record -> true, () -> database.query(tables -> tables.parked().count()));
     } catch (Stopped interrupted) {
       throw new InboxConsumerException("The redrive was interrupted", interrupted);
     }
@@ -115,7 +111,7 @@ public final class Redrive {
 
   private Outcome apply(Received record) throws HandlerFailure {
     if (!(record instanceof Received.WithMessage readable)) {
-      if (database.query(connection -> parked(connection).lock(connection, record)).isPresent()) {
+      if (database.query(tables -> tables.parked().lock(record)).isPresent()) {
         failed.add(Identity.of(record));
       }
       return Outcome.SKIPPED;
@@ -123,7 +119,7 @@ public final class Redrive {
     List<Received.WithMessage> rejected = new ArrayList<>();
     List<Received.WithMessage> accepted = unhandled.select(List.of(readable), rejected);
     // In its own transaction, because a query would start the snapshot of the handler.
-    if (database.query(connection -> lockIfNext(connection, record)).isEmpty()) {
+    if (database.query(tables -> lockIfNext(tables, record)).isEmpty()) {
       return Outcome.SKIPPED;
     }
     Outcome outcome =
@@ -132,31 +128,30 @@ public final class Redrive {
             (connection, hasContext) -> {
               Outcome result = effect(connection, accepted);
               if (settings.context() == null) {
-                deleteRow(connection, record);
+                deleteRow(database.tablesOn(connection), record);
               }
               return result;
             });
     if (settings.context() != null) { // it may have selected another database
-      database.execute(connection -> deleteRow(connection, record));
+      database.execute(tables -> deleteRow(tables, record));
     }
     rejected.forEach(unhandled::report);
     return outcome;
   }
 
-  private void deleteRow(Connection connection, Received record) throws SQLException {
-    Optional<RecordPosition> row = parked(connection).lock(connection, record);
+  private void deleteRow(Tables tables, Received record) throws SQLException {
+    Optional<RecordPosition> row = tables.parked().lock(record);
     if (row.isPresent()) {
-      parked(connection).delete(connection, row.get());
+      tables.parked().delete(row.get());
     }
   }
 
   /** Empty if the record has no row, or has to wait for an earlier one of its key. */
-  private Optional<RecordPosition> lockIfNext(Connection connection, Received record)
-      throws SQLException {
-    Optional<RecordPosition> row = parked(connection).lock(connection, record);
+  private Optional<RecordPosition> lockIfNext(Tables tables, Received record) throws SQLException {
+    Optional<RecordPosition> row = tables.parked().lock(record);
     if (row.isPresent()
         && settings.keyPolicy() == KeyPolicy.WAIT
-        && parked(connection).hasEarlier(connection, record, row.get())) {
+        && tables.parked().hasEarlier(record, row.get())) {
       waiting.add(Identity.of(record));
       return Optional.empty();
     }
@@ -179,16 +174,12 @@ public final class Redrive {
             .formatted(record.position(), error, Failures.trace(record)),
         settings.failures().loggable(failure.reason()));
     database.execute(
-        connection -> {
-          Optional<RecordPosition> row = parked(connection).lock(connection, record);
+        tables -> {
+          Optional<RecordPosition> row = tables.parked().lock(record);
           if (row.isPresent()) {
-            parked(connection).fail(connection, row.get(), error);
+            tables.parked().fail(row.get(), error);
           }
         });
-  }
-
-  private ParkedTable parked(Connection connection) throws SQLException {
-    return tables.on(connection).parked();
   }
 
   private enum Outcome {

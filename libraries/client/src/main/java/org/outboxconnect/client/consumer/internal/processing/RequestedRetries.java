@@ -11,7 +11,6 @@ import org.outboxconnect.client.consumer.internal.Identity;
 import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
-import org.outboxconnect.client.consumer.internal.tables.ConsumerTables;
 
 /**
  * Redrives the dead letters that an operator has requested, and all of them on a schedule. It runs
@@ -24,15 +23,13 @@ final class RequestedRetries {
 
   private final Settings settings;
   private final ConsumerDatabase database;
-  private final ConsumerTables tables;
   private final Stop stop;
   private long dueAt = System.nanoTime();
   private long scheduledAt = System.nanoTime();
 
-  RequestedRetries(Settings settings, ConsumerDatabase database, ConsumerTables tables, Stop stop) {
+  RequestedRetries(Settings settings, ConsumerDatabase database, Stop stop) {
     this.settings = settings;
     this.database = database;
-    this.tables = tables;
     this.stop = stop;
   }
 
@@ -48,9 +45,7 @@ final class RequestedRetries {
     boolean isScheduled = interval != null && System.nanoTime() - scheduledAt >= interval.toNanos();
     try {
       Set<Identity> claimed =
-          database.query(
-              connection ->
-                  tables.on(connection).retries().claim(connection, partitions, isScheduled));
+          database.query(tables -> tables.retries().claim(partitions, isScheduled));
       if (!claimed.isEmpty()) {
         redrive(claimed, partitions);
       }
@@ -75,20 +70,15 @@ final class RequestedRetries {
                         || claimed.contains(
                             new Identity(record.position(), record.formerMessageId()));
                   },
-                  () ->
-                      database.query(
-                          connection ->
-                              tables.on(connection).retries().running(connection, partitions)));
+                  () -> database.query(tables -> tables.retries().running(partitions)));
       LOG.log(
           Level.INFO, "Inbox consumer [{0}] retried dead letters: {1}", settings.name(), result);
     } catch (Stopped stopped) {
       Thread.interrupted(); // the interrupt was for the handler
-      database.execute(
-          connection -> tables.on(connection).retries().postpone(connection, partitions));
+      database.execute(tables -> tables.retries().postpone(partitions));
       throw stopped;
     } finally {
-      database.execute(
-          connection -> tables.on(connection).retries().finish(connection, partitions));
+      database.execute(tables -> tables.retries().finish(partitions));
     }
   }
 }

@@ -1,6 +1,5 @@
 package org.outboxconnect.client.consumer.internal.tables;
 
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import org.outboxconnect.client.consumer.internal.Received;
@@ -17,14 +16,14 @@ public interface AttemptTable {
    *
    * @param crashes the earlier attempts to assume if the record has no row
    */
-  RetryState start(Connection connection, Received record, int crashes) throws SQLException;
+  RetryState start(Received record, int crashes) throws SQLException;
 
   /** Records how an attempt failed. It is the first one if its start was not recorded. */
-  RetryState fail(Connection connection, Received record, String error) throws SQLException;
+  RetryState fail(Received record, String error) throws SQLException;
 
   /** Undoes {@link #start}. */
-  void cancel(Connection connection, Received record, RetryState before) throws SQLException;
+  void cancel(Received record, RetryState before) throws SQLException;
 
   /** For the transaction that applies or dead-letters the records. */
-  void delete(Connection connection, List<Received> records) throws SQLException;
+  void delete(List<Received> records) throws SQLException;
 }

@@ -2,40 +2,46 @@ package org.outboxconnect.client.consumer.internal.tables;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.UUID;
 import org.outboxconnect.client.consumer.KeyPolicy;
 import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.client.internal.InboxSchema;
+import org.outboxconnect.client.internal.StandardBackend;
 
 /** The only way to the rows of one consumer or redrive. Callers supply the transaction. */
 public final class ConsumerTables {
 
-  private final Tables postgres;
-  private final Tables standard;
+  private final ConsumerRows rows;
 
-  /** The tables in one kind of database. */
+  /** The tables in the transaction of one connection. */
   public record Tables(
-      ProgressTable progress, AttemptTable attempts, ParkedTable parked, RetryRequests retries) {}
+      Connection connection,
+      ProgressTable progress,
+      AttemptTable attempts,
+      ParkedTable parked,
+      RetryRequests retries) {}
 
   /** Creates the tables for one run. */
   public ConsumerTables(String consumer, InboxSchema schema, KeyPolicy policy) {
-    PostgresSql sql = new PostgresSql(schema);
-    postgres =
-        new Tables(
-            new PostgresProgressTable(consumer, sql),
-            new PostgresAttemptTable(consumer, sql),
-            new PostgresParkedTable(consumer, sql, policy),
-            new PostgresRetryRequests(consumer, sql));
-    ConsumerRows rows = new ConsumerRows(consumer, schema);
-    standard =
-        new Tables(
-            new StandardProgressTable(rows),
-            new StandardAttemptTable(rows),
-            new StandardParkedTable(rows, policy),
-            new StandardRetryRequests(rows));
+    rows = new ConsumerRows(consumer, schema, policy, UUID.randomUUID().getMostSignificantBits());
   }
 
   /** The tables for this connection's database. */
   public Tables on(Connection connection) throws SQLException {
-    return Backend.of(connection).choose(postgres, standard);
+    if (Backend.of(connection) instanceof StandardBackend standard) {
+      return new Tables(
+          connection,
+          new StandardProgressTable(standard.sql(), rows),
+          new StandardAttemptTable(standard.sql(), rows),
+          new StandardParkedTable(standard.sql(), rows),
+          new StandardRetryRequests(standard.sql(), rows));
+    }
+    PostgresSql sql = new PostgresSql(connection, rows.schema());
+    return new Tables(
+        connection,
+        new PostgresProgressTable(sql, rows),
+        new PostgresAttemptTable(sql, rows),
+        new PostgresParkedTable(sql, rows),
+        new PostgresRetryRequests(sql, rows));
   }
 }

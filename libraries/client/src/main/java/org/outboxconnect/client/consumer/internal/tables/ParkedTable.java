@@ -1,6 +1,5 @@
 package org.outboxconnect.client.consumer.internal.tables;
 
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -24,10 +23,10 @@ import org.outboxconnect.client.consumer.internal.Received;
 /** Table {@code inbox_parked}: the dead letters that have not been redriven. */
 public abstract class ParkedTable {
 
-  final KeyPolicy policy;
+  final ConsumerRows rows;
 
-  ParkedTable(KeyPolicy policy) {
-    this.policy = policy;
+  ParkedTable(ConsumerRows rows) {
+    this.rows = rows;
   }
 
   /** The reason is null if it only marks the first row of a key. */
@@ -40,25 +39,23 @@ public abstract class ParkedTable {
       int attempts) {}
 
   /** The first row of each of these records' keys in each partition, and all rows in the ranges. */
-  abstract List<Row> rows(
-      Connection connection, List<Received> ofKeys, Map<TopicPartition, Range> ranges)
+  abstract List<Row> rows(List<Received> ofKeys, Map<TopicPartition, Range> ranges)
       throws SQLException;
 
   /** Moves the row at an offset, those after it, and those that were dead-lettered before it. */
-  abstract void move(Connection connection, RecordPosition stale) throws SQLException;
+  abstract void move(RecordPosition stale) throws SQLException;
 
   /**
    * Returns the dead letters among these records and their keys. Rows of other messages at the same
    * offsets are moved, so that they no longer conflict.
    */
-  public ParkedRecords find(
-      Connection connection, List<Received> records, Map<TopicPartition, Range> ranges)
+  public ParkedRecords find(List<Received> records, Map<TopicPartition, Range> ranges)
       throws SQLException {
     Map<RecordPosition, Received> byPosition = new HashMap<>();
     records.forEach(record -> byPosition.put(record.position(), record));
-    ParkedRecords parked = new ParkedRecords(policy);
+    ParkedRecords parked = new ParkedRecords(rows.policy());
     List<RecordPosition> stale = new ArrayList<>();
-    for (Row row : rows(connection, policy == KeyPolicy.PASS ? List.of() : records, ranges)) {
+    for (Row row : rows(rows.policy() == KeyPolicy.PASS ? List.of() : records, ranges)) {
       Received record = byPosition.get(row.position);
       if (row.reason == null) {
         parked.addKey(row.position, row.key);
@@ -79,28 +76,25 @@ public abstract class ParkedTable {
     if (stale.isEmpty()) {
       return parked;
     }
-    move(connection, Collections.min(stale, Comparator.comparingLong(RecordPosition::offset)));
-    return find(connection, records, ranges);
+    move(Collections.min(stale, Comparator.comparingLong(RecordPosition::offset)));
+    return find(records, ranges);
   }
 
   /** Inserts the missing rows. */
-  public abstract void insert(Connection connection, List<DeadLetter> letters) throws SQLException;
+  public abstract void insert(List<DeadLetter> letters) throws SQLException;
 
   /** Locks the record's row until the transaction ends, and returns the row's position. */
-  public abstract Optional<RecordPosition> lock(Connection connection, Received record)
-      throws SQLException;
+  public abstract Optional<RecordPosition> lock(Received record) throws SQLException;
 
   /** Whether the record's key has a row that precedes this one. */
-  public abstract boolean hasEarlier(Connection connection, Received record, RecordPosition row)
-      throws SQLException;
+  public abstract boolean hasEarlier(Received record, RecordPosition row) throws SQLException;
 
   /** Deletes a row that {@link #lock} returned. */
-  public abstract void delete(Connection connection, RecordPosition row) throws SQLException;
+  public abstract void delete(RecordPosition row) throws SQLException;
 
   /** Counts a failed redrive. */
-  public abstract void fail(Connection connection, RecordPosition row, String error)
-      throws SQLException;
+  public abstract void fail(RecordPosition row, String error) throws SQLException;
 
   /** The number of this consumer's rows. */
-  public abstract long count(Connection connection) throws SQLException;
+  public abstract long count() throws SQLException;
 }

@@ -1,6 +1,5 @@
 package org.outboxconnect.client.consumer.internal.tables;
 
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import org.outboxconnect.client.consumer.RecordPosition;
@@ -12,7 +11,7 @@ import org.outboxconnect.contract.internal.Queries;
  * {@link AttemptTable} on PostgreSQL. Column {@code topic} holds {@code <topic>/<message id>},
  * because a recreated topic has other messages at the same offsets.
  */
-final class PostgresAttemptTable implements AttemptTable {
+record PostgresAttemptTable(PostgresSql sql, ConsumerRows rows) implements AttemptTable {
 
   // Must survive a crash of the process, not of the server, so the commit is asynchronous.
   private static final String START =
@@ -54,43 +53,32 @@ final class PostgresAttemptTable implements AttemptTable {
       WHERE consumer = ? AND split_part(topic, '/', 1) = split_part(?, '/', 1)
         AND partition = ? AND record_offset = ?""";
 
-  private final String consumer;
-  private final PostgresSql sql;
-
-  PostgresAttemptTable(String consumer, PostgresSql sql) {
-    this.consumer = consumer;
-    this.sql = sql;
-  }
-
   @Override
-  public RetryState start(Connection connection, Received record, int crashes) throws SQLException {
+  public RetryState start(Received record, int crashes) throws SQLException {
     Queries.RowMapper<RetryState> before =
         row -> new RetryState(row.getInt(1) - 1, row.getString(2));
-    return sql.query(connection, START, before, key(record), key(record), crashes + 1).get(0);
+    return sql.query(START, before, key(record), key(record), crashes + 1).get(0);
   }
 
   @Override
-  public RetryState fail(Connection connection, Received record, String error) throws SQLException {
-    return sql.query(
-            connection, FAIL, row -> new RetryState(row.getInt(1), error), key(record), error)
-        .get(0);
+  public RetryState fail(Received record, String error) throws SQLException {
+    return sql.query(FAIL, row -> new RetryState(row.getInt(1), error), key(record), error).get(0);
   }
 
   @Override
-  public void cancel(Connection connection, Received record, RetryState before)
-      throws SQLException {
-    sql.update(connection, CANCEL, key(record), before.lastError(), key(record));
+  public void cancel(Received record, RetryState before) throws SQLException {
+    sql.update(CANCEL, key(record), before.lastError(), key(record));
   }
 
   @Override
-  public void delete(Connection connection, List<Received> records) throws SQLException {
-    sql.batch(connection, DELETE, records, this::key);
+  public void delete(List<Received> records) throws SQLException {
+    sql.batch(DELETE, records, this::key);
   }
 
   private List<?> key(Received record) {
     RecordPosition position = record.position();
     return List.of(
-        consumer,
+        rows.consumer(),
         position.topic() + "/" + record.messageId(),
         position.partition(),
         position.offset());

@@ -1,6 +1,5 @@
 package org.outboxconnect.client.consumer.internal.tables;
 
-import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Arrays;
@@ -10,7 +9,6 @@ import java.util.Optional;
 import java.util.UUID;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.client.consumer.KeyPolicy;
 import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.consumer.internal.DeadLetter;
 import org.outboxconnect.client.consumer.internal.Range;
@@ -116,25 +114,17 @@ final class PostgresParkedTable extends ParkedTable {
 
   private static final String COUNT = "SELECT count(*) FROM inbox_parked WHERE consumer = ?";
 
-  private final String consumer;
   private final PostgresSql sql;
 
-  PostgresParkedTable(String consumer, PostgresSql sql, KeyPolicy policy) {
-    super(policy);
-    this.consumer = consumer;
+  PostgresParkedTable(PostgresSql sql, ConsumerRows rows) {
+    super(rows);
     this.sql = sql;
   }
 
   @Override
-  List<Row> rows(Connection connection, List<Received> ofKeys, Map<TopicPartition, Range> ranges)
-      throws SQLException {
+  List<Row> rows(List<Received> ofKeys, Map<TopicPartition, Range> ranges) throws SQLException {
     return sql.query(
-        connection,
-        FIND,
-        PostgresParkedTable::read,
-        keys(ofKeys),
-        PostgresSql.ranges(ranges),
-        consumer);
+        FIND, PostgresParkedTable::read, keys(ofKeys), PostgresSql.ranges(ranges), rows.consumer());
   }
 
   private static Row read(ResultSet row) throws SQLException {
@@ -148,19 +138,19 @@ final class PostgresParkedTable extends ParkedTable {
   }
 
   @Override
-  void move(Connection connection, RecordPosition stale) throws SQLException {
-    sql.update(connection, MOVE, key(stale));
+  void move(RecordPosition stale) throws SQLException {
+    sql.update(MOVE, rows.key(stale));
   }
 
   @Override
-  public void insert(Connection connection, List<DeadLetter> letters) throws SQLException {
-    sql.batch(connection, INSERT, letters, this::values);
+  public void insert(List<DeadLetter> letters) throws SQLException {
+    sql.batch(INSERT, letters, this::values);
   }
 
   private List<?> values(DeadLetter letter) {
     Received record = letter.record();
     return Arrays.<@Nullable Object>asList(
-        key(record.position()),
+        rows.key(record.position()),
         record.key(),
         record.messageId(),
         letter.reasonText(),
@@ -169,14 +159,13 @@ final class PostgresParkedTable extends ParkedTable {
   }
 
   @Override
-  public Optional<RecordPosition> lock(Connection connection, Received record) throws SQLException {
+  public Optional<RecordPosition> lock(Received record) throws SQLException {
     RecordPosition position = record.position();
     return sql
         .query(
-            connection,
             LOCK,
             row -> row.getLong(1),
-            key(position),
+            rows.key(position),
             record.messageId(),
             record.formerMessageId())
         .stream()
@@ -185,30 +174,23 @@ final class PostgresParkedTable extends ParkedTable {
   }
 
   @Override
-  public boolean hasEarlier(Connection connection, Received record, RecordPosition row)
-      throws SQLException {
-    return !sql.query(
-            connection, EARLIER, any -> true, keys(List.of(record)), row.partition(), row.offset())
-        .isEmpty();
+  public boolean hasEarlier(Received record, RecordPosition row) throws SQLException {
+    return sql.exists(EARLIER, keys(List.of(record)), row.partition(), row.offset());
   }
 
   @Override
-  public void delete(Connection connection, RecordPosition row) throws SQLException {
-    sql.update(connection, DELETE, key(row));
+  public void delete(RecordPosition row) throws SQLException {
+    sql.update(DELETE, rows.key(row));
   }
 
   @Override
-  public void fail(Connection connection, RecordPosition row, String error) throws SQLException {
-    sql.update(connection, FAIL, error, key(row));
+  public void fail(RecordPosition row, String error) throws SQLException {
+    sql.update(FAIL, error, rows.key(row));
   }
 
   @Override
-  public long count(Connection connection) throws SQLException {
-    return sql.query(connection, COUNT, row -> row.getLong(1), consumer).get(0);
-  }
-
-  private List<?> key(RecordPosition position) {
-    return List.of(consumer, position.topic(), position.partition(), position.offset());
+  public long count() throws SQLException {
+    return sql.query(COUNT, row -> row.getLong(1), rows.consumer()).get(0);
   }
 
   /** The three parameters of {@link #WITH_FIRSTS}. */
@@ -216,7 +198,7 @@ final class PostgresParkedTable extends ParkedTable {
     List<ParkedRecords.Key> keys =
         records.stream().map(ParkedRecords.Key::of).flatMap(Optional::stream).distinct().toList();
     return List.of(
-        consumer,
+        rows.consumer(),
         PostgresSql.Column.of("text", keys, ParkedRecords.Key::topic),
         PostgresSql.Column.of("text", keys, ParkedRecords.Key::text));
   }

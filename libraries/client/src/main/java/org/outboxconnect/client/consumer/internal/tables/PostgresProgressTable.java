@@ -1,9 +1,7 @@
 package org.outboxconnect.client.consumer.internal.tables;
 
-import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -16,7 +14,7 @@ import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.internal.PostgresBackend;
 
 /** {@link ProgressTable} on PostgreSQL. */
-final class PostgresProgressTable implements ProgressTable {
+record PostgresProgressTable(PostgresSql sql, ConsumerRows rows) implements ProgressTable {
 
   /**
    * Returns the rows as they were, and marks the batch as in flight. If it overlaps an interrupted
@@ -73,36 +71,20 @@ final class PostgresProgressTable implements ProgressTable {
   private static final String OWN =
       "SELECT 1 FROM inbox_progress WHERE consumer = ? AND topic = ? AND partition = ? AND run BETWEEN ?::uuid AND ?::uuid AND current_setting('transaction_isolation') <> 'serializable'";
 
-  private final String consumer;
-  private final PostgresSql sql;
-
-  /** The first half of column {@code run}; the second is the first message's fingerprint. */
-  private final long run = UUID.randomUUID().getMostSignificantBits();
-
-  PostgresProgressTable(String consumer, PostgresSql sql) {
-    this.consumer = consumer;
-    this.sql = sql;
-  }
-
   @Override
-  public List<Progress> begin(
-      Connection connection, Map<TopicPartition, Range> ranges, List<Received> records)
+  public List<Progress> begin(Map<TopicPartition, Range> ranges, List<Received> records)
       throws SQLException {
-    Map<TopicPartition, Long> firsts = new HashMap<>();
-    records.forEach(
-        record ->
-            firsts.computeIfAbsent(record.partition(), any -> ProgressTable.fingerprint(record)));
+    Map<TopicPartition, Long> firsts = ProgressTable.firstFingerprints(records);
     PostgresSql.Column runs =
         PostgresSql.Column.of(
-            "uuid", ranges.keySet(), each -> new UUID(run, firsts.getOrDefault(each, 0L)));
+            "uuid", ranges.keySet(), each -> new UUID(rows.run(), firsts.getOrDefault(each, 0L)));
     return sql.query(
-        connection,
         BEGIN,
         PostgresProgressTable::progress,
         PostgresSql.ranges(ranges),
         runs,
-        consumer,
-        consumer);
+        rows.consumer(),
+        rows.consumer());
   }
 
   private static Progress progress(ResultSet row) throws SQLException {
@@ -115,57 +97,36 @@ final class PostgresProgressTable implements ProgressTable {
   }
 
   @Override
-  public void finish(
-      Connection connection,
-      Map<TopicPartition, Long> ends,
-      ToLongFunction<TopicPartition> checkpoint)
+  public void finish(Map<TopicPartition, Long> ends, ToLongFunction<TopicPartition> checkpoint)
       throws SQLException {
     List<?> columns =
         List.of(
             PostgresSql.partitions(ends.keySet()),
             PostgresSql.Column.of("int8", ends.values(), end -> end),
             PostgresSql.Column.of("int8", ends.keySet(), checkpoint::applyAsLong));
-    if (sql.query(connection, FINISH, row -> true, columns, consumer).size() < ends.size()) {
+    if (sql.query(FINISH, row -> true, columns, rows.consumer()).size() < ends.size()) {
       throw new Stopped();
     }
   }
 
   @Override
-  public boolean hasReachedUnderOtherName(
-      Connection connection, TopicPartition partition, long checkpoint) throws SQLException {
-    return !sql.query(
-            connection,
-            REACHED,
-            row -> true,
-            consumer,
-            partition.topic(),
-            partition.partition(),
-            checkpoint)
-        .isEmpty();
+  public boolean hasReachedUnderOtherName(TopicPartition partition, long checkpoint)
+      throws SQLException {
+    return sql.exists(REACHED, rows.key(partition), checkpoint);
   }
 
   @Override
-  public boolean isVisible(Connection connection, TopicPartition partition) throws SQLException {
-    return !sql.query(
-            connection,
-            OWN,
-            row -> true,
-            consumer,
-            partition.topic(),
-            partition.partition(),
-            new UUID(run, 0),
-            new UUID(run, -1))
-        .isEmpty();
+  public boolean isVisible(TopicPartition partition) throws SQLException {
+    return sql.exists(OWN, rows.key(partition), new UUID(rows.run(), 0), new UUID(rows.run(), -1));
   }
 
   @Override
-  public void cancel(Connection connection, Set<TopicPartition> partitions) throws SQLException {
+  public void cancel(Set<TopicPartition> partitions) throws SQLException {
     sql.update(
-        connection,
         CANCEL,
         PostgresSql.partitions(partitions),
-        consumer,
-        new UUID(run, 0),
-        new UUID(run, -1));
+        rows.consumer(),
+        new UUID(rows.run(), 0),
+        new UUID(rows.run(), -1));
   }
 }

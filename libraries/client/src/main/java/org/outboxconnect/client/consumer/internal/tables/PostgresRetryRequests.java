@@ -1,6 +1,5 @@
 package org.outboxconnect.client.consumer.internal.tables;
 
-import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Collection;
@@ -13,7 +12,7 @@ import org.outboxconnect.client.consumer.internal.Identity;
 import org.outboxconnect.contract.internal.MovedOffsets;
 
 /** {@link RetryRequests} on PostgreSQL. */
-final class PostgresRetryRequests implements RetryRequests {
+record PostgresRetryRequests(PostgresSql sql, ConsumerRows rows) implements RetryRequests {
 
   private static final String HAS_COLUMN =
       "SELECT 1 FROM pg_catalog.pg_attribute WHERE attrelid = pg_catalog.to_regclass('inbox_parked') AND attname = 'retry'";
@@ -41,27 +40,17 @@ final class PostgresRetryRequests implements RetryRequests {
       "UPDATE inbox_parked SET retry = 'requested' WHERE consumer = ? AND (topic, partition) IN (SELECT * FROM unnest(?::text[], ?::int4[]))"
           + " AND retry IS NULL AND reason IN ('failed', 'waits')";
 
-  private final String consumer;
-  private final PostgresSql sql;
-
-  PostgresRetryRequests(String consumer, PostgresSql sql) {
-    this.consumer = consumer;
-    this.sql = sql;
-  }
-
   @Override
-  public Set<Identity> claim(
-      Connection connection, Collection<TopicPartition> partitions, boolean all)
+  public Set<Identity> claim(Collection<TopicPartition> partitions, boolean all)
       throws SQLException {
-    if (sql.query(connection, HAS_COLUMN, row -> true).isEmpty()) {
+    if (!sql.exists(HAS_COLUMN)) {
       return Set.of(); // inbox schema V5
     }
-    finish(connection, partitions); // what a crash has left
+    finish(partitions); // what a crash has left
     if (all) {
-      sql.update(connection, REQUEST, own(partitions));
+      sql.update(REQUEST, own(partitions));
     }
-    return Set.copyOf(
-        sql.query(connection, CLAIM, PostgresRetryRequests::identity, own(partitions)));
+    return Set.copyOf(sql.query(CLAIM, PostgresRetryRequests::identity, own(partitions)));
   }
 
   private static Identity identity(ResultSet row) throws SQLException {
@@ -70,24 +59,21 @@ final class PostgresRetryRequests implements RetryRequests {
   }
 
   @Override
-  public long running(Connection connection, Collection<TopicPartition> partitions)
-      throws SQLException {
-    return sql.query(connection, COUNT, row -> row.getLong(1), own(partitions)).get(0);
+  public long running(Collection<TopicPartition> partitions) throws SQLException {
+    return sql.query(COUNT, row -> row.getLong(1), own(partitions)).get(0);
   }
 
   @Override
-  public void finish(Connection connection, Collection<TopicPartition> partitions)
-      throws SQLException {
-    sql.update(connection, RELEASE, null, own(partitions));
+  public void finish(Collection<TopicPartition> partitions) throws SQLException {
+    sql.update(RELEASE, null, own(partitions));
   }
 
   @Override
-  public void postpone(Connection connection, Collection<TopicPartition> partitions)
-      throws SQLException {
-    sql.update(connection, RELEASE, "requested", own(partitions));
+  public void postpone(Collection<TopicPartition> partitions) throws SQLException {
+    sql.update(RELEASE, "requested", own(partitions));
   }
 
   private List<?> own(Collection<TopicPartition> partitions) {
-    return List.of(consumer, PostgresSql.partitions(partitions));
+    return List.of(rows.consumer(), PostgresSql.partitions(partitions));
   }
 }

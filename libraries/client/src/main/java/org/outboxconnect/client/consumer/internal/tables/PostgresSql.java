@@ -16,7 +16,7 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.Queries.RowMapper;
 
 /** Runs statements in the inbox's schema. A {@link List} parameter fills several placeholders. */
-record PostgresSql(InboxSchema schema) {
+record PostgresSql(Connection connection, InboxSchema schema) {
 
   /** An array parameter. */
   record Column(String type, List<?> values) {
@@ -40,8 +40,7 @@ record PostgresSql(InboxSchema schema) {
         Column.of("int8", ranges.values(), Range::end));
   }
 
-  <T> List<T> query(
-      Connection connection, String sql, RowMapper<T> mapper, @Nullable Object... parameters)
+  <T> List<T> query(String sql, RowMapper<T> mapper, @Nullable Object... parameters)
       throws SQLException {
     try (PreparedStatement statement = schema.prepare(connection, sql)) {
       bind(statement, 1, Arrays.asList(parameters));
@@ -49,16 +48,18 @@ record PostgresSql(InboxSchema schema) {
     }
   }
 
-  void update(Connection connection, String sql, @Nullable Object... parameters)
-      throws SQLException {
+  boolean exists(String sql, @Nullable Object... parameters) throws SQLException {
+    return !query(sql, row -> true, parameters).isEmpty();
+  }
+
+  void update(String sql, @Nullable Object... parameters) throws SQLException {
     try (PreparedStatement statement = schema.prepare(connection, sql)) {
       bind(statement, 1, Arrays.asList(parameters));
       statement.executeUpdate();
     }
   }
 
-  <T> void batch(Connection connection, String sql, List<T> rows, Function<T, List<?>> parameters)
-      throws SQLException {
+  <T> void batch(String sql, List<T> rows, Function<T, List<?>> parameters) throws SQLException {
     try (PreparedStatement statement = schema.prepare(connection, sql)) {
       for (T row : rows) {
         bind(statement, 1, parameters.apply(row));

@@ -1,7 +1,7 @@
 package org.outboxconnect.client.consumer.internal.tables;
 
-import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -47,13 +47,20 @@ public interface ProgressTable {
     return id == null ? 0 : id.getMostSignificantBits() ^ id.getLeastSignificantBits();
   }
 
+  /** The fingerprint of each partition's first record. */
+  static Map<TopicPartition, Long> firstFingerprints(List<Received> records) {
+    Map<TopicPartition, Long> firsts = new HashMap<>();
+    records.forEach(
+        record -> firsts.computeIfAbsent(record.partition(), any -> fingerprint(record)));
+    return firsts;
+  }
+
   /**
    * Marks the records as in flight, and returns the previous state of each partition.
    *
    * @param ranges the offsets of the records; empty for an assigned partition without any
    */
-  List<Progress> begin(
-      Connection connection, Map<TopicPartition, Range> ranges, List<Received> records)
+  List<Progress> begin(Map<TopicPartition, Range> ranges, List<Received> records)
       throws SQLException;
 
   /**
@@ -62,21 +69,17 @@ public interface ProgressTable {
    * @throws Stopped if a row is missing or below its checkpoint: the database has lost transactions
    *     since the batch began, and the next batch determines where to resume
    */
-  void finish(
-      Connection connection,
-      Map<TopicPartition, Long> ends,
-      ToLongFunction<TopicPartition> checkpoint)
+  void finish(Map<TopicPartition, Long> ends, ToLongFunction<TopicPartition> checkpoint)
       throws SQLException;
 
   /** Whether a partition with this number has reached the checkpoint under another topic name. */
-  boolean hasReachedUnderOtherName(Connection connection, TopicPartition partition, long checkpoint)
-      throws SQLException;
+  boolean hasReachedUnderOtherName(TopicPartition partition, long checkpoint) throws SQLException;
 
   /**
    * Whether this transaction can advance this run's row, which a tenant's database or schema lacks.
    */
-  boolean isVisible(Connection connection, TopicPartition partition) throws SQLException;
+  boolean isVisible(TopicPartition partition) throws SQLException;
 
   /** Removes this run's in-flight marks, so that an orderly stop does not look like a crash. */
-  void cancel(Connection connection, Set<TopicPartition> partitions) throws SQLException;
+  void cancel(Set<TopicPartition> partitions) throws SQLException;
 }

@@ -1,6 +1,5 @@
 package org.outboxconnect.client.consumer.internal.tables;
 
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collection;
 import java.util.Set;
@@ -19,15 +18,14 @@ public interface RetryRequests {
    *
    * @param all whether to request every record that a retry could help first
    */
-  Set<Identity> claim(Connection connection, Collection<TopicPartition> partitions, boolean all)
-      throws SQLException;
+  Set<Identity> claim(Collection<TopicPartition> partitions, boolean all) throws SQLException;
 
   /** The number of claimed records that are still dead letters. */
-  long running(Connection connection, Collection<TopicPartition> partitions) throws SQLException;
+  long running(Collection<TopicPartition> partitions) throws SQLException;
 
   /** Ends the claim on the records that were not applied. */
-  void finish(Connection connection, Collection<TopicPartition> partitions) throws SQLException;
+  void finish(Collection<TopicPartition> partitions) throws SQLException;
 
   /** Leaves the claimed records to the next round, or to the next owner of their partitions. */
-  void postpone(Connection connection, Collection<TopicPartition> partitions) throws SQLException;
+  void postpone(Collection<TopicPartition> partitions) throws SQLException;
 }

@@ -1,9 +1,7 @@
 package org.outboxconnect.client.consumer.internal.tables;
 
 import static org.outboxconnect.client.consumer.internal.tables.ConsumerRows.RECORD;
-import static org.outboxconnect.client.consumer.internal.tables.ConsumerRows.sql;
 
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.List;
@@ -11,53 +9,50 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.RetryState;
+import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
 /** {@link AttemptTable} in standard SQL. */
-record StandardAttemptTable(ConsumerRows rows) implements AttemptTable {
+record StandardAttemptTable(Sql sql, ConsumerRows rows) implements AttemptTable {
 
   @Override
-  public RetryState start(Connection connection, Received record, int crashes) throws SQLException {
-    RetryState before = read(connection, record).orElse(new RetryState(crashes, null));
-    write(connection, record, new RetryState(before.attempts() + 1, null));
+  public RetryState start(Received record, int crashes) throws SQLException {
+    RetryState before = read(record).orElse(new RetryState(crashes, null));
+    write(record, new RetryState(before.attempts() + 1, null));
     return before;
   }
 
   @Override
-  public RetryState fail(Connection connection, Received record, String error) throws SQLException {
-    RetryState failed =
-        new RetryState(read(connection, record).map(RetryState::attempts).orElse(1), error);
-    write(connection, record, failed);
+  public RetryState fail(Received record, String error) throws SQLException {
+    RetryState failed = new RetryState(read(record).map(RetryState::attempts).orElse(1), error);
+    write(record, failed);
     return failed;
   }
 
   @Override
-  public void cancel(Connection connection, Received record, RetryState before)
-      throws SQLException {
-    int attempts = read(connection, record).map(RetryState::attempts).orElse(0);
+  public void cancel(Received record, RetryState before) throws SQLException {
+    int attempts = read(record).map(RetryState::attempts).orElse(0);
     if (attempts == 1) {
-      delete(connection, List.of(record));
+      delete(List.of(record));
     } else if (attempts > 1) {
-      write(connection, record, new RetryState(attempts - 1, before.lastError()));
+      write(record, new RetryState(attempts - 1, before.lastError()));
     }
   }
 
   @Override
-  public void delete(Connection connection, List<Received> records) throws SQLException {
+  public void delete(List<Received> records) throws SQLException {
     for (Received record : records) {
       String from = " FROM " + rows.table("attempt") + RECORD;
       List<?> key = rows.key(record.position());
-      if (sql(connection)
-          .number("SELECT attempts" + from, key)
-          .isPresent()) { // or it locks the gap
-        sql(connection).update("DELETE" + from, key);
+      if (sql.number("SELECT attempts" + from, key).isPresent()) { // or it locks the gap
+        sql.update("DELETE" + from, key);
       }
     }
   }
 
   /** A recreated topic has other messages at the same offsets. */
-  private Optional<RetryState> read(Connection connection, Received record) throws SQLException {
-    return sql(connection)
+  private Optional<RetryState> read(Received record) throws SQLException {
+    return sql
         .query(
             "SELECT attempts, error FROM "
                 + rows.table("attempt")
@@ -71,19 +66,17 @@ record StandardAttemptTable(ConsumerRows rows) implements AttemptTable {
   }
 
   /** The insert comes first, because changing a missing row would take a gap lock. */
-  private void write(Connection connection, Received record, RetryState state) throws SQLException {
+  private void write(Received record, RetryState state) throws SQLException {
     List<?> values =
         Arrays.<@Nullable Object>asList(
             record.messageId(), state.attempts(), state.lastError(), rows.key(record.position()));
     Table table = rows.table("attempt");
-    if (!sql(connection)
-        .insertIfAbsent(
-            "INSERT INTO %s (message_id, attempts, error, consumer, topic, partition_number, record_offset) VALUES (?, ?, ?, ?, ?, ?, ?)"
-                .formatted(table),
-            values)) {
-      sql(connection)
-          .update(
-              "UPDATE " + table + " SET message_id = ?, attempts = ?, error = ?" + RECORD, values);
+    if (!sql.insertIfAbsent(
+        "INSERT INTO %s (message_id, attempts, error, consumer, topic, partition_number, record_offset) VALUES (?, ?, ?, ?, ?, ?, ?)"
+            .formatted(table),
+        values)) {
+      sql.update(
+          "UPDATE " + table + " SET message_id = ?, attempts = ?, error = ?" + RECORD, values);
     }
   }
 }

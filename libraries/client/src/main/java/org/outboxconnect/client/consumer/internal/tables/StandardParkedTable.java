@@ -2,25 +2,20 @@ package org.outboxconnect.client.consumer.internal.tables;
 
 import static org.outboxconnect.client.consumer.internal.tables.ConsumerRows.PARTITION;
 import static org.outboxconnect.client.consumer.internal.tables.ConsumerRows.RECORD;
-import static org.outboxconnect.client.consumer.internal.tables.ConsumerRows.sql;
 
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
-import org.outboxconnect.client.consumer.KeyPolicy;
 import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.consumer.internal.DeadLetter;
 import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
+import org.outboxconnect.contract.internal.Hex;
 import org.outboxconnect.contract.internal.MovedOffsets;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
@@ -28,29 +23,21 @@ import org.outboxconnect.sql.internal.Table;
 /** {@link ParkedTable} in standard SQL. */
 final class StandardParkedTable extends ParkedTable {
 
-  private final ConsumerRows rows;
+  private final Sql sql;
 
-  StandardParkedTable(ConsumerRows rows, KeyPolicy policy) {
-    super(policy);
-    this.rows = rows;
+  StandardParkedTable(Sql sql, ConsumerRows rows) {
+    super(rows);
+    this.sql = sql;
   }
 
   /** Stands for the key in the index, which has no room for a long one. */
   private static String hash(String key) {
-    try {
-      return HexFormat.of()
-          .formatHex(
-              MessageDigest.getInstance("SHA-256").digest(key.getBytes(StandardCharsets.UTF_8)));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e);
-    }
+    return Hex.sha256(key.getBytes(StandardCharsets.UTF_8));
   }
 
   @Override
-  List<Row> rows(Connection connection, List<Received> ofKeys, Map<TopicPartition, Range> ranges)
-      throws SQLException {
-    Sql sql = sql(connection);
-    List<Row> found = firsts(sql, ofKeys);
+  List<Row> rows(List<Received> ofKeys, Map<TopicPartition, Range> ranges) throws SQLException {
+    List<Row> found = firsts(ofKeys);
     for (Map.Entry<TopicPartition, Range> range : ranges.entrySet()) {
       TopicPartition partition = range.getKey();
       found.addAll(
@@ -75,7 +62,7 @@ final class StandardParkedTable extends ParkedTable {
   }
 
   /** The first row of each of these keys in each topic and partition. */
-  private List<Row> firsts(Sql sql, List<Received> records) throws SQLException {
+  private List<Row> firsts(List<Received> records) throws SQLException {
     Map<String, String> keys = new HashMap<>();
     records.forEach(
         record ->
@@ -101,11 +88,10 @@ final class StandardParkedTable extends ParkedTable {
   }
 
   @Override
-  void move(Connection connection, RecordPosition stale) throws SQLException {
-    Sql sql = sql(connection);
+  void move(RecordPosition stale) throws SQLException {
     TopicPartition partition = new TopicPartition(stale.topic(), stale.partition());
     long base =
-        lastMoved(sql, partition)
+        lastMoved(partition)
             .map(offset -> (offset | (MovedOffsets.GENERATION - 1)) + 1)
             .orElse(MovedOffsets.FIRST_GENERATION);
     sql.update(
@@ -117,34 +103,33 @@ final class StandardParkedTable extends ParkedTable {
         base,
         rows.key(partition),
         stale.offset(),
-        parkedAt(sql, stale));
+        parkedAt(stale));
   }
 
-  private Optional<Long> lastMoved(Sql sql, TopicPartition partition) throws SQLException {
+  private Optional<Long> lastMoved(TopicPartition partition) throws SQLException {
     return sql.number(
         "SELECT MAX(record_offset) FROM " + table() + PARTITION + " AND record_offset < 0",
         rows.key(partition));
   }
 
-  private long parkedAt(Sql sql, RecordPosition row) throws SQLException {
+  private long parkedAt(RecordPosition row) throws SQLException {
     return sql.number("SELECT parked_at FROM " + table() + RECORD, rows.key(row)).orElse(0L);
   }
 
   @Override
-  public void insert(Connection connection, List<DeadLetter> letters) throws SQLException {
+  public void insert(List<DeadLetter> letters) throws SQLException {
     for (DeadLetter letter : letters) {
       String key = letter.record().key();
-      sql(connection)
-          .insertIfAbsent(
-              "INSERT INTO %s (consumer, topic, partition_number, record_offset, message_key, key_hash, message_id, reason, error, attempts) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"
-                  .formatted(table()),
-              rows.key(letter.record().position()),
-              key,
-              key == null ? null : hash(key),
-              letter.record().messageId(),
-              letter.reasonText(),
-              letter.error(),
-              letter.attempts());
+      sql.insertIfAbsent(
+          "INSERT INTO %s (consumer, topic, partition_number, record_offset, message_key, key_hash, message_id, reason, error, attempts) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"
+              .formatted(table()),
+          rows.key(letter.record().position()),
+          key,
+          key == null ? null : hash(key),
+          letter.record().messageId(),
+          letter.reasonText(),
+          letter.error(),
+          letter.attempts());
     }
   }
 
@@ -152,11 +137,10 @@ final class StandardParkedTable extends ParkedTable {
    * Matches the message ID too, because a recreated topic has other records at the same offsets.
    */
   @Override
-  public Optional<RecordPosition> lock(Connection connection, Received record) throws SQLException {
-    Sql sql = sql(connection);
+  public Optional<RecordPosition> lock(Received record) throws SQLException {
     RecordPosition position = record.position();
     List<Long> offsets = new ArrayList<>(List.of(position.offset()));
-    long last = lastMoved(sql, record.partition()).orElse(MovedOffsets.FIRST_GENERATION - 1);
+    long last = lastMoved(record.partition()).orElse(MovedOffsets.FIRST_GENERATION - 1);
     for (long base = MovedOffsets.FIRST_GENERATION; base <= last; base += MovedOffsets.GENERATION) {
       offsets.add(base + position.offset());
     }
@@ -174,15 +158,13 @@ final class StandardParkedTable extends ParkedTable {
 
   /** A key can be in two partitions after partitions were added to the topic. */
   @Override
-  public boolean hasEarlier(Connection connection, Received record, RecordPosition row)
-      throws SQLException {
-    Sql sql = sql(connection);
-    for (Row first : firsts(sql, List.of(record))) {
+  public boolean hasEarlier(Received record, RecordPosition row) throws SQLException {
+    for (Row first : firsts(List.of(record))) {
       RecordPosition other = first.position();
       if (other.topic().equals(row.topic())
           && (other.partition() == row.partition()
               ? other.offset() < row.offset()
-              : parkedAt(sql, other) < parkedAt(sql, row))) {
+              : parkedAt(other) < parkedAt(row))) {
         return true;
       }
     }
@@ -190,23 +172,22 @@ final class StandardParkedTable extends ParkedTable {
   }
 
   @Override
-  public void delete(Connection connection, RecordPosition row) throws SQLException {
-    sql(connection).update("DELETE FROM " + table() + RECORD, rows.key(row));
+  public void delete(RecordPosition row) throws SQLException {
+    sql.update("DELETE FROM " + table() + RECORD, rows.key(row));
   }
 
   @Override
-  public void fail(Connection connection, RecordPosition row, String error) throws SQLException {
-    sql(connection)
-        .update(
-            "UPDATE " + table() + " SET error = ?, attempts = attempts + 1" + RECORD,
-            error,
-            rows.key(row));
+  public void fail(RecordPosition row, String error) throws SQLException {
+    sql.update(
+        "UPDATE " + table() + " SET error = ?, attempts = attempts + 1" + RECORD,
+        error,
+        rows.key(row));
   }
 
   @Override
-  public long count(Connection connection) throws SQLException {
-    return sql(connection)
-        .number("SELECT count(*) FROM %s WHERE consumer = ?".formatted(table()), rows.consumer())
+  public long count() throws SQLException {
+    return sql.number(
+            "SELECT count(*) FROM %s WHERE consumer = ?".formatted(table()), rows.consumer())
         .orElseThrow();
   }
 

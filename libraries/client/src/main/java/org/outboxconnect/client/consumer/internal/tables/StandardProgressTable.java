@@ -2,9 +2,7 @@ package org.outboxconnect.client.consumer.internal.tables;
 
 import static java.util.Objects.requireNonNull;
 import static org.outboxconnect.client.consumer.internal.tables.ConsumerRows.PARTITION;
-import static org.outboxconnect.client.consumer.internal.tables.ConsumerRows.sql;
 
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -19,30 +17,22 @@ import org.apache.kafka.common.TopicPartition;
 import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Stopped;
+import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
 /** {@link ProgressTable} in standard SQL. */
-final class StandardProgressTable implements ProgressTable {
-
-  private final ConsumerRows rows;
-  private final long run = UUID.randomUUID().getMostSignificantBits();
+record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTable {
 
   private record Row(TopicPartition partition, Range unfinished, UUID run) {}
-
-  StandardProgressTable(ConsumerRows rows) {
-    this.rows = rows;
-  }
 
   /**
    * If the batch overlaps an interrupted one, {@code inbox_attempt} tracks what is in flight
    * instead: the interrupted partitions keep their rows, and the others get an empty range.
    */
   @Override
-  public List<Progress> begin(
-      Connection connection, Map<TopicPartition, Range> ranges, List<Received> records)
+  public List<Progress> begin(Map<TopicPartition, Range> ranges, List<Received> records)
       throws SQLException {
-    Sql sql = sql(connection);
     Map<TopicPartition, Row> known = new HashMap<>();
     sql.query(
             "SELECT topic, partition_number, finished_to, started_to, run, fingerprint FROM %s WHERE consumer = ?"
@@ -73,20 +63,17 @@ final class StandardProgressTable implements ProgressTable {
               left.first() < left.end() && left.first() < batch.end() && batch.first() < left.end(),
               anyParked));
     }
-    Map<TopicPartition, Long> firsts = new HashMap<>();
-    records.forEach(
-        record -> firsts.putIfAbsent(record.partition(), ProgressTable.fingerprint(record)));
+    Map<TopicPartition, Long> firsts = ProgressTable.firstFingerprints(records);
     boolean anyInterrupted = previous.stream().anyMatch(Progress::interrupted);
     for (Progress each : previous) {
       Range batch = requireNonNull(ranges.get(each.partition()));
       if (batch.first() < batch.end() && !each.interrupted()) {
         write(
-            sql,
             each,
             List.of(
                 batch.first(),
                 anyInterrupted ? batch.first() : batch.end(),
-                run,
+                rows.run(),
                 firsts.getOrDefault(each.partition(), 0L),
                 rows.key(each.partition())));
       }
@@ -94,13 +81,16 @@ final class StandardProgressTable implements ProgressTable {
     return previous;
   }
 
-  private void write(Sql sql, Progress previous, List<?> values) throws SQLException {
+  private void write(Progress previous, List<?> values) throws SQLException {
     if (previous.run() == null) {
-      ConsumerRows.requireInserted(
-          sql.insertIfAbsent(
-              "INSERT INTO %s (finished_to, started_to, run, fingerprint, consumer, topic, partition_number) VALUES (?, ?, ?, ?, ?, ?, ?)"
-                  .formatted(table()),
-              values));
+      if (!sql.insertIfAbsent(
+          "INSERT INTO %s (finished_to, started_to, run, fingerprint, consumer, topic, partition_number) VALUES (?, ?, ?, ?, ?, ?, ?)"
+              .formatted(table()),
+          values)) {
+        // Another instance has inserted the row first, so the transaction runs again.
+        throw new SQLException(
+            "Another instance has the same partition", SqlFailure.CONFLICT.sqlState());
+      }
     } else {
       sql.update(
           "UPDATE "
@@ -112,12 +102,8 @@ final class StandardProgressTable implements ProgressTable {
   }
 
   @Override
-  public void finish(
-      Connection connection,
-      Map<TopicPartition, Long> ends,
-      ToLongFunction<TopicPartition> checkpoint)
+  public void finish(Map<TopicPartition, Long> ends, ToLongFunction<TopicPartition> checkpoint)
       throws SQLException {
-    Sql sql = sql(connection);
     for (TopicPartition partition : sorted(ends.keySet())) {
       String where = PARTITION + " AND finished_to >= " + checkpoint.applyAsLong(partition);
       String raise =
@@ -146,10 +132,9 @@ final class StandardProgressTable implements ProgressTable {
   }
 
   @Override
-  public boolean hasReachedUnderOtherName(
-      Connection connection, TopicPartition partition, long checkpoint) throws SQLException {
-    return sql(connection)
-        .number(
+  public boolean hasReachedUnderOtherName(TopicPartition partition, long checkpoint)
+      throws SQLException {
+    return sql.number(
             "SELECT run FROM %s WHERE consumer = ? AND topic <> ? AND partition_number = ? AND finished_to >= ?"
                 .formatted(table()),
             rows.key(partition),
@@ -158,20 +143,18 @@ final class StandardProgressTable implements ProgressTable {
   }
 
   @Override
-  public boolean isVisible(Connection connection, TopicPartition partition) throws SQLException {
-    return sql(connection)
-        .number("SELECT run FROM " + table() + PARTITION, rows.key(partition))
-        .equals(Optional.of(run));
+  public boolean isVisible(TopicPartition partition) throws SQLException {
+    return sql.number("SELECT run FROM " + table() + PARTITION, rows.key(partition))
+        .equals(Optional.of(rows.run()));
   }
 
   @Override
-  public void cancel(Connection connection, Set<TopicPartition> partitions) throws SQLException {
+  public void cancel(Set<TopicPartition> partitions) throws SQLException {
     for (TopicPartition partition : sorted(partitions)) {
-      sql(connection)
-          .update(
-              "UPDATE " + table() + " SET started_to = finished_to" + PARTITION + " AND run = ?",
-              rows.key(partition),
-              run);
+      sql.update(
+          "UPDATE " + table() + " SET started_to = finished_to" + PARTITION + " AND run = ?",
+          rows.key(partition),
+          rows.run());
     }
   }
 

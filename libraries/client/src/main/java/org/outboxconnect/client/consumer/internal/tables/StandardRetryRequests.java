@@ -1,15 +1,12 @@
 package org.outboxconnect.client.consumer.internal.tables;
 
 import static org.outboxconnect.client.consumer.internal.tables.ConsumerRows.RECORD;
-import static org.outboxconnect.client.consumer.internal.tables.ConsumerRows.sql;
 
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.UUID;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.RecordPosition;
@@ -19,32 +16,27 @@ import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
 /** {@link RetryRequests} in standard SQL. */
-record StandardRetryRequests(ConsumerRows rows) implements RetryRequests {
-
-  private record Request(RecordPosition row, @Nullable UUID messageId) {}
+record StandardRetryRequests(Sql sql, ConsumerRows rows) implements RetryRequests {
 
   @Override
-  public Set<Identity> claim(
-      Connection connection, Collection<TopicPartition> partitions, boolean all)
+  public Set<Identity> claim(Collection<TopicPartition> partitions, boolean all)
       throws SQLException {
-    finish(connection, partitions); // what a crash has left
+    finish(partitions); // what a crash has left
     if (all) { // an unreadable record would fail again, and one that has crashed a process could do
       // so again
-      change(
-          connection, partitions, "retry IS NULL AND reason IN ('failed', 'waits')", "requested");
+      change(partitions, "retry IS NULL AND reason IN ('failed', 'waits')", "requested");
     }
-    Sql sql = sql(connection);
     Set<Identity> claimed = new HashSet<>();
-    for (Request request :
+    for (Identity request :
         sql.query(
             "SELECT topic, partition_number, record_offset, message_id FROM %s%s AND retry = 'requested' ORDER BY record_offset %s"
                 .formatted(table(), where(partitions), sql.dialect().limit(MAX_CLAIMED)),
             row ->
-                new Request(
+                new Identity(
                     new RecordPosition(row.getString(1), row.getInt(2), row.getLong(3)),
                     ConsumerRows.uuid(row.getString(4))),
             own(partitions))) {
-      RecordPosition row = request.row;
+      RecordPosition row = request.position();
       if (sql.update(
               "UPDATE " + table() + " SET retry = 'running'" + RECORD + " AND retry = 'requested'",
               rows.key(row))
@@ -53,47 +45,39 @@ record StandardRetryRequests(ConsumerRows rows) implements RetryRequests {
             new Identity(
                 new RecordPosition(
                     row.topic(), row.partition(), MovedOffsets.original(row.offset())),
-                request.messageId));
+                request.messageId()));
       }
     }
     return claimed;
   }
 
   @Override
-  public long running(Connection connection, Collection<TopicPartition> partitions)
-      throws SQLException {
-    return sql(connection)
-        .number(
+  public long running(Collection<TopicPartition> partitions) throws SQLException {
+    return sql.number(
             "SELECT count(*) FROM " + table() + where(partitions) + " AND retry = 'running'",
             own(partitions))
         .orElseThrow();
   }
 
   @Override
-  public void finish(Connection connection, Collection<TopicPartition> partitions)
-      throws SQLException {
-    if (running(connection, partitions) > 0) { // usually none, and the update would lock gaps
-      change(connection, partitions, "retry = 'running'", null);
+  public void finish(Collection<TopicPartition> partitions) throws SQLException {
+    if (running(partitions) > 0) { // usually none, and the update would lock gaps
+      change(partitions, "retry = 'running'", null);
     }
   }
 
   @Override
-  public void postpone(Connection connection, Collection<TopicPartition> partitions)
-      throws SQLException {
-    change(connection, partitions, "retry = 'running'", "requested");
+  public void postpone(Collection<TopicPartition> partitions) throws SQLException {
+    change(partitions, "retry = 'running'", "requested");
   }
 
   private void change(
-      Connection connection,
-      Collection<TopicPartition> partitions,
-      String condition,
-      @Nullable String state)
+      Collection<TopicPartition> partitions, String condition, @Nullable String state)
       throws SQLException {
-    sql(connection)
-        .update(
-            "UPDATE %s SET retry = ?%s AND %s".formatted(table(), where(partitions), condition),
-            state,
-            own(partitions));
+    sql.update(
+        "UPDATE %s SET retry = ?%s AND %s".formatted(table(), where(partitions), condition),
+        state,
+        own(partitions));
   }
 
   private static String where(Collection<TopicPartition> partitions) {

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.consumer.KeyPolicy;
 import org.outboxconnect.client.consumer.internal.Backoff;
 import org.outboxconnect.client.consumer.internal.Received;
@@ -88,6 +89,6 @@ class RetryPolicyTest {
   private static Received record(String key, long offset) {
     var raw = new ConsumerRecord<byte[], byte[]>("t", 0, offset, key.getBytes(UTF_8), null);
     raw.headers().add("id", UUID.randomUUID().toString().getBytes(UTF_8));
-    return new RecordReader(Map.of()).read(raw);
+    return new RecordReader(Map.of(), Inbox.forConsumer("c")).read(raw);
   }
 }

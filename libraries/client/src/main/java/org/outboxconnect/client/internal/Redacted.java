@@ -1,0 +1,23 @@
+package org.outboxconnect.client.internal;
+
+import java.util.List;
+import java.util.function.Function;
+import org.outboxconnect.contract.internal.Causes;
+
+/** Stands for an exception and its causes without their messages, which may contain content. */
+public final class Redacted extends Exception {
+
+  private static final long serialVersionUID = 1L;
+
+  /** Keeps the stack frames, and replaces each message with the function's result. */
+  public Redacted(Throwable original, Function<Throwable, String> describe) {
+    this(Causes.of(original).toList(), describe);
+  }
+
+  private Redacted(List<Throwable> chain, Function<Throwable, String> describe) {
+    super(
+        describe.apply(chain.get(0)),
+        chain.size() == 1 ? null : new Redacted(chain.subList(1, chain.size()), describe));
+    setStackTrace(chain.get(0).getStackTrace());
+  }
+}
