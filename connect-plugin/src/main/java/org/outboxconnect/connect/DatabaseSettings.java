@@ -163,16 +163,7 @@ final class DatabaseSettings implements Endpoint {
   }
 
   @Override
-  public Connection open() throws SQLException {
-    return connect(false);
-  }
-
-  @Override
-  public Connection openListening() throws SQLException {
-    return connect(true);
-  }
-
-  private Connection connect(boolean listens) throws SQLException {
+  public Connection open(boolean listens) throws SQLException {
     JdbcDriver.require();
     String host = settings.getString(HOST_CONFIG);
     String url =

@@ -47,8 +47,7 @@ class WakeUpIT {
   /** As long as the driver waits for silence, busy writers keep the relay from its work. */
   @Test
   void should_not_wait_for_further_notifications() throws SQLException {
-    try (Connection ours =
-            new DatabaseSettings(new PollingConfig(database.settings())).openListening();
+    try (Connection ours = new DatabaseSettings(new PollingConfig(database.settings())).open(true);
         Connection plain = database.connect()) {
       assertThat(everAnswersBeforeItsTimeout(ours)).isTrue();
       assertThat(everAnswersBeforeItsTimeout(plain)).as("the control").isFalse();

@@ -100,6 +100,11 @@ final class CdcConnection implements AutoCloseable {
     return Queries.query(connection, sql, mapper, parameters);
   }
 
+  /** For a query that always has a row. */
+  <T> T one(String sql, RowMapper<T> mapper, Object... parameters) throws SQLException {
+    return Queries.one(connection, sql, mapper, parameters);
+  }
+
   /** The rows of two queries. */
   record Both<A, B>(List<A> first, List<B> second) {}
 

@@ -181,15 +181,13 @@ final class ChangeFilter {
     double until = Double.NEGATIVE_INFINITY;
     for (String home : database.homes()) {
       double ofHome =
-          database
-              .query(
-                  "SELECT coalesce(date_part('epoch', %s.outbox_cdc_messages_until(?::text, ?::text, ?::text)), 0) * 1e6"
-                      .formatted(home),
-                  row -> row.getDouble(1),
-                  config.slot(),
-                  config.publication(),
-                  prefix)
-              .get(0);
+          database.one(
+              "SELECT coalesce(date_part('epoch', %s.outbox_cdc_messages_until(?::text, ?::text, ?::text)), 0) * 1e6"
+                  .formatted(home),
+              row -> row.getDouble(1),
+              config.slot(),
+              config.publication(),
+              prefix);
       until = Math.max(until, ofHome);
     }
     // With OutboxMessage in the chain, the guard decides about a prefix that names no table.

@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.apache.kafka.connect.data.Field;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +17,7 @@ import org.outboxconnect.contract.internal.TopicNaming;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.Plugin;
 import org.outboxconnect.smt.internal.plugin.PayloadMarker;
+import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
 /** Describes Debezium's rows and logical decoding messages, which no SMT has validated yet. */
 final class ChangeInspector implements EventInspector {
@@ -123,11 +123,7 @@ final class ChangeInspector implements EventInspector {
   }
 
   static @Nullable Object field(@Nullable Object value, String name) {
-    if (!(value instanceof Struct struct)) {
-      return null;
-    }
-    Field field = struct.schema().field(name);
-    return field == null ? null : struct.get(field);
+    return value instanceof Struct struct ? LogicalMessage.fieldOf(struct, name) : null;
   }
 
   private static String name(String text) {

@@ -91,11 +91,10 @@ final class DirectStream implements ChangeStream {
   /** Returns the server's timeout for this connection, in milliseconds. */
   private long prepare() throws SQLException {
     SESSION.apply(connection);
-    return Queries.query(
-            connection,
-            "SELECT setting::bigint FROM pg_catalog.pg_settings WHERE name = 'wal_sender_timeout'",
-            row -> row.getLong(1))
-        .get(0);
+    return Queries.one(
+        connection,
+        "SELECT setting::bigint FROM pg_catalog.pg_settings WHERE name = 'wal_sender_timeout'",
+        row -> row.getLong(1));
   }
 
   private PGReplicationStream replicate(CdcConfig config) throws SQLException {

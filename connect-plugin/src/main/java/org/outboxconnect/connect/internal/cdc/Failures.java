@@ -3,8 +3,8 @@ package org.outboxconnect.connect.internal.cdc;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.apache.kafka.connect.errors.RetriableException;
+import org.outboxconnect.contract.internal.Causes;
 import org.outboxconnect.postgresql.internal.Jdbc;
 
 /**
@@ -17,10 +17,7 @@ final class Failures {
 
   /** The innermost one, because the driver also wraps errors of the server. */
   static Optional<SQLException> sqlCause(Throwable failure) {
-    return causes(failure)
-        .filter(SQLException.class::isInstance)
-        .map(SQLException.class::cast)
-        .reduce((outer, inner) -> inner);
+    return Causes.of(failure, SQLException.class).reduce((outer, inner) -> inner);
   }
 
   static boolean isTransient(Throwable failure) {
@@ -28,7 +25,7 @@ final class Failures {
         .map(Jdbc::isTransient)
         .orElseGet(
             () ->
-                causes(failure)
+                Causes.of(failure)
                     .anyMatch(e -> e instanceof IOException || e instanceof RetriableException));
   }
 
@@ -38,9 +35,5 @@ final class Failures {
         .filter(sql -> "42704".equals(sql.getSQLState()))
         .filter(sql -> String.valueOf(sql.getMessage()).matches("(?s).*(publication |pgoutput).*"))
         .isPresent();
-  }
-
-  private static Stream<Throwable> causes(Throwable failure) {
-    return Stream.iterate(failure, cause -> cause != null, Throwable::getCause).limit(20);
   }
 }

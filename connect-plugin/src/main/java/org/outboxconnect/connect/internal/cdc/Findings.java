@@ -37,7 +37,7 @@ final class Findings {
    * @throws SQLException also for a standby, which may be promoted at any moment
    */
   static Findings of(CdcConnection database, CdcConfig config) throws SQLException {
-    String server = database.query(SERVER, row -> row.getString(1)).get(0);
+    String server = database.one(SERVER, row -> row.getString(1));
     if (server.equals("standby")) {
       throw new SQLException("The server is a standby, but the relay needs the primary", "25006");
     } else if (server.equals("role")) {

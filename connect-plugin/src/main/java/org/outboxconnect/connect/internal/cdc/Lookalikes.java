@@ -65,9 +65,8 @@ final class Lookalikes {
 
   /** Whether the table is an adopted one, or the archive of one. */
   boolean isAdopted(String schema, String table, boolean hasPosition) throws SQLException {
-    return database
-        .query(ADOPTED, row -> row.getBoolean(1), schema, table, hasPosition, config.publication())
-        .get(0);
+    return database.one(
+        ADOPTED, row -> row.getBoolean(1), schema, table, hasPosition, config.publication());
   }
 
   /**

@@ -9,11 +9,10 @@ import java.util.Map;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.smt.internal.wal.MessageTable;
 
 /** Decodes the inserts and logical decoding messages of pgoutput, protocol version 1. */
 final class PgOutput {
-
-  private static final String OUTBOX_PREFIX = "outbox.";
 
   private final CdcConfig config;
   private final CdcConnection database;
@@ -108,7 +107,7 @@ final class PgOutput {
       transaction = new Position.Transaction(0, 0, lsn);
     }
     String prefix = name(message);
-    if (!prefix.regionMatches(true, 0, OUTBOX_PREFIX, 0, OUTBOX_PREFIX.length())) {
+    if (!MessageTable.isMeantBy(prefix)) {
       return null;
     }
     byte[] content = new byte[message.getInt()];

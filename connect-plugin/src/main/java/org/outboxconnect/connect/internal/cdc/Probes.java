@@ -89,7 +89,7 @@ final class Probes {
     }
     samplesByHome = samples;
     sampledAtLsn =
-        database.query("SELECT pg_current_wal_insert_lsn() - '0/0'", row -> row.getLong(1)).get(0);
+        database.one("SELECT pg_current_wal_insert_lsn() - '0/0'", row -> row.getLong(1));
     isRoundOpen = true;
   }
 
@@ -188,14 +188,12 @@ final class Probes {
 
   private void probe(String home, Sample sample) throws SQLException {
     Attempt attempt =
-        database
-            .query(
-                "SELECT probe, refusal FROM %s.outbox_cdc_probe(?::text, ?::oid::regclass)"
-                    .formatted(home),
-                row -> new Attempt(row.getString(1), row.getString(2)),
-                config.slot(),
-                sample.oid)
-            .get(0);
+        database.one(
+            "SELECT probe, refusal FROM %s.outbox_cdc_probe(?::text, ?::oid::regclass)"
+                .formatted(home),
+            row -> new Attempt(row.getString(1), row.getString(2)),
+            config.slot(),
+            sample.oid);
     Reads reads = sample.reads;
     reads.probe = attempt.probe;
     if (attempt.refusal != null) {

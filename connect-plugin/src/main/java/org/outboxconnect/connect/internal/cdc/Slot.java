@@ -102,16 +102,14 @@ final class Slot {
             .putLong(offset.commitMicros() - POSTGRES_EPOCH_MICROS)
             .putInt((int) offset.transactionId())
             .array();
-    return database
-        .query(
-            FIND_TRANSACTION,
-            row -> new Peek(row.getInt(1), row.getBoolean(2)),
-            identity,
-            config.slot(),
-            upToLsn,
-            upToMessages,
-            config.publication())
-        .get(0);
+    return database.one(
+        FIND_TRANSACTION,
+        row -> new Peek(row.getInt(1), row.getBoolean(2)),
+        identity,
+        config.slot(),
+        upToLsn,
+        upToMessages,
+        config.publication());
   }
 
   private void reportOtherHistory(Position stored, long confirmed) throws SQLException {

@@ -43,8 +43,7 @@ final class UnrelatedTables {
   /** Finds them, and returns the value for Debezium's {@code table.exclude.list}. */
   String find() throws SQLException {
     excluded.addAll(database.query(WITHOUT_EVENTS, row -> row.getString(1)));
-    publishesAllTables =
-        database.query(ALL_TABLES, row -> row.getBoolean(1), config.publication()).get(0);
+    publishesAllTables = database.one(ALL_TABLES, row -> row.getBoolean(1), config.publication());
     excluded.removeAll(wanted());
     return excluded.stream()
         .map(UnrelatedTables::escaped)

@@ -68,13 +68,7 @@ public final class Feedback {
 
   /** Waits only briefly, because Connect is stopping the task. */
   void writeLast() {
-    Thread writer = Daemons.named("outbox-reports").newThread(write);
-    writer.start();
-    try {
-      writer.join(LAST_REPORT_MILLIS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    Daemons.runAndWait("outbox-reports", write, LAST_REPORT_MILLIS);
   }
 
   void requestRestart(RestartRequest request) {

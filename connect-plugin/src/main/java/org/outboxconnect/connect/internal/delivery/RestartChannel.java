@@ -1,8 +1,6 @@
 package org.outboxconnect.connect.internal.delivery;
 
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Map;
@@ -10,6 +8,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.outboxconnect.contract.internal.Daemons;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.outboxconnect.postgresql.internal.Connections;
 import org.postgresql.PGConnection;
@@ -96,25 +95,16 @@ public final class RestartChannel implements AutoCloseable {
 
   /** Any role can send a notification. */
   private static boolean isOwnRole(Connection connection, int pid) throws SQLException {
-    try (PreparedStatement query = connection.prepareStatement(IS_OWN_ROLE)) {
-      query.setInt(1, pid);
-      try (ResultSet rows = query.executeQuery()) {
-        return rows.next();
-      }
-    }
+    return !Queries.query(connection, IS_OWN_ROLE, row -> true, pid).isEmpty();
   }
 
   /** Returns at once. A request is lost if the connector is not listening. */
   void send(RestartRequest request) {
     start(
         () -> {
-          try (Connection connection = connections.open();
-              PreparedStatement notify =
-                  connection.prepareStatement("SELECT pg_catalog.pg_notify(?, ?)")) {
+          try (Connection connection = connections.open()) {
             SESSION.apply(connection);
-            notify.setString(1, channel);
-            notify.setString(2, request.text());
-            notify.execute();
+            Queries.run(connection, "SELECT pg_catalog.pg_notify(?, ?)", channel, request.text());
             TimeUnit.SECONDS.sleep(LINGER_SECONDS);
           } catch (SQLException e) {
             LOG.warn("Cannot ask connector [{}] for a restart: {}", connector, e.getMessage());

@@ -135,6 +135,6 @@ public interface StoreSession extends AutoCloseable {
     int mark(List<Event> events) throws StoreException;
 
     @Override
-    void close();
+    default void close() {}
   }
 }

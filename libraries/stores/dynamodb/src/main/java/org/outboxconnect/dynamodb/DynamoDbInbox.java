@@ -59,12 +59,7 @@ public final class DynamoDbInbox {
             fromS(prefix + requireNonNull(id, "id")),
             StoredForm.EXPIRES_AT,
             number(Instant.now().plus(retention).getEpochSecond()));
-    actions.add(
-        TransactWriteItem.builder()
-            .put(
-                put ->
-                    put.tableName(table).item(item).conditionExpression("attribute_not_exists(id)"))
-            .build());
+    actions.add(Attributes.insert(table, item));
     TransactionLimits.require(actions);
     try {
       send.accept(request.toBuilder().transactItems(actions).build());

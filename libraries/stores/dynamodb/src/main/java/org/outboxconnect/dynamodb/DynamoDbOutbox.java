@@ -1,5 +1,6 @@
 package org.outboxconnect.dynamodb;
 
+import static org.outboxconnect.dynamodb.internal.Attributes.action;
 import static org.outboxconnect.dynamodb.internal.Attributes.number;
 import static software.amazon.awssdk.services.dynamodb.model.AttributeValue.fromS;
 
@@ -158,13 +159,7 @@ public final class DynamoDbOutbox {
                             StoredForm.AGGREGATE_TYPE,
                             StoredForm.AGGREGATE_ID)); // the key has them
                 item.putAll(Map.of(StoredForm.ID, fromS(row.id()), StoredForm.CREATED_AT, now));
-                actions.add(
-                    action(
-                        Put.builder()
-                            .tableName(table)
-                            .item(item)
-                            .conditionExpression("attribute_not_exists(id)")
-                            .build()));
+                actions.add(Attributes.insert(table, item));
               }
             });
     TransactionLimits.require(actions);
@@ -212,9 +207,5 @@ public final class DynamoDbOutbox {
     Map<String, AttributeValue> item = new HashMap<>(key);
     item.put(StoredForm.LAST, number(last));
     return item;
-  }
-
-  private static TransactWriteItem action(Put put) {
-    return TransactWriteItem.builder().put(put).build();
   }
 }

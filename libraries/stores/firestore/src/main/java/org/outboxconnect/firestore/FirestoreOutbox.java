@@ -9,14 +9,12 @@ import com.google.cloud.firestore.FieldValue;
 import com.google.cloud.firestore.Firestore;
 import com.google.cloud.firestore.Transaction;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.contract.internal.Hex;
 import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.firestore.internal.FirestoreCollections;
 
@@ -113,14 +111,6 @@ public final class FirestoreOutbox {
 
   /** Hashed, because a document's ID is short and cannot contain a slash. */
   private DocumentReference counterOf(String aggregate) {
-    try {
-      return counters.document(
-          HexFormat.of()
-              .formatHex(
-                  MessageDigest.getInstance("SHA-256")
-                      .digest(aggregate.getBytes(StandardCharsets.UTF_8))));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e);
-    }
+    return counters.document(Hex.sha256(aggregate.getBytes(StandardCharsets.UTF_8)));
   }
 }

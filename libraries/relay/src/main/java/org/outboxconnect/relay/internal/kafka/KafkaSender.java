@@ -17,6 +17,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Causes;
 import org.outboxconnect.relay.RelayListener;
 import org.outboxconnect.relay.internal.engine.Message;
 import org.outboxconnect.relay.internal.engine.Refusal;
@@ -123,10 +124,7 @@ public final class KafkaSender implements Sender, AutoCloseable {
   }
 
   private static String describe(Exception failure) {
-    Throwable cause = failure;
-    while (cause.getCause() != null) {
-      cause = cause.getCause();
-    }
+    Throwable cause = Causes.root(failure);
     String reason = cause instanceof TimeoutException ? "no broker answers" : cause.toString();
     // The JAAS parser quotes the token that it rejects, which may be the password.
     return "Cannot connect to Kafka: %s. [Hint: check bootstrap.servers, and the TLS and SASL settings]"

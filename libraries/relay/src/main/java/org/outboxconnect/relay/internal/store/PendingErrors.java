@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Sums publish errors and quarantined events without blocking, until another thread stores them.
  */
-public final class PendingErrors {
+public class PendingErrors {
   /** The key for the relay's own outbox, or for all outboxes of its slot. */
   private static final String OWN = "";
 

@@ -6,8 +6,10 @@ public interface Definition {
   /** Whether any of them exists. */
   boolean exists();
 
-  /** Whether all of them exist. */
-  boolean isComplete();
+  /** Whether all of them exist. By default, one part stands for all. */
+  default boolean isComplete() {
+    return exists();
+  }
 
   /** Creates what is missing. */
   void create();

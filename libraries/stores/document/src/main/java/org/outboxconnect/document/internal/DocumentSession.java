@@ -74,14 +74,6 @@ final class DocumentSession implements StoreSession {
     return result;
   }
 
-  private void run(Runnable work) throws StoreException {
-    call(
-        () -> {
-          work.run();
-          return true;
-        });
-  }
-
   @Override
   public void onChange(Runnable wakeUp) {
     feed.start(wakeUp);
@@ -109,7 +101,7 @@ final class DocumentSession implements StoreSession {
 
   @Override
   public void release(Set<Integer> buckets) throws StoreException {
-    run(() -> lease.release(buckets));
+    call(() -> lease.release(buckets));
   }
 
   @Override
@@ -129,12 +121,13 @@ final class DocumentSession implements StoreSession {
 
   @Override
   public void mark(List<Event> events, boolean confirm) throws StoreException {
-    run(
+    call(
         () -> {
-          mark(events);
+          int marked = mark(events);
           if (confirm) {
             lease.confirm(feed.problem());
           }
+          return marked;
         });
   }
 
@@ -148,16 +141,7 @@ final class DocumentSession implements StoreSession {
 
   @Override
   public Optional<Marks> openMarks() {
-    return Optional.of(
-        new Marks() {
-          @Override
-          public int mark(List<Event> events) throws StoreException {
-            return store.translated(() -> DocumentSession.this.mark(events));
-          }
-
-          @Override
-          public void close() {}
-        });
+    return Optional.of(events -> store.translated(() -> mark(events)));
   }
 
   @Override

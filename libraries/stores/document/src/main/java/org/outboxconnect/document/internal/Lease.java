@@ -162,8 +162,8 @@ final class Lease {
     return peers;
   }
 
-  void release(Set<Integer> buckets) {
-    update((state, own) -> own.buckets.removeAll(buckets));
+  SharedState release(Set<Integer> buckets) {
+    return update((state, own) -> own.buckets.removeAll(buckets));
   }
 
   void end() {

@@ -17,6 +17,8 @@ import org.outboxconnect.document.internal.Item;
 import org.outboxconnect.document.internal.StoredForm;
 import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 import software.amazon.awssdk.services.dynamodb.model.CancellationReason;
+import software.amazon.awssdk.services.dynamodb.model.Put;
+import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
 
 /**
  * Converts between items and their attributes. An event's key is its aggregate, as {@code type id},
@@ -47,6 +49,21 @@ public final class Attributes {
   /** The key of an event or counter. */
   public static Map<String, AttributeValue> key(String aggregate, long sequence) {
     return Map.of(AGGREGATE, fromS(aggregate), StoredForm.SEQUENCE, number(sequence));
+  }
+
+  /** The put as a part of a transaction. */
+  public static TransactWriteItem action(Put put) {
+    return TransactWriteItem.builder().put(put).build();
+  }
+
+  /** Puts an item that has the attribute {@code id}, unless its key exists. */
+  public static TransactWriteItem insert(String table, Map<String, AttributeValue> item) {
+    return action(
+        Put.builder()
+            .tableName(table)
+            .item(item)
+            .conditionExpression("attribute_not_exists(id)")
+            .build());
   }
 
   /** From {@link Item#key}. */

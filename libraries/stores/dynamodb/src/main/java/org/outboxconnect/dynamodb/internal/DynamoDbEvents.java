@@ -11,7 +11,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -20,7 +19,6 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.outboxconnect.document.internal.Cursor;
-import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.document.internal.Item;
 import org.outboxconnect.document.internal.Items;
@@ -41,7 +39,7 @@ import software.amazon.awssdk.services.dynamodb.model.TransactionConflictExcepti
 import software.amazon.awssdk.services.dynamodb.streams.DynamoDbStreamsClient;
 
 /** An outbox in DynamoDB. The SDK retries throttled requests, except transactions. */
-final class DynamoDbEvents extends Tables implements EventCollection {
+final class DynamoDbEvents extends DynamoDbState {
 
   static final String SUMMARY =
       "#aggregate, #sequence, #id, #event_type, #size, #created_at, #pending, #published_at, #replay";
@@ -51,13 +49,11 @@ final class DynamoDbEvents extends Tables implements EventCollection {
 
   private final Supplier<DynamoDbStreamsClient> streams;
   private final String table;
-  private final DynamoDbState shared;
 
   DynamoDbEvents(DynamoDbClient client, Supplier<DynamoDbStreamsClient> streams, String table) {
-    super(client, outbox(table));
+    super(client, table);
     this.streams = streams;
     this.table = table;
-    this.shared = new DynamoDbState(client, table + StoredForm.STATE_SUFFIX);
   }
 
   @Override
@@ -234,21 +230,6 @@ final class DynamoDbEvents extends Tables implements EventCollection {
                                     .conditionExpression(condition)
                                     .expressionAttributeNames(Attributes.names(condition))))),
         true);
-  }
-
-  @Override
-  public Optional<Versioned> state() {
-    return shared.read();
-  }
-
-  @Override
-  public List<String> entries() {
-    return shared.entries();
-  }
-
-  @Override
-  public boolean swap(Versioned next, Map<String, String> entries) {
-    return shared.swap(next, entries);
   }
 
   @Override

@@ -2,15 +2,13 @@ package org.outboxconnect.dynamodb.internal;
 
 import static java.util.Objects.requireNonNull;
 import static org.outboxconnect.dynamodb.internal.Attributes.number;
-import static org.outboxconnect.dynamodb.internal.Tables.KIND;
-import static org.outboxconnect.dynamodb.internal.Tables.NAME;
 import static software.amazon.awssdk.services.dynamodb.model.AttributeValue.fromS;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.outboxconnect.document.internal.EventCollection.Versioned;
+import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.document.internal.StoredForm;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
 import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
@@ -21,11 +19,18 @@ import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
 import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
 
 /** The table with the leases and parked entries of an outbox. */
-record DynamoDbState(DynamoDbClient client, String stateTable) {
+abstract class DynamoDbState extends Tables implements EventCollection {
 
   private static final String VERSION = "version";
   private static final String TEXT = "text";
   private static final String ENTRY = "parked";
+
+  private final String stateTable;
+
+  DynamoDbState(DynamoDbClient client, String table) {
+    super(client, outbox(table));
+    this.stateTable = table + StoredForm.STATE_SUFFIX;
+  }
 
   private static Map<String, AttributeValue> recordKey(String kind, String name) {
     return Map.of(KIND, fromS(kind), NAME, fromS(name));
@@ -38,7 +43,8 @@ record DynamoDbState(DynamoDbClient client, String stateTable) {
   }
 
   /** The first swap creates the item, so that tables from other tools need none. */
-  Optional<Versioned> read() {
+  @Override
+  public Optional<Versioned> state() {
     try {
       Map<String, AttributeValue> item =
           client
@@ -63,7 +69,8 @@ record DynamoDbState(DynamoDbClient client, String stateTable) {
     }
   }
 
-  List<String> entries() {
+  @Override
+  public List<String> entries() {
     return client
         .queryPaginator(
             request ->
@@ -79,7 +86,8 @@ record DynamoDbState(DynamoDbClient client, String stateTable) {
         .toList();
   }
 
-  boolean swap(Versioned next, Map<String, String> entries) {
+  @Override
+  public boolean swap(Versioned next, Map<String, String> entries) {
     Put put =
         Put.builder()
             .tableName(stateTable)
@@ -91,22 +99,8 @@ record DynamoDbState(DynamoDbClient client, String stateTable) {
             .expressionAttributeNames(Attributes.names("#version"))
             .expressionAttributeValues(Map.of(":former", number(next.version() - 1)))
             .build();
-    List<TransactWriteItem> actions =
-        new ArrayList<>(List.of(TransactWriteItem.builder().put(put).build()));
-    entries.forEach(
-        (name, text) ->
-            actions.add(
-                text.isEmpty()
-                    ? TransactWriteItem.builder()
-                        .delete(delete -> delete.tableName(stateTable).key(recordKey(ENTRY, name)))
-                        .build()
-                    : TransactWriteItem.builder()
-                        .put(
-                            entry ->
-                                entry
-                                    .tableName(stateTable)
-                                    .item(record(ENTRY, name, next.version(), text)))
-                        .build()));
+    List<TransactWriteItem> actions = new ArrayList<>(List.of(Attributes.action(put)));
+    entries.forEach((name, text) -> actions.add(change(name, next.version(), text)));
     try {
       // Always a transaction: its token keeps a retry of the SDK from reporting a success as a
       // conflict.
@@ -123,5 +117,14 @@ record DynamoDbState(DynamoDbClient client, String stateTable) {
       }
       throw e;
     }
+  }
+
+  private TransactWriteItem change(String entry, long version, String text) {
+    TransactWriteItem.Builder action = TransactWriteItem.builder();
+    return text.isEmpty()
+        ? action.delete(delete -> delete.tableName(stateTable).key(recordKey(ENTRY, entry))).build()
+        : action
+            .put(put -> put.tableName(stateTable).item(record(ENTRY, entry, version, text)))
+            .build();
   }
 }

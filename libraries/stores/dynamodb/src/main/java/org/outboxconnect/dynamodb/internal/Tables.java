@@ -1,5 +1,8 @@
 package org.outboxconnect.dynamodb.internal;
 
+import static software.amazon.awssdk.services.dynamodb.model.ScalarAttributeType.N;
+import static software.amazon.awssdk.services.dynamodb.model.ScalarAttributeType.S;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -56,7 +59,7 @@ class Tables implements Definition {
   }
 
   static CreateTableRequest inbox(String name) {
-    return table(name, List.of(text(StoredForm.ID)), StoredForm.ID).build();
+    return table(name, List.of(attribute(StoredForm.ID, S)), StoredForm.ID).build();
   }
 
   /** The state has a table of its own, so that leases do not appear in the stream. */
@@ -75,16 +78,21 @@ class Tables implements Definition {
         table(
                 name,
                 List.of(
-                    text(Attributes.AGGREGATE),
-                    number(StoredForm.SEQUENCE),
-                    number(StoredForm.PENDING),
-                    number(StoredForm.CREATED_AT)),
+                    attribute(Attributes.AGGREGATE, S),
+                    attribute(StoredForm.SEQUENCE, N),
+                    attribute(StoredForm.PENDING, N),
+                    attribute(StoredForm.CREATED_AT, N)),
                 Attributes.AGGREGATE,
                 StoredForm.SEQUENCE)
             .globalSecondaryIndexes(pending)
             .streamSpecification(STREAM)
             .build(),
-        table(name + StoredForm.STATE_SUFFIX, List.of(text(KIND), text(NAME)), KIND, NAME).build());
+        table(
+                name + StoredForm.STATE_SUFFIX,
+                List.of(attribute(KIND, S), attribute(NAME, S)),
+                KIND,
+                NAME)
+            .build());
   }
 
   private static CreateTableRequest.Builder table(
@@ -107,18 +115,8 @@ class Tables implements Definition {
         .toList();
   }
 
-  private static AttributeDefinition text(String name) {
-    return AttributeDefinition.builder()
-        .attributeName(name)
-        .attributeType(ScalarAttributeType.S)
-        .build();
-  }
-
-  private static AttributeDefinition number(String name) {
-    return AttributeDefinition.builder()
-        .attributeName(name)
-        .attributeType(ScalarAttributeType.N)
-        .build();
+  private static AttributeDefinition attribute(String name, ScalarAttributeType type) {
+    return AttributeDefinition.builder().attributeName(name).attributeType(type).build();
   }
 
   final Optional<TableDescription> describe(String table) {

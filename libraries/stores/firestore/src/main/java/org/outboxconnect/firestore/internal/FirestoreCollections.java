@@ -60,11 +60,6 @@ public class FirestoreCollections implements Definition {
   }
 
   @Override
-  public boolean isComplete() {
-    return exists();
-  }
-
-  @Override
   public void create() {
     for (String name : names) {
       if (!store.await(store.firestore().collection(name).limit(1).get()).isEmpty()) {
@@ -79,13 +74,7 @@ public class FirestoreCollections implements Definition {
   public void drop() {
     for (String name : names) {
       for (List<DocumentReference> page = someOf(name); !page.isEmpty(); page = someOf(name)) {
-        Calls.inParts(
-            page,
-            part -> {
-              WriteBatch batch = store.firestore().batch();
-              part.forEach(batch::delete);
-              store.await(batch.commit());
-            });
+        store.write(page, WriteBatch::delete);
       }
     }
     store.await(marker.delete());

@@ -13,14 +13,12 @@ import com.google.cloud.firestore.Query;
 import com.google.cloud.firestore.QuerySnapshot;
 import com.google.cloud.firestore.Transaction;
 import com.google.cloud.firestore.TransactionOptions;
-import com.google.cloud.firestore.WriteBatch;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -31,7 +29,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.document.internal.Cursor;
-import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.document.internal.Item;
 import org.outboxconnect.document.internal.Items;
 import org.outboxconnect.document.internal.StoredForm;
@@ -42,7 +39,7 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
  * An outbox in Firestore. A pass reads each group of buckets at one point in time, in the order of
  * the sequence numbers.
  */
-final class FirestoreEvents extends FirestoreCollections implements EventCollection {
+final class FirestoreEvents extends FirestoreState {
 
   /** Of the values of an {@code in} filter. */
   private static final int MAX_BUCKETS = 30;
@@ -52,16 +49,11 @@ final class FirestoreEvents extends FirestoreCollections implements EventCollect
 
   private final Firestore firestore;
   private final CollectionReference events;
-  private final FirestoreState shared;
 
   FirestoreEvents(FirestoreStore store, String name) {
-    super(
-        store,
-        markerOfOutbox(store.firestore(), name),
-        List.of(name, name + StoredForm.COUNTERS_SUFFIX, name + StoredForm.STATE_SUFFIX));
+    super(store, name);
     this.firestore = store.firestore();
     this.events = firestore.collection(name);
-    this.shared = new FirestoreState(store, marker);
   }
 
   private Stream<Query> inGroups(Set<Integer> buckets) {
@@ -143,12 +135,12 @@ final class FirestoreEvents extends FirestoreCollections implements EventCollect
   public List<Item> fetch(List<String> keys, boolean withContent) {
     DocumentReference[] documents =
         keys.stream().map(events::document).toArray(DocumentReference[]::new);
-    return store
-        .await(firestore.getAll(documents, withContent ? null : FieldMask.of(SUMMARY)))
-        .stream()
-        .filter(DocumentSnapshot::exists)
-        .map(FirestoreEvents::item)
-        .toList();
+    return existing(
+        store.await(firestore.getAll(documents, withContent ? null : FieldMask.of(SUMMARY))));
+  }
+
+  private static List<Item> existing(List<DocumentSnapshot> documents) {
+    return documents.stream().filter(DocumentSnapshot::exists).map(FirestoreEvents::item).toList();
   }
 
   @Override
@@ -165,13 +157,7 @@ final class FirestoreEvents extends FirestoreCollections implements EventCollect
     if (isDiscarded) {
       fields.put(StoredForm.REPLAY, ReplayHeaders.DISCARDED);
     }
-    Calls.inParts(
-        items,
-        chunk -> {
-          WriteBatch batch = firestore.batch();
-          chunk.forEach(item -> batch.update(events.document(item.key()), fields));
-          store.await(batch.commit());
-        });
+    store.write(items, (batch, item) -> batch.update(events.document(item.key()), fields));
   }
 
   @Override
@@ -212,9 +198,8 @@ final class FirestoreEvents extends FirestoreCollections implements EventCollect
                   firestore.runTransaction(
                       transaction -> {
                         List<Item> published =
-                            transaction.getAll(documents, FieldMask.of(SUMMARY)).get().stream()
-                                .filter(DocumentSnapshot::exists)
-                                .map(FirestoreEvents::item)
+                            existing(transaction.getAll(documents, FieldMask.of(SUMMARY)).get())
+                                .stream()
                                 .filter(item -> !item.isPending())
                                 .toList();
                         published.forEach(item -> change.accept(transaction, item));
@@ -222,21 +207,6 @@ final class FirestoreEvents extends FirestoreCollections implements EventCollect
                       })));
         });
     return changed.get();
-  }
-
-  @Override
-  public Optional<Versioned> state() {
-    return shared.read();
-  }
-
-  @Override
-  public List<String> entries() {
-    return shared.entries();
-  }
-
-  @Override
-  public boolean swap(Versioned next, Map<String, String> entries) {
-    return shared.swap(next, entries);
   }
 
   /**

@@ -1,12 +1,9 @@
 package org.outboxconnect.firestore.internal;
 
 import static java.util.Objects.requireNonNull;
-import static org.outboxconnect.firestore.internal.FirestoreCollections.TEXT;
-import static org.outboxconnect.firestore.internal.FirestoreCollections.VERSION;
 
 import com.google.api.gax.rpc.ApiException;
 import com.google.api.gax.rpc.StatusCode;
-import com.google.cloud.firestore.DocumentReference;
 import com.google.cloud.firestore.DocumentSnapshot;
 import com.google.cloud.firestore.Precondition;
 import com.google.cloud.firestore.WriteBatch;
@@ -14,16 +11,24 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import org.outboxconnect.document.internal.EventCollection.Versioned;
+import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.document.internal.StoredForm;
 
 /**
  * The leases and parked entries of an outbox: the marker, and the other documents of its
  * collection.
  */
-record FirestoreState(FirestoreStore store, DocumentReference marker) {
+abstract class FirestoreState extends FirestoreCollections implements EventCollection {
 
-  Optional<Versioned> read() {
+  FirestoreState(FirestoreStore store, String name) {
+    super(
+        store,
+        markerOfOutbox(store.firestore(), name),
+        List.of(name, name + StoredForm.COUNTERS_SUFFIX, name + StoredForm.STATE_SUFFIX));
+  }
+
+  @Override
+  public Optional<Versioned> state() {
     return versioned(store.await(marker.get()));
   }
 
@@ -33,7 +38,8 @@ record FirestoreState(FirestoreStore store, DocumentReference marker) {
         : Optional.empty();
   }
 
-  List<String> entries() {
+  @Override
+  public List<String> entries() {
     return store.await(marker.getParent().get()).getDocuments().stream()
         .filter(entry -> !entry.getId().equals(StoredForm.STATE_KEY))
         .map(entry -> requireNonNull(entry.getString(TEXT)))
@@ -41,7 +47,8 @@ record FirestoreState(FirestoreStore store, DocumentReference marker) {
   }
 
   /** A precondition instead of a transaction, whose lock a frozen relay would keep. */
-  boolean swap(Versioned next, Map<String, String> entries) {
+  @Override
+  public boolean swap(Versioned next, Map<String, String> entries) {
     DocumentSnapshot current = store.await(marker.get());
     if (versioned(current).filter(state -> state.version() == next.version() - 1).isEmpty()) {
       return false;

@@ -2,10 +2,12 @@ package org.outboxconnect.firestore.internal;
 
 import com.google.cloud.firestore.CollectionReference;
 import com.google.cloud.firestore.Firestore;
+import com.google.cloud.firestore.WriteBatch;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.function.BiConsumer;
 import java.util.stream.StreamSupport;
 import org.outboxconnect.document.internal.Definition;
 import org.outboxconnect.document.internal.DocumentDatabase;
@@ -17,6 +19,17 @@ public record FirestoreStore(Firestore firestore, Duration timeout) implements D
 
   <T> T await(Future<T> call) {
     return Calls.await(call, timeout);
+  }
+
+  /** Commits one change for each input, in order and in batches. */
+  <T> void write(List<T> inputs, BiConsumer<WriteBatch, T> change) {
+    Calls.inParts(
+        inputs,
+        part -> {
+          WriteBatch batch = firestore.batch();
+          part.forEach(input -> change.accept(batch, input));
+          await(batch.commit());
+        });
   }
 
   @Override

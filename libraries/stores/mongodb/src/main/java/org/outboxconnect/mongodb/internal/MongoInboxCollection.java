@@ -20,11 +20,6 @@ public record MongoInboxCollection(MongoCollection<Document> inbox) implements D
   }
 
   @Override
-  public boolean isComplete() {
-    return exists();
-  }
-
-  @Override
   public void create() {
     if (exists()) { // a consumer may lack the privilege createIndex
       return;

@@ -65,13 +65,12 @@ final class BucketLocks {
           }
           return new Share(row.getInt(1), row.getInt(2));
         };
-    return Queries.query(connection, MEMBERS, share, key, MEMBERS_SEED).get(0);
+    return Queries.one(connection, MEMBERS, share, key, MEMBERS_SEED);
   }
 
-  boolean declare(int destination) throws SQLException {
-    Queries.run(
+  int declare(int destination) throws SQLException {
+    return Queries.run(
         connection, "SELECT pg_advisory_lock_shared(hashtext(?), ?::integer)", key, destination);
-    return true;
   }
 
   Map<Integer, String> destinations() throws SQLException {

@@ -10,9 +10,12 @@ public interface Endpoint extends Connections {
   /** The name of a relay's main session starts with this. */
   String APPLICATION = "outbox-polling";
 
-  /** Opens a connection that will wait for notifications. */
-  default Connection openListening() throws SQLException {
-    return open();
+  /** Opens a connection, which will wait for notifications if it listens. */
+  Connection open(boolean listens) throws SQLException;
+
+  @Override
+  default Connection open() throws SQLException {
+    return open(false);
   }
 
   /**

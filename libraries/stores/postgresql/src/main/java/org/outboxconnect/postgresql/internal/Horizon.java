@@ -2,12 +2,11 @@ package org.outboxconnect.postgresql.internal;
 
 import java.sql.Connection;
 import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.Set;
+import org.outboxconnect.contract.internal.Queries;
 
 /**
  * Up to which position no further row can appear. Positions are given out before transactions
@@ -58,9 +57,10 @@ final class Horizon {
   void advance() throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(query)) {
       statement.execute(); // the first query has ended before the second begins
-      long last = lastPosition(statement);
+      long last = Queries.map(statement.getResultSet(), row -> row.getLong(1)).get(0);
       statement.getMoreResults();
-      Set<String> now = writers(statement);
+      Set<String> now =
+          new HashSet<>(Queries.map(statement.getResultSet(), row -> row.getString(1)));
       // While one is being prepared, its locks pass from its process to no process.
       boolean prepared = now.stream().anyMatch(writer -> writer.startsWith(PREPARED));
       if (now.isEmpty()) {
@@ -73,22 +73,5 @@ final class Horizon {
       candidate = last;
       writers = now;
     }
-  }
-
-  private static long lastPosition(Statement statement) throws SQLException {
-    try (ResultSet row = statement.getResultSet()) {
-      row.next();
-      return row.getLong(1);
-    }
-  }
-
-  private static Set<String> writers(Statement statement) throws SQLException {
-    Set<String> writers = new HashSet<>();
-    try (ResultSet rows = statement.getResultSet()) {
-      while (rows.next()) {
-        writers.add(rows.getString(1));
-      }
-    }
-    return writers;
   }
 }

@@ -4,8 +4,8 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.EventRow;
 import org.outboxconnect.relay.store.StoreSession.Query;
@@ -121,21 +121,18 @@ final class OutboxReader {
   }
 
   private static List<EventRow> rowsOf(PreparedStatement statement) throws SQLException {
-    List<EventRow> rows = new ArrayList<>();
-    try (ResultSet result = statement.executeQuery()) {
-      while (result.next()) {
-        Event event =
-            new Event(
-                result.getLong(1), result.getString(2), result.getString(3), result.getString(4));
-        rows.add(
-            new EventRow(
-                event,
-                result.getString(5),
-                result.getString(6),
-                result.getString(7),
-                result.getString(8)));
-      }
+    try (ResultSet rows = statement.executeQuery()) {
+      return Queries.map(rows, OutboxReader::rowOf);
     }
-    return rows;
+  }
+
+  private static EventRow rowOf(ResultSet row) throws SQLException {
+    return new EventRow(
+        eventOf(row), row.getString(5), row.getString(6), row.getString(7), row.getString(8));
+  }
+
+  /** From the first four columns. */
+  static Event eventOf(ResultSet row) throws SQLException {
+    return new Event(row.getLong(1), row.getString(2), row.getString(3), row.getString(4));
   }
 }

@@ -1,11 +1,10 @@
 package org.outboxconnect.postgresql.internal;
 
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Queries;
 
 /**
  * The outbox table of one database. Names are quoted and qualified, ready for SQL.
@@ -32,16 +31,10 @@ record OutboxTable(long oid, String name, @Nullable String sequence, String park
 
   /** Empty if there is no such table. An adopted table stands for the outbox that it feeds. */
   static Optional<OutboxTable> find(Connection connection, String configured) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(FIND)) {
-      statement.setString(1, configured);
-      try (ResultSet row = statement.executeQuery()) {
-        return row.next()
-            ? Optional.of(
-                new OutboxTable(
-                    row.getLong(1), row.getString(2), row.getString(3), row.getString(4)))
-            : Optional.empty();
-      }
-    }
+    Queries.RowMapper<OutboxTable> table =
+        row ->
+            new OutboxTable(row.getLong(1), row.getString(2), row.getString(3), row.getString(4));
+    return Queries.query(connection, FIND, table, configured).stream().findFirst();
   }
 
   /** The failure of a session that finds another table or sequence under these names. */

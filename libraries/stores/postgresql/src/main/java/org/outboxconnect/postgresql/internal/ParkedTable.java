@@ -1,13 +1,11 @@
 package org.outboxconnect.postgresql.internal;
 
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.Parked;
 
@@ -44,40 +42,34 @@ final class ParkedTable {
 
   /** The rows of our buckets whose events are unpublished. */
   List<Parked> load(Set<Integer> buckets) throws SQLException {
-    List<Parked> loaded = new ArrayList<>();
-    try (PreparedStatement statement = connection.prepareStatement(load)) {
-      statement.setArray(1, connection.createArrayOf("integer", buckets.toArray()));
-      try (ResultSet rows = statement.executeQuery()) {
-        while (rows.next()) {
-          Event event =
-              new Event(rows.getLong(1), rows.getString(2), rows.getString(3), rows.getString(4));
-          loaded.add(new Parked(event, rows.getInt(5), Parked.State.valueOf(rows.getString(6))));
-        }
-      }
-    }
-    return loaded;
+    return Queries.query(
+        connection,
+        load,
+        row ->
+            new Parked(
+                OutboxReader.eventOf(row), row.getInt(5), Parked.State.valueOf(row.getString(6))),
+        connection.createArrayOf("integer", buckets.toArray()));
   }
 
   /** Inserts or updates the row. */
   int save(Parked parked, String reason) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(save)) {
-      statement.setString(1, parked.event().id());
-      // NULL only without our constraints, which the row of the event says as well.
-      statement.setString(2, String.valueOf(parked.event().aggregateType()));
-      statement.setString(3, String.valueOf(parked.event().aggregateId()));
-      statement.setString(4, reason);
-      statement.setInt(5, parked.attempts());
-      statement.setString(6, parked.state().name().toLowerCase(Locale.ROOT));
-      return statement.executeUpdate();
-    }
+    return Queries.run(
+        connection,
+        save,
+        parked.event().id(),
+        // NULL only without our constraints, which the row of the event says as well.
+        String.valueOf(parked.event().aggregateType()),
+        String.valueOf(parked.event().aggregateId()),
+        reason,
+        parked.attempts(),
+        parked.state().name().toLowerCase(Locale.ROOT));
   }
 
   /** Removes the rows of events that have been published. */
   int delete(List<Event> events) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(delete)) {
-      statement.setArray(
-          1, connection.createArrayOf("uuid", events.stream().map(Event::id).toArray()));
-      return statement.executeUpdate();
-    }
+    return Queries.run(
+        connection,
+        delete,
+        connection.createArrayOf("uuid", events.stream().map(Event::id).toArray()));
   }
 }

@@ -31,7 +31,7 @@ final class PoolEndpoint implements Endpoint {
   }
 
   @Override
-  public Connection open() throws SQLException {
+  public Connection open(boolean listens) throws SQLException {
     Connection connection = dataSource.getConnection();
     try {
       if (!connection.isWrapperFor(PGConnection.class)) {

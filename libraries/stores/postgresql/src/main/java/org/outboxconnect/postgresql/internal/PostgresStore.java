@@ -48,7 +48,7 @@ public final class PostgresStore implements OutboxStore {
   public PostgresSession open() throws StoreException {
     Connection connection = null;
     try {
-      connection = connect();
+      connection = endpoint.open(settings.listens());
       PostgresSession session = new PostgresSession(this, connection, prepare(connection));
       connection = null;
       return session;
@@ -59,10 +59,6 @@ public final class PostgresStore implements OutboxStore {
         Jdbc.close(connection);
       }
     }
-  }
-
-  private Connection connect() throws SQLException {
-    return settings.listens() ? endpoint.openListening() : endpoint.open();
   }
 
   private OutboxTable prepare(Connection connection) throws SQLException {
@@ -89,7 +85,7 @@ public final class PostgresStore implements OutboxStore {
 
   /** Everything that would keep a Connect task from opening a session. Changes nothing. */
   public List<Problem> problems() {
-    try (Connection connection = connect()) {
+    try (Connection connection = endpoint.open(settings.listens())) {
       return PoolerCheck.isPooled(connection, endpoint, settings)
           ? List.of(PoolerCheck.problem(endpoint))
           : TableCheck.problems(connection, settings);

@@ -25,21 +25,16 @@ public record Problem(String key, String text) {
       return unusable.problem();
     }
     String state = String.valueOf(failure.getSQLState());
-    String key =
-        switch (state) {
-          case "28P01" -> "database.password";
-          case "28000" -> "database.user";
-          case "3D000" -> "database.dbname";
-          default -> concernsTable(failure) ? TABLE : HOST;
-        };
-    String hint =
-        switch (state) {
-          case "08P01" -> POOLER;
-          case "28P01" -> " [Hint: check the role and its password]";
-          case "28000" -> " [Hint: check the role and pg_hba.conf]";
-          default -> "";
-        };
-    return new Problem(key, "%s (SQLSTATE %s)%s".formatted(failure.getMessage(), state, hint));
+    String text = "%s (SQLSTATE %s)".formatted(failure.getMessage(), state);
+    return switch (state) {
+      case "08P01" -> new Problem(HOST, text + POOLER);
+      case "28P01" ->
+          new Problem("database.password", text + " [Hint: check the role and its password]");
+      case "28000" ->
+          new Problem("database.user", text + " [Hint: check the role and pg_hba.conf]");
+      case "3D000" -> new Problem("database.dbname", text);
+      default -> new Problem(concernsTable(failure) ? TABLE : HOST, text);
+    };
   }
 
   /** Whether a statement failed on a missing object or privilege (SQLSTATE class 42). */

@@ -13,7 +13,7 @@ import org.outboxconnect.relay.internal.store.PendingErrors;
  * Collects a task's publish errors and quarantined events for {@code outbox_status}. Counting never
  * blocks. Another thread writes the sums, on a connection that exists only for that moment.
  */
-public final class Reports {
+public final class Reports extends PendingErrors {
 
   private static final int NETWORK_TIMEOUT_MILLIS = 10_000;
 
@@ -44,7 +44,6 @@ public final class Reports {
 
   private final Connections connections;
   private final @Nullable String slot;
-  private final PendingErrors pending = new PendingErrors();
   private volatile long outbox;
 
   /**
@@ -62,34 +61,20 @@ public final class Reports {
     outbox = oid;
   }
 
-  /**
-   * Counts a publish error.
-   *
-   * @param cause without payload or secret
-   */
-  public void error(String cause) {
-    pending.error(cause);
-  }
-
-  /** Counts an event of the table {@code schema.table}, or of an unknown one. */
-  public void quarantined(@Nullable String table) {
-    pending.quarantined(table);
-  }
-
   /** Never throws. What cannot be written stays for the next call. */
   public void write() {
-    pending.write(this::write);
+    write(this::store);
   }
 
-  private void write(Map<String, PendingErrors.Counts> byTable) throws SQLException {
+  private void store(Map<String, Counts> byTable) throws SQLException {
     try (Connection connection = connections.open()) {
       connection.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MILLIS);
       SESSION.apply(connection);
       // Empty for the released schema, which has nowhere to report to.
       List<String> homes = Jdbc.texts(connection, HOMES, outbox);
       connection.setAutoCommit(false);
-      for (Map.Entry<String, PendingErrors.Counts> entry : byTable.entrySet()) {
-        PendingErrors.Counts counts = entry.getValue();
+      for (Map.Entry<String, Counts> entry : byTable.entrySet()) {
+        Counts counts = entry.getValue();
         for (String home : homes) {
           Queries.run(
               connection,

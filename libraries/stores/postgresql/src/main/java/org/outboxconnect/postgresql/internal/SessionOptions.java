@@ -65,7 +65,7 @@ public final class SessionOptions {
       throws SQLException {
     connection.setNetworkTimeout(Runnable::run, SOCKET_SECONDS * 1_000);
     settings(sessionTimeout).with("application_name", application).apply(connection);
-    if (Queries.query(connection, "SELECT pg_is_in_recovery()", row -> row.getBoolean(1)).get(0)) {
+    if (Queries.one(connection, "SELECT pg_is_in_recovery()", row -> row.getBoolean(1))) {
       throw new SQLException("The server is a standby", "25006");
     }
   }

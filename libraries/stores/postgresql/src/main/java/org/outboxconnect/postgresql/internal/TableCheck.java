@@ -1,12 +1,13 @@
 package org.outboxconnect.postgresql.internal;
 
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.relay.store.StoreSettings;
 
 /**
@@ -92,16 +93,7 @@ final class TableCheck {
   }
 
   private List<Problem> ofTable() throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(PROBLEMS)) {
-      statement.setLong(1, table.oid());
-      try (ResultSet rows = statement.executeQuery()) {
-        Stream.Builder<Problem> problems = Stream.builder();
-        while (rows.next()) {
-          problems.add(problem(rows.getString(1)));
-        }
-        return problems.build().toList();
-      }
-    }
+    return Queries.query(connection, PROBLEMS, row -> problem(row.getString(1)), table.oid());
   }
 
   private List<Problem> ofSequence() throws SQLException {
@@ -110,24 +102,21 @@ final class TableCheck {
           problem(
               "Column [position] has no sequence. [Hint: it must be GENERATED ALWAYS AS IDENTITY]"));
     }
-    try (PreparedStatement statement = connection.prepareStatement(SEQUENCE)) {
-      statement.setString(1, table.sequence());
-      try (ResultSet row = statement.executeQuery()) {
-        row.next();
-        if (!row.getBoolean(1)) {
-          return List.of(
-              problem(
-                  "The login role lacks SELECT on the sequence for column [position]. "
-                      + RUN_ROLES));
-        }
-        return row.getBoolean(2)
-            ? List.of()
-            : List.of(
-                problem(
-                    "The sequence for column [position] needs INCREMENT 1 and CACHE 1 to preserve insertion order. [Hint: ALTER SEQUENCE %s INCREMENT 1 CACHE 1]"
-                        .formatted(table.sequence())));
-      }
+    return Queries.one(connection, SEQUENCE, this::ofSequenceRow, table.sequence());
+  }
+
+  private List<Problem> ofSequenceRow(ResultSet row) throws SQLException {
+    if (!row.getBoolean(1)) {
+      return List.of(
+          problem(
+              "The login role lacks SELECT on the sequence for column [position]. " + RUN_ROLES));
     }
+    return row.getBoolean(2)
+        ? List.of()
+        : List.of(
+            problem(
+                "The sequence for column [position] needs INCREMENT 1 and CACHE 1 to preserve insertion order. [Hint: ALTER SEQUENCE %s INCREMENT 1 CACHE 1]"
+                    .formatted(table.sequence())));
   }
 
   private List<Problem> ofParked() throws SQLException {
@@ -150,15 +139,11 @@ final class TableCheck {
   }
 
   private boolean isTrue(String query, String parameter, int times) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(query)) {
-      for (int i = 1; i <= times; i++) {
-        statement.setString(i, parameter);
-      }
-      try (ResultSet row = statement.executeQuery()) {
-        row.next();
-        return row.getBoolean(1);
-      }
-    }
+    return Queries.one(
+        connection,
+        query,
+        row -> row.getBoolean(1),
+        Collections.nCopies(times, parameter).toArray());
   }
 
   private Problem problem(String text) {

@@ -2,10 +2,10 @@ package org.outboxconnect.postgresql.internal;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.Properties;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Queries;
 import org.postgresql.Driver;
 
 /** Connects to a URL, outside any pool. */
@@ -45,16 +45,7 @@ final class UrlEndpoint implements Endpoint {
   }
 
   @Override
-  public Connection open() throws SQLException {
-    return open(false);
-  }
-
-  @Override
-  public Connection openListening() throws SQLException {
-    return open(true);
-  }
-
-  private Connection open(boolean listens) throws SQLException {
+  public Connection open(boolean listens) throws SQLException {
     Login login = logins.get();
     Properties properties = SessionOptions.driverProperties(listens);
     login
@@ -69,9 +60,7 @@ final class UrlEndpoint implements Endpoint {
         connection.setSchema(login.schema());
       }
       if (login.initSql() != null) {
-        try (Statement statement = connection.createStatement()) {
-          statement.execute(login.initSql());
-        }
+        Queries.execute(connection, login.initSql());
       }
       return connection;
     } catch (SQLException e) {
