@@ -5,12 +5,14 @@ import java.util.Optional;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.Importance;
+import org.apache.kafka.common.config.ConfigDef.LambdaValidator;
 import org.apache.kafka.common.config.ConfigDef.ValidString;
 import org.apache.kafka.common.config.ConfigDef.Width;
 import org.apache.kafka.common.config.ConfigException;
+import org.outboxconnect.contract.internal.Limits;
+import org.outboxconnect.contract.internal.Topics;
 import org.outboxconnect.records.internal.guard.RowRules;
 import org.outboxconnect.records.internal.guard.RuleSettings;
-import org.outboxconnect.records.internal.guard.TopicRule;
 import org.outboxconnect.records.internal.header.HeaderSelection;
 import org.outboxconnect.smt.internal.guard.Quarantine;
 
@@ -32,6 +34,10 @@ final class OutboxGuardConfig extends AbstractConfig {
 
   private static final String VIOLATIONS = "Violations";
 
+  private static final String TOPIC_RULE =
+      "topic name: 1 to %d characters of a-z A-Z 0-9 . _ -, and not an internal topic"
+          .formatted(Limits.TOPIC_LENGTH);
+
   static final ConfigDef CONFIG_DEF =
       HeaderSelection.addTo(policyIn(RuleSettings.addTo(new ConfigDef())));
 
@@ -52,13 +58,23 @@ final class OutboxGuardConfig extends AbstractConfig {
             QUARANTINE_CONFIG,
             ConfigDef.Type.STRING,
             "outbox.quarantine",
-            TopicRule.INSTANCE,
+            LambdaValidator.with(OutboxGuardConfig::requireTopic, () -> TOPIC_RULE),
             Importance.MEDIUM,
             QUARANTINE_DOC,
             VIOLATIONS,
             2,
             Width.MEDIUM,
             "Quarantine topic");
+  }
+
+  private static void requireTopic(String key, Object value) {
+    if (!Topics.isLegal(value.toString()) || Topics.isKafkasOwn(value.toString())) {
+      throw new ConfigException(
+          key,
+          value,
+          "Expected a %s. [Hint: correct the name, or remove the key to use the default]"
+              .formatted(TOPIC_RULE));
+    }
   }
 
   OutboxGuardConfig(Map<String, ?> settings) {

@@ -3,6 +3,7 @@ package org.outboxconnect.smt;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
+import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.metrics.Monitorable;
@@ -90,6 +91,8 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
       excess length).
       """;
 
+  static final ConfigDef CONFIG_DEF = HeaderSelection.addTo(new ConfigDef());
+
   private static final Logger LOG = LoggerFactory.getLogger(OutboxHeaders.class);
 
   private final OutboxTables tables = new OutboxTables();
@@ -107,8 +110,8 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
    */
   @Override
   public void configure(Map<String, ?> settings) {
-    UnknownKeys.refuse("OutboxHeaders", OutboxHeadersConfig.CONFIG_DEF, settings);
-    selection = new OutboxHeadersConfig(settings).selection();
+    UnknownKeys.refuse("OutboxHeaders", CONFIG_DEF, settings);
+    selection = HeaderSelection.of(new AbstractConfig(CONFIG_DEF, settings, /* doLog= */ false));
   }
 
   /** Called by Connect once, after {@code configure}; shows what this plugin counts. */
@@ -181,7 +184,7 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
 
   @Override
   public ConfigDef config() {
-    return OutboxHeadersConfig.CONFIG_DEF;
+    return CONFIG_DEF;
   }
 
   @Override

@@ -17,10 +17,10 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.Tuple;
 import net.jqwik.api.statistics.Statistics;
+import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.contract.internal.TopicNaming;
-import org.outboxconnect.records.internal.guard.AggregateTypes;
 import org.outboxconnect.records.internal.guard.RowRules;
 import org.outboxconnect.records.internal.guard.RuleSettings;
 import org.outboxconnect.records.internal.header.HeaderSelection;
@@ -85,11 +85,12 @@ class OutboxGuardPropertyTest {
   private static long sizeByGuard(SourceRecord row) {
     RowRules strict =
         new RowRules(
-            new AggregateTypes(Set.of()),
+            Set.of(),
             new TopicNaming("${aggregate_type}.events"),
             "outbox.quarantine",
             1,
-            HeaderSelection.of(new OutboxHeadersConfig(HEADER_SETTINGS)));
+            HeaderSelection.of(
+                new AbstractConfig(OutboxHeaders.CONFIG_DEF, HEADER_SETTINGS, false)));
     OutboxRow inserted = new OutboxTables().insertedBy(row).orElseThrow();
     String reason =
         strict.brokenBy(inserted, PayloadFormat.JSON, new RecordHeaders(row.headers())).reason();

@@ -1,10 +1,7 @@
 package org.outboxconnect.smt.internal.guard;
 
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +13,7 @@ import org.apache.kafka.connect.header.ConnectHeaders;
 import org.apache.kafka.connect.header.Header;
 import org.apache.kafka.connect.header.Headers;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Hex;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.records.internal.guard.RecordSize;
 import org.outboxconnect.records.internal.guard.RuleSettings;
@@ -150,7 +148,7 @@ final class FlatRecord {
     byte[] content = bytesOf(name);
     pieces.remove(name);
     header(name + ".length", Integer.toString(content.length));
-    header(name + ".sha256", HexFormat.of().formatHex(sha256(content)));
+    header(name + ".sha256", Hex.sha256(content));
   }
 
   private byte[] bytesOf(String name) {
@@ -169,13 +167,5 @@ final class FlatRecord {
     }
     given = new ConnectHeaders();
     return texts.toString().getBytes(StandardCharsets.UTF_8);
-  }
-
-  private static byte[] sha256(byte[] content) {
-    try {
-      return MessageDigest.getInstance("SHA-256").digest(content);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("SHA-256 is unavailable", e);
-    }
   }
 }

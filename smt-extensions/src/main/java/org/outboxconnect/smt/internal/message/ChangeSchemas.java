@@ -7,24 +7,12 @@ import org.apache.kafka.connect.data.Struct;
 import org.outboxconnect.smt.internal.wal.MessageRow;
 
 /** The schemas that Debezium gives the change events of one outbox table. */
-final class ChangeSchemas {
+record ChangeSchemas(String topic, Schema key, Schema row, Schema envelope) {
 
   private static final Schema UUID =
       SchemaBuilder.string().name("io.debezium.data.Uuid").version(1).build();
   private static final Schema JSON = json().build();
   private static final Schema HEADERS = json().defaultValue("{}").build();
-
-  private final String topic;
-  private final Schema key;
-  private final Schema row;
-  private final Schema envelope;
-
-  private ChangeSchemas(String topic, Schema key, Schema row, Schema envelope) {
-    this.topic = topic;
-    this.key = key;
-    this.row = row;
-    this.envelope = envelope;
-  }
 
   /**
    * Makes the schemas.
@@ -70,18 +58,6 @@ final class ChangeSchemas {
 
   private static SchemaBuilder json() {
     return SchemaBuilder.string().name("io.debezium.data.Json").version(1);
-  }
-
-  String topic() {
-    return topic;
-  }
-
-  Schema key() {
-    return key;
-  }
-
-  Schema envelope() {
-    return envelope;
   }
 
   Struct keyOf(MessageRow event) {

@@ -1,5 +1,6 @@
 package org.outboxconnect.smt.internal.row;
 
+import java.util.Objects;
 import org.apache.kafka.connect.connector.ConnectRecord;
 import org.apache.kafka.connect.data.Field;
 import org.apache.kafka.connect.data.Struct;
@@ -97,10 +98,10 @@ public final class CapturedRow implements OutboxRow {
     return "event [%s] of table [%s.%s] on topic [%s] at LSN [%s]"
         .formatted(
             id(),
-            orUnknown(tableSchema()),
-            orUnknown(tableName()),
+            Objects.toString(tableSchema(), "unknown"),
+            Objects.toString(tableName(), "unknown"),
             topic,
-            orUnknown(logSequenceNumber()));
+            Objects.toString(logSequenceNumber(), "unknown"));
   }
 
   /** "unknown" if there is no such column, "illegible" for a text that is no name of anything. */
@@ -138,9 +139,5 @@ public final class CapturedRow implements OutboxRow {
   /** The position in the WAL; null if the change doesn't say. */
   public @Nullable String logSequenceNumber() {
     return table.sourceOf(change, "lsn");
-  }
-
-  private static String orUnknown(@Nullable String text) {
-    return text == null ? "unknown" : text;
   }
 }

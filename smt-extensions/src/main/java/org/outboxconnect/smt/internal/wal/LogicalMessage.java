@@ -1,9 +1,6 @@
 package org.outboxconnect.smt.internal.wal;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.Optional;
 import org.apache.kafka.connect.connector.ConnectRecord;
 import org.apache.kafka.connect.data.Field;
@@ -11,6 +8,7 @@ import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.errors.DataException;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Utf8;
 
 /**
  * A message of the WAL ({@code pg_logical_emit_message}) that says it is for an outbox: its prefix
@@ -20,7 +18,6 @@ import org.jspecify.annotations.Nullable;
 public final class LogicalMessage {
 
   private static final String SCHEMA_NAME = "io.debezium.connector.postgresql.MessageValue";
-  private static final char REPLACEMENT = 0xFFFD;
 
   private final String prefix;
   private final Struct message;
@@ -98,11 +95,7 @@ public final class LogicalMessage {
    * @throws DataException see {@link #content()}
    */
   public Optional<String> text() {
-    byte[] bytes = content();
-    String text = new String(bytes, UTF_8); // several times faster than a CharsetDecoder
-    // U+FFFD replaces malformed bytes, but may also have been written: then it encodes back.
-    boolean valid = text.indexOf(REPLACEMENT) < 0 || Arrays.equals(text.getBytes(UTF_8), bytes);
-    return valid ? Optional.of(text) : Optional.empty();
+    return Optional.ofNullable(Utf8.decode(content()));
   }
 
   /**

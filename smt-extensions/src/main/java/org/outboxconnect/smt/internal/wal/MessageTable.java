@@ -17,7 +17,7 @@ public record MessageTable(String schema, String table) {
   private static final int MAX_LENGTH = 63;
 
   /** Tells whether it is ours; in any case, because Debezium's lists of prefixes ignore case. */
-  static boolean isMeantBy(String prefix) {
+  public static boolean isMeantBy(String prefix) {
     return prefix.regionMatches(true, 0, PREFIX, 0, PREFIX.length());
   }
 

@@ -1,5 +1,7 @@
 package org.outboxconnect.smt.internal.wal;
 
+import org.outboxconnect.contract.internal.TerminalText;
+
 /** Text that others chose, as it may stand in a message or log line: bounded, and on one line. */
 final class PrintableText {
 
@@ -13,7 +15,7 @@ final class PrintableText {
     int at = 0;
     while (at < text.length() && at < MAX_LENGTH) {
       int codePoint = text.codePointAt(at);
-      if (prints(codePoint)) {
+      if (TerminalText.prints(codePoint)) {
         printable.appendCodePoint(codePoint);
       } else {
         printable.append("\\u{").append(Integer.toHexString(codePoint)).append('}');
@@ -30,25 +32,11 @@ final class PrintableText {
   static boolean isPrintable(String text) {
     for (int at = 0; at < text.length(); ) { // no stream: this runs for every message
       int codePoint = text.codePointAt(at);
-      if (!prints(codePoint)) {
+      if (!TerminalText.prints(codePoint)) {
         return false;
       }
       at += Character.charCount(codePoint);
     }
     return true;
-  }
-
-  private static boolean prints(int codePoint) {
-    return switch (Character.getType(codePoint)) {
-      case Character.CONTROL,
-          Character.FORMAT,
-          Character.LINE_SEPARATOR,
-          Character.PARAGRAPH_SEPARATOR,
-          Character.PRIVATE_USE,
-          Character.SURROGATE,
-          Character.UNASSIGNED ->
-          false;
-      default -> true;
-    };
   }
 }

@@ -2,6 +2,7 @@ package org.outboxconnect.records.internal.guard;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +26,7 @@ public final class RowRules {
 
   private static final String NO_OBJECT = "is not a JSON object";
 
-  private final AggregateTypes types;
+  private final Set<String> types;
   private final TopicNaming pattern;
   private final TopicNames topics;
   private final int maxBytes;
@@ -34,14 +35,14 @@ public final class RowRules {
   /**
    * Puts the rules together.
    *
-   * @param types which aggregate types are allowed
+   * @param types which aggregate types are allowed; empty means all
    * @param pattern how topics are named
    * @param quarantineTopic the topic that no event may go to by itself
    * @param maxBytes of key, value and headers of a record together
    * @param selection which headers the record will have
    */
   public RowRules(
-      AggregateTypes types,
+      Set<String> types,
       TopicNaming pattern,
       String quarantineTopic,
       int maxBytes,
@@ -61,7 +62,7 @@ public final class RowRules {
    */
   public void requireTopics(String typesKey, String patternKey) {
     Map<String, String> typesByName = new HashMap<>();
-    for (String type : new TreeSet<>(types.listed())) { // in order, so that the text is the same
+    for (String type : new TreeSet<>(types)) { // in order, so that the text is the same
       String topic = pattern.topicOf(type);
       String fault = topics.faultOf(topic);
       if (fault != null) {
@@ -124,7 +125,7 @@ public final class RowRules {
     if (type == null || fault != null) {
       return violation(Rule.AGGREGATE_TYPE, Column.AGGREGATE_TYPE, String.valueOf(fault), row);
     }
-    if (!types.allow(type)) {
+    if (!types.isEmpty() && !types.contains(type)) {
       return new Violation(Rule.AGGREGATE_TYPE_NOT_LISTED, unlisted(type), topicFor(row));
     }
     String topic = pattern.topicOf(type);

@@ -11,6 +11,7 @@ import org.apache.kafka.common.config.ConfigDef.Width;
 import org.apache.kafka.common.config.ConfigException;
 import org.outboxconnect.contract.internal.Limits;
 import org.outboxconnect.contract.internal.TopicNaming;
+import org.outboxconnect.contract.internal.Topics;
 import org.outboxconnect.records.internal.header.HeaderSelection;
 
 /** What can be set of the rules that a row must keep, and the only place of these keys. */
@@ -55,7 +56,8 @@ public final class RuleSettings {
             TYPES_CONFIG,
             ConfigDef.Type.LIST,
             List.of(),
-            AggregateTypes.Rules.INSTANCE,
+            LambdaValidator.with(
+                RuleSettings::requireTypes, () -> "list of aggregate types: a-z A-Z 0-9 . _ -"),
             Importance.HIGH,
             TYPES_DOC,
             GROUP,
@@ -88,6 +90,20 @@ public final class RuleSettings {
             "Maximum record size");
   }
 
+  /** Refuses a list with a type that no row may have. */
+  private static void requireTypes(String key, Object types) {
+    for (Object type : (List<?>) types) {
+      String fault = Topics.faultOfType(type.toString());
+      if (fault != null) {
+        throw new ConfigException(
+            key,
+            types,
+            "Aggregate type [%s] %s. [Hint: spell it as in column aggregate_type, or remove it]"
+                .formatted(type, fault));
+      }
+    }
+  }
+
   private static void requirePattern(String key, Object pattern) {
     String fault = new TopicNaming(pattern.toString()).fault();
     if (fault != null) {
@@ -104,7 +120,7 @@ public final class RuleSettings {
   public static RowRules of(AbstractConfig settings, String quarantineTopic) {
     RowRules rules =
         new RowRules(
-            new AggregateTypes(Set.copyOf(settings.getList(TYPES_CONFIG))),
+            Set.copyOf(settings.getList(TYPES_CONFIG)),
             new TopicNaming(settings.getString(PATTERN_CONFIG)),
             quarantineTopic,
             maxBytes(settings),

@@ -7,6 +7,7 @@ import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.Importance;
 import org.apache.kafka.common.config.ConfigDef.LambdaValidator;
+import org.apache.kafka.common.config.ConfigException;
 import org.outboxconnect.contract.internal.HeaderNames;
 
 /**
@@ -62,7 +63,7 @@ public record HeaderSelection(
             INCLUDE_CONFIG,
             ConfigDef.Type.LIST,
             List.of(),
-            HeaderNameList.NOT_RESERVED,
+            names(false, "list of header names, none of " + HeaderNames.reserved()),
             Importance.MEDIUM,
             INCLUDE_DOC,
             GROUP,
@@ -73,7 +74,7 @@ public record HeaderSelection(
             EXCLUDE_CONFIG,
             ConfigDef.Type.LIST,
             List.of(),
-            HeaderNameList.ANY,
+            names(true, "list of header names"),
             Importance.MEDIUM,
             EXCLUDE_DOC,
             GROUP,
@@ -107,6 +108,30 @@ public record HeaderSelection(
             4,
             ConfigDef.Width.LONG,
             "CloudEvents source");
+  }
+
+  /** Checks a list of header names, so that Connect's validation reports a bad one. */
+  private static ConfigDef.Validator names(boolean allowsReserved, String description) {
+    return LambdaValidator.with(
+        (key, value) -> requireNames(key, value, allowsReserved), () -> description);
+  }
+
+  private static void requireNames(String key, Object value, boolean allowsReserved) {
+    for (Object name : (List<?>) value) {
+      if (name.toString().isBlank()) {
+        throw new ConfigException(
+            key,
+            value,
+            "Expected names, found an empty one between commas. [Hint: remove a comma]");
+      }
+      if (!allowsReserved && HeaderNames.isReserved(name.toString())) {
+        throw new ConfigException(
+            key,
+            name,
+            "This header cannot come from a row. The reserved names are %s. [Hint: remove it]"
+                .formatted(HeaderNames.reserved()));
+      }
+    }
   }
 
   /** What the plugin's settings say. */

@@ -145,7 +145,7 @@ public final class HeaderSet {
 
   /** Passes each name and value, in the order of the record. */
   public void forEach(BiConsumer<String, String> action) {
-    texts.forEach(action::accept);
+    texts.forEach(action);
   }
 
   /**

@@ -3,6 +3,7 @@ package org.outboxconnect.records.internal.header;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,11 +12,6 @@ import org.jspecify.annotations.Nullable;
  * one thread for one row.
  */
 final class HeaderTexts {
-
-  /** Takes one header. */
-  interface Sink {
-    void header(String name, String text);
-  }
 
   private static final int FEW = 8;
 
@@ -43,12 +39,12 @@ final class HeaderTexts {
     }
   }
 
-  void forEach(Sink sink) {
+  void forEach(BiConsumer<String, String> action) {
     for (int i = 0; i < size; i++) {
       String name = names[i];
       String text = texts[i];
       if (name != null && text != null) {
-        sink.header(name, text);
+        action.accept(name, text);
       }
     }
   }

@@ -148,18 +148,11 @@ public final class JsonCursor {
   private void skipScalar() throws JsonSyntaxException {
     switch (peek()) {
       case '"' -> skipString();
-      case 't' -> skipLiteral("true");
-      case 'f' -> skipLiteral("false");
-      case 'n' -> skipLiteral("null");
+      case 't' -> expect("true");
+      case 'f' -> expect("false");
+      case 'n' -> expect("null");
       default -> skipNumber();
     }
-  }
-
-  private void skipLiteral(String literal) throws JsonSyntaxException {
-    if (!text.startsWith(literal, at)) {
-      throw fault();
-    }
-    at += literal.length();
   }
 
   private void skipNumber() throws JsonSyntaxException {
