@@ -78,10 +78,7 @@ public interface StoreSession extends AutoCloseable {
   void unpark(List<Event> events) throws StoreException;
 
   /** Waits for a commit, and returns whether one came. Only if {@link StoreSettings#listens}. */
-  default boolean awaitCommit(long maxMillis) throws StoreException, InterruptedException {
-    throw new IllegalStateException(
-        "A store that cannot signal commits must refuse settings that listen");
-  }
+  boolean awaitCommit(long maxMillis) throws StoreException, InterruptedException;
 
   /**
    * Tells a store with a change feed what to call, from any thread, when events may have arrived.
@@ -135,6 +132,6 @@ public interface StoreSession extends AutoCloseable {
     int mark(List<Event> events) throws StoreException;
 
     @Override
-    default void close() {}
+    void close();
   }
 }

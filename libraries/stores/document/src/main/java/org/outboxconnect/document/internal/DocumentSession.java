@@ -141,7 +141,16 @@ final class DocumentSession implements StoreSession {
 
   @Override
   public Optional<Marks> openMarks() {
-    return Optional.of(events -> store.translated(() -> mark(events)));
+    return Optional.of(
+        new Marks() {
+          @Override
+          public int mark(List<Event> events) throws StoreException {
+            return store.translated(() -> DocumentSession.this.mark(events));
+          }
+
+          @Override
+          public void close() {}
+        });
   }
 
   @Override
@@ -198,6 +207,11 @@ final class DocumentSession implements StoreSession {
   }
 
   /** After a failure it does not wait for the store once more. */
+  @Override
+  public boolean awaitCommit(long maxMillis) {
+    throw new IllegalStateException("The store refuses settings that listen");
+  }
+
   @Override
   public void close() {
     renewal.close();

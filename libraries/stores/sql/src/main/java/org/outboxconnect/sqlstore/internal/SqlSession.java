@@ -205,6 +205,11 @@ final class SqlSession implements StoreSession {
 
   /** After a failure it does not wait for the database once more. */
   @Override
+  public boolean awaitCommit(long maxMillis) {
+    throw new IllegalStateException("The store refuses settings that listen");
+  }
+
+  @Override
   public void close() {
     renewal.close();
     store.abandoned.add(lease.id);
