@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.MessageIds;
 import org.outboxconnect.client.PayloadStore;
-import org.outboxconnect.client.consumer.internal.Backoff;
 import org.outboxconnect.client.consumer.internal.FailureSettings;
 import org.outboxconnect.client.consumer.internal.KafkaSettings;
 import org.outboxconnect.client.consumer.internal.KafkaVersion;
@@ -27,6 +26,7 @@ import org.outboxconnect.client.consumer.internal.StoredPayloads;
 import org.outboxconnect.client.consumer.internal.polling.ConsumerRun;
 import org.outboxconnect.client.consumer.internal.processing.DataSourceRunner;
 import org.outboxconnect.client.internal.InboxSchema;
+import org.outboxconnect.contract.internal.Backoff;
 
 /**
  * Reads topics in a consumer group and applies each message once. The handler's writes and the
@@ -311,6 +311,12 @@ public final class InboxConsumer implements AutoCloseable {
 
     /** Sets the doubling delay between retries. The default is from 1 to 30 seconds. */
     public Builder backoff(Duration first, Duration longest) {
+      if (first.isNegative() || first.isZero() || longest.compareTo(first) < 0) {
+        throw new IllegalArgumentException(
+            ("backoff is [%s, %s], expected a positive first delay and a maximum that is not"
+                    + " shorter. [Hint: leave it out for the default]")
+                .formatted(first, longest));
+      }
       this.backoff = new Backoff(first, longest);
       return this;
     }

@@ -13,9 +13,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.outboxconnect.client.consumer.internal.Backoff;
 import org.outboxconnect.client.consumer.internal.KafkaSettings;
 import org.outboxconnect.client.consumer.internal.Settings;
+import org.outboxconnect.contract.internal.Backoff;
 import org.postgresql.ds.PGSimpleDataSource;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)

@@ -13,6 +13,7 @@ import org.outboxconnect.client.consumer.MessageContext;
 import org.outboxconnect.client.consumer.TransactionPer;
 import org.outboxconnect.client.consumer.TransactionRunner;
 import org.outboxconnect.client.internal.InboxSchema;
+import org.outboxconnect.contract.internal.Backoff;
 
 /** The validated settings of a consumer. */
 public record Settings(

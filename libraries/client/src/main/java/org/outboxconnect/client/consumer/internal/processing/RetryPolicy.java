@@ -2,12 +2,12 @@ package org.outboxconnect.client.consumer.internal.processing;
 
 import java.time.Duration;
 import org.outboxconnect.client.consumer.DeadLetterReason;
-import org.outboxconnect.client.consumer.internal.Backoff;
 import org.outboxconnect.client.consumer.internal.DeadLetter;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.RetryState;
 import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
 import org.outboxconnect.client.internal.SqlStates;
+import org.outboxconnect.contract.internal.Backoff;
 
 /** Every decision to apply, retry or dead-letter. It has no state and no side effects. */
 record RetryPolicy(int maxAttempts, Backoff backoff) {

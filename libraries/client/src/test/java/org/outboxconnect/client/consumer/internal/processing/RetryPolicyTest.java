@@ -16,11 +16,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.consumer.KeyPolicy;
-import org.outboxconnect.client.consumer.internal.Backoff;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.RecordReader;
 import org.outboxconnect.client.consumer.internal.RetryState;
 import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
+import org.outboxconnect.contract.internal.Backoff;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class RetryPolicyTest {
