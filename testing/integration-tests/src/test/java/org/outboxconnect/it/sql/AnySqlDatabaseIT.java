@@ -371,7 +371,7 @@ abstract class AnySqlDatabaseIT {
         "DROP TABLE Billing",
         "DELETE FROM outbox_schema_version WHERE table_name = 'Billing'"); // as after a crash
     assertThat(SqlMigrator.migrateOutbox(database.pool, "Billing")).isZero();
-    assertThat(SqlMigrator.migrateOutbox(database.pool, "Billing")).isOne();
+    assertThat(SqlMigrator.migrateOutbox(database.pool, "Billing")).isEqualTo(SqlMigrator.VERSION);
     assertThatThrownBy(() -> SqlMigrator.migrateOutbox(database.pool, "effect"))
         .hasMessageContaining("Nothing was changed");
     assertThatThrownBy(() -> SqlMigrator.migrateOutbox(database.pool, "billing"))

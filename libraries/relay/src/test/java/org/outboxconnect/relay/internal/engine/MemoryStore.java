@@ -120,6 +120,11 @@ final class MemoryStore {
     }
 
     @Override
+    public boolean awaitCommit(long maxMillis) {
+      throw new IllegalStateException("The store refuses settings that listen");
+    }
+
+    @Override
     public void close() {
       live.remove(this);
       owners.values().removeIf(this::equals);

@@ -112,7 +112,7 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
   @Override
   public OutboxAdmin outbox(String name) {
     List<String> registered = outboxes();
-    String table = database.call(() -> database.qualify(name));
+    String table = database.call(() -> Optional.ofNullable(database.qualify(name))).orElse(null);
     if (table != null && !registered.contains(table)) {
       throw new StoreAdminException(
           StoreAdminException.Kind.INPUT,

@@ -24,7 +24,7 @@ final class PostgresOutboxAdmin extends PostgresInstallable implements OutboxAdm
 
   @Override
   public boolean isInstalled() {
-    return database.call(() -> database.qualify(table)) != null;
+    return database.call(() -> database.qualify(table) != null);
   }
 
   /** Under CDC, it includes retained rows that are delivered but not yet marked. */
