@@ -49,7 +49,8 @@ class KafkaArrivalsTest {
     Object kafka =
         config.getConstructor(Path.class, String.class).newInstance(properties, "outbox.message");
     Method of =
-        lib.loadClass(Arrivals.class.getName()).getDeclaredMethod("of", config, InstantSource.class);
+        lib.loadClass(Arrivals.class.getName())
+            .getDeclaredMethod("of", config, InstantSource.class);
     of.setAccessible(true); // the type is of no concern to other packages
     return of.invoke(null, kafka, InstantSource.system());
   }
