@@ -3,7 +3,7 @@ package org.outboxconnect.storetests;
 import org.outboxconnect.testing.RequiredTool;
 
 @RequiredTool("moto_server")
-class DynamoDbOutboxctlIT extends OutboxctlSuite<TestStore> {
+class DynamoDbOutboxctlIT extends AnyStoreOutboxctlIT<TestStore> {
   DynamoDbOutboxctlIT() {
     super(new DynamoDbTestStore());
   }

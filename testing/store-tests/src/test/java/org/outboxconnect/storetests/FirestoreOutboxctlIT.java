@@ -1,7 +1,7 @@
 package org.outboxconnect.storetests;
 
 @NeedsFirestore
-class FirestoreOutboxctlIT extends OutboxctlSuite<TestStore> {
+class FirestoreOutboxctlIT extends AnyStoreOutboxctlIT<TestStore> {
   FirestoreOutboxctlIT() {
     super(new FirestoreTestStore());
   }

@@ -5,7 +5,7 @@ import org.outboxconnect.stack.sql.SqlProduct;
 import org.outboxconnect.testing.RequiredTool;
 
 @RequiredTool("mariadbd")
-class MariaDbOutboxctlIT extends OutboxctlSuite<JdbcStore> {
+class MariaDbOutboxctlIT extends AnyStoreOutboxctlIT<JdbcStore> {
   MariaDbOutboxctlIT() throws SQLException {
     super(JdbcStore.of(SqlProduct.MARIADB));
   }

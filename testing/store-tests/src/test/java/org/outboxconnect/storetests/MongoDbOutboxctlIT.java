@@ -3,7 +3,7 @@ package org.outboxconnect.storetests;
 import org.outboxconnect.testing.RequiredTool;
 
 @RequiredTool("mongod")
-class MongoDbOutboxctlIT extends OutboxctlSuite<TestStore> {
+class MongoDbOutboxctlIT extends AnyStoreOutboxctlIT<TestStore> {
   MongoDbOutboxctlIT() {
     super(new MongoTestStore());
   }

@@ -5,7 +5,7 @@ import org.outboxconnect.stack.sql.SqlProduct;
 import org.outboxconnect.testing.RequiredTool;
 
 @RequiredTool("mysqld")
-class MySqlOutboxctlIT extends OutboxctlSuite<JdbcStore> {
+class MySqlOutboxctlIT extends AnyStoreOutboxctlIT<JdbcStore> {
   MySqlOutboxctlIT() throws SQLException {
     super(JdbcStore.of(SqlProduct.MYSQL));
   }

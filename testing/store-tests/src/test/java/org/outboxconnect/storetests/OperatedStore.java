@@ -4,7 +4,7 @@ import java.sql.SQLException;
 import java.util.List;
 import org.outboxconnect.client.OutboxEvent;
 
-/** A new, empty database for {@link OutboxctlSuite}. */
+/** A new, empty database for {@link AnyStoreOutboxctlIT}. */
 interface OperatedStore extends AutoCloseable {
   /** With the administrator's login. */
   String url();

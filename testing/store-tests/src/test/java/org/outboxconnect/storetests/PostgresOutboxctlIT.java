@@ -9,7 +9,7 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.StoreAdmin;
 import org.outboxconnect.storeadmin.StoreUrl;
 
-class PostgresOutboxctlIT extends OutboxctlSuite<JdbcStore> {
+class PostgresOutboxctlIT extends AnyStoreOutboxctlIT<JdbcStore> {
   PostgresOutboxctlIT() throws SQLException {
     super(JdbcStore.postgres());
   }

@@ -3,7 +3,7 @@ package org.outboxconnect.storetests;
 import java.sql.SQLException;
 import org.outboxconnect.stack.sql.SqlProduct;
 
-class SqliteOutboxctlIT extends OutboxctlSuite<JdbcStore> {
+class SqliteOutboxctlIT extends AnyStoreOutboxctlIT<JdbcStore> {
   SqliteOutboxctlIT() throws SQLException {
     super(JdbcStore.of(SqlProduct.SQLITE));
   }

@@ -32,12 +32,12 @@ import org.outboxconnect.storeadmin.StoreUrl;
 /** What the common commands do in every store. */
 @Tag("ci")
 @SuppressWarnings("try") // relays work in the background
-abstract class OutboxctlSuite<S extends OperatedStore> {
+abstract class AnyStoreOutboxctlIT<S extends OperatedStore> {
   final S store;
   final Received received = new Received();
   final StoreAdmin admin;
 
-  OutboxctlSuite(S store) {
+  AnyStoreOutboxctlIT(S store) {
     this.store = store;
     this.admin = StoreAdmin.of(StoreUrl.parse(store.url(), null, null), TestStore.PATIENCE);
   }
