@@ -3,12 +3,12 @@ package org.outboxconnect.operations.internal.cli;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import org.outboxconnect.contract.internal.Utf8;
 
 /** Reads text files as editors save them. */
 public final class TextFile {
@@ -53,13 +53,10 @@ public final class TextFile {
 
   private static String decode(byte[] bytes) {
     int mark = bytes.length < 2 ? 0 : Short.toUnsignedInt(ByteBuffer.wrap(bytes).getShort());
-    if (mark == 0xFEFF || mark == 0xFFFE) {
-      return new String(bytes, StandardCharsets.UTF_16);
-    }
-    try {
-      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-    } catch (CharacterCodingException notUtf8) {
-      return new String(bytes, StandardCharsets.ISO_8859_1);
-    }
+    String text =
+        mark == 0xFEFF || mark == 0xFFFE
+            ? new String(bytes, StandardCharsets.UTF_16)
+            : Utf8.decode(bytes);
+    return text == null ? new String(bytes, StandardCharsets.ISO_8859_1) : text;
   }
 }

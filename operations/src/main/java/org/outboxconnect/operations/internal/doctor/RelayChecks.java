@@ -1,6 +1,5 @@
 package org.outboxconnect.operations.internal.doctor;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -11,12 +10,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.outboxconnect.contract.internal.Hinted;
-import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.Traces;
 import org.outboxconnect.operations.config.ConnectorCheck;
 import org.outboxconnect.operations.config.Finding;
 import org.outboxconnect.operations.config.Severity;
-import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
@@ -39,13 +36,7 @@ final class RelayChecks {
   List<Relay> run(List<Outbox> outboxes, List<Connector> all, boolean hasDatabase)
       throws Exception {
     Optional<String> chosen = context.connectorName();
-    List<Connector> candidates =
-        all.stream().filter(each -> chosen.map(each::hasName).orElse(true)).toList();
-    if (chosen.isPresent() && candidates.isEmpty()) {
-      throw CommandException.usage(
-          "Connector [%s] does not exist".formatted(chosen.get()),
-          "check --connector and --connect");
-    }
+    List<Connector> candidates = chosen.isEmpty() ? all : context.selectedConnectors();
     Map<String, Relay> relays = new TreeMap<>();
     for (Connector each : candidates) {
       if (chosen.isPresent()
@@ -186,19 +177,13 @@ final class RelayChecks {
   }
 
   private void validate(Connector connector, Set<String> reported) {
-    String type =
-        ConnectorModel.path(connector.model().setting("connector.class", ""))
-            .replace("/connectors/", "/connector-plugins/");
-    for (JsonNode entry :
-        context
-            .connect()
-            .call("PUT", type + "/config/validate", connector.config())
-            .path("configs")) {
-      String key = entry.at("/value/name").asText();
-      for (JsonNode message : entry.at("/value/errors")) {
+    for (Map.Entry<String, List<String>> errors :
+        context.connect().validate(connector.config()).entrySet()) {
+      String key = errors.getKey();
+      for (String message : errors.getValue()) {
         // Some versions of Debezium object to the slot that the connector itself is reading.
-        if (!reported.contains(key) && !message.asText().contains("already exists and is active")) {
-          Hinted error = Hinted.parse(message.asText()).orHint("correct " + key);
+        if (!reported.contains(key) && !message.contains("already exists and is active")) {
+          Hinted error = Hinted.parse(message).orHint("correct " + key);
           report.error(
               "connector-invalid",
               Relay.subject(connector),

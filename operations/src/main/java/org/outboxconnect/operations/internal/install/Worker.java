@@ -1,6 +1,5 @@
 package org.outboxconnect.operations.internal.install;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +33,7 @@ record Worker(Context context, Relay relay) {
   }
 
   Rendered validated(Rendered connector) {
-    Map<String, String> errors = errors(connector);
+    Map<String, List<String>> errors = errors(connector);
     if (errors.keySet().equals(Set.of(INTERCEPTOR))) {
       context
           .output()
@@ -68,24 +67,9 @@ record Worker(Context context, Relay relay) {
     return connector;
   }
 
-  private Map<String, String> errors(Rendered connector) {
+  private Map<String, List<String>> errors(Rendered connector) {
     Map<String, String> config = new LinkedHashMap<>(connector.config());
     config.put("name", connector.name());
-    Map<String, String> errors = new LinkedHashMap<>();
-    JsonNode result =
-        context
-            .connect()
-            .call(
-                "PUT",
-                "/connector-plugins/" + config.get("connector.class") + "/config/validate",
-                config);
-    for (JsonNode key : result.path("configs")) {
-      key.at("/value/errors")
-          .forEach(
-              error ->
-                  errors.merge(
-                      key.at("/value/name").asText(), error.asText(), (a, b) -> a + " " + b));
-    }
-    return errors;
+    return context.connect().validate(config);
   }
 }

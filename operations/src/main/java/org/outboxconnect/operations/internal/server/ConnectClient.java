@@ -15,7 +15,9 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
@@ -94,6 +96,21 @@ public final class ConnectClient {
         .map(entry -> Connector.read(entry.getKey(), entry.getValue()))
         .sorted(Comparator.comparing(Connector::name))
         .toList();
+  }
+
+  /** What the worker finds wrong with a connector's settings, by key. */
+  public Map<String, List<String>> validate(Map<String, String> config) {
+    String type =
+        ConnectorModel.path(config.getOrDefault("connector.class", ""))
+            .replace("/connectors/", "/connector-plugins/");
+    Map<String, List<String>> errors = new LinkedHashMap<>();
+    for (JsonNode key : call("PUT", type + "/config/validate", config).path("configs")) {
+      errors.put(
+          key.at("/value/name").asText(),
+          key.at("/value/errors").valueStream().map(JsonNode::asText).toList());
+    }
+    errors.values().removeIf(List::isEmpty);
+    return errors;
   }
 
   /**

@@ -14,6 +14,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Causes;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.TextFile;
@@ -89,11 +90,7 @@ public final class Kafka implements AutoCloseable {
     try {
       return client.get();
     } catch (KafkaException failure) {
-      Throwable cause = failure;
-      while (cause.getCause() != null) {
-        cause = cause.getCause();
-      }
-      String reason = String.valueOf(cause.getMessage());
+      String reason = String.valueOf(Causes.root(failure).getMessage());
       String hint = "check --bootstrap-server and --command-config";
       // The JAAS parser quotes the token that it stumbles over, which may be the password.
       reason = reason.contains("JAAS") ? "sasl.jaas.config is missing or invalid" : reason;

@@ -186,15 +186,11 @@ public record Outbox(
     return rows.stream().flatMap(Optional::stream).findFirst().orElse(null);
   }
 
-  /** The polling relays that hold its buckets now. */
-  public List<RelayInstance> instances(PostgresDatabase database) throws SQLException {
-    String query = "SELECT %s AS instances".formatted(RelayInstance.column("?::regclass::oid"));
-    return database.query(query, row -> RelayInstance.read(row, "instances"), table).get(0);
-  }
-
   /** Whether an application or {@code outboxctl relay} holds some of its buckets. */
   public boolean hasEmbeddedRelay(PostgresDatabase database) throws SQLException {
-    return instances(database).stream().anyMatch(RelayInstance::isEmbedded);
+    String query = "SELECT %s AS instances".formatted(RelayInstance.column("?::regclass::oid"));
+    return database.query(query, row -> RelayInstance.read(row, "instances"), table).get(0).stream()
+        .anyMatch(RelayInstance::isEmbedded);
   }
 
   /** Whether it had a slot, and that slot or its publication no longer works. */

@@ -1,11 +1,9 @@
 package org.outboxconnect.operations.internal.undelivered;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import java.util.Arrays;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.PayloadFormat;
+import org.outboxconnect.contract.internal.Utf8;
 
 /**
  * The value of a record, in a form that is safe to print.
@@ -20,11 +18,9 @@ record Value(String form, @Nullable String text) {
     if (bytes == null) {
       return new Value("tombstone", null);
     }
-    String text = new String(bytes, UTF_8);
-    boolean isText =
-        Arrays.equals(text.getBytes(UTF_8), bytes)
-            && text.chars().allMatch(c -> c >= ' ' || c == '\t' || c == '\r' || c == '\n');
-    return isText
+    String text = Utf8.decode(bytes);
+    return text != null
+            && text.chars().allMatch(c -> c >= ' ' || c == '\t' || c == '\r' || c == '\n')
         ? new Value("text", text)
         : new Value("base64", Base64.getEncoder().encodeToString(bytes));
   }

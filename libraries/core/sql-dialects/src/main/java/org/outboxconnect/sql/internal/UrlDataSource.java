@@ -13,6 +13,7 @@ import java.util.Properties;
 import java.util.ServiceLoader;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Causes;
 import org.outboxconnect.contract.internal.InvalidInputException;
 import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.storeadmin.StoreUrl;
@@ -100,12 +101,8 @@ public final class UrlDataSource implements DataSource {
 
   /** Some drivers repeat the URL, whose parameters can contain secrets. */
   private SQLException explain(Exception failure) {
-    Throwable root = failure;
-    while (root.getCause() != null) {
-      root = root.getCause();
-    }
     String reason =
-        String.valueOf(root.getMessage())
+        String.valueOf(Causes.root(failure).getMessage())
             .replace(url.url(), url.toString())
             .lines()
             .findFirst()
