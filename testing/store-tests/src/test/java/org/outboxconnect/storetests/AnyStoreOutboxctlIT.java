@@ -9,6 +9,7 @@ import java.io.PrintWriter;
 import java.io.StringReader;
 import java.io.StringWriter;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -49,6 +50,11 @@ abstract class AnyStoreOutboxctlIT<S extends OperatedStore> {
   /** The name that was released for this store. */
   String parkedRule() {
     return "events-parked";
+  }
+
+  /** Whether a replay keeps its events from cleanup, and can follow one that is not yet sent. */
+  boolean queuesReplays() {
+    return false;
   }
 
   /** A login that has only the privileges to handle parked events. */
@@ -190,17 +196,27 @@ abstract class AnyStoreOutboxctlIT<S extends OperatedStore> {
       assertThat(replay.at("/replay/for_consumer").asText()).isEqualTo("shipping");
       store.write(List.of(received.event("later")));
       awaitPublished();
-      assertThat(run(0, command).text).contains("Add --again");
+      Result repeated = run(0, command);
+      assertThat(repeated.text).contains("Add --again");
+      assertThat(repeated.json().fieldNames())
+          .toIterable()
+          .contains("topics", "aggregate_types", "discarded", "replay");
       awaitPublished();
       assertThat(received.all()).hasSize(3 + 3 + 1);
 
-      interruptReplay("first");
+      Replays interrupted = admin.outbox("outbox").replays();
+      Replays.Run first = startReplay(interrupted, "first");
+      assertThat(run(1, "status").text).contains("replay --resume");
       assertThat(run(1, "replay --event-type Changed --yes").text).contains("--resume");
       assertThat(run(0, "replay --resume --yes -o json").json().at("/replay/sent").asInt())
           .isEqualTo(4);
       awaitPublished();
-      interruptReplay("second");
-      run(0, "replay --cancel --yes");
+      assertThat(interrupted.advance(first, 9).sent())
+          .as("a second process sends nothing twice")
+          .isEqualTo(4);
+      startReplay(admin.outbox("outbox").replays(), "second");
+      assertThat(run(0, "replay --cancel --yes -o json").json().at("/replay/state").asText())
+          .isEqualTo("cancelled");
       assertThat(run(0, "replay --resume --yes").text).contains("no unfinished replay");
       awaitPublished();
       assertThat(received.all()).hasSize(7 + 4 + 1);
@@ -216,11 +232,30 @@ abstract class AnyStoreOutboxctlIT<S extends OperatedStore> {
     run(1, "replay --all --again --yes");
   }
 
-  private void interruptReplay(String label) {
-    Replays replays = admin.outbox("outbox").replays();
+  /** It stops after one event. */
+  private static Replays.Run startReplay(Replays replays, String label) {
     OutboxAdmin.Selection all = new OutboxAdmin.Selection(null, null, null, null, null, null);
-    assertThat(replays.advance(replays.prepare(all, label, null, false).start().get(), 1).sent())
-        .isOne();
+    Replays.Run run = replays.advance(replays.prepare(all, label, null, false).start().get(), 1);
+    assertThat(run.sent()).isOne();
+    return run;
+  }
+
+  @Test
+  void should_never_claim_to_have_replayed_an_event_that_it_skipped() throws Exception {
+    store.write(List.of(received.event("a"), received.event("b"), received.event("c")));
+    try (OutboxRelay relay = TestStore.relay(store.url()).start()) {
+      awaitPublished();
+    }
+    startReplay(admin.outbox("outbox").replays(), "interrupted");
+    long deleted = admin.outbox("outbox").cleanUp(Duration.ZERO);
+    Result resumed = run(0, "replay --resume --yes -o json");
+    assertThat(resumed.json().at("/replay/sent").asInt()).isEqualTo(queuesReplays() ? 3 : 1);
+    assertThat(resumed.text.contains("2 events were deleted"))
+        .as("after %d deletions", deleted)
+        .isEqualTo(!queuesReplays());
+
+    Result second = run(queuesReplays() ? 0 : 1, "replay --all --for-consumer other --yes");
+    assertThat(second.text).contains(queuesReplays() ? "handed" : "still wait for the relay");
   }
 
   @Test

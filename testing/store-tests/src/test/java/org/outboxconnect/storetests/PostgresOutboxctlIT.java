@@ -38,6 +38,11 @@ class PostgresOutboxctlIT extends AnyStoreOutboxctlIT<JdbcStore> {
   }
 
   @Override
+  boolean queuesReplays() {
+    return true;
+  }
+
+  @Override
   String parkedRule() {
     return "parked-events";
   }

@@ -45,6 +45,11 @@ public interface OutboxAdmin extends Installable {
     return new RecordedReplays(this, Optional::empty, history -> {});
   }
 
+  /** Whether a replay is unfinished. It needs no more privileges than the status. */
+  default boolean isReplaying() {
+    return replays().running().isPresent();
+  }
+
   /**
    * Prepares to send published events again, except those that this replay has already sent. The
    * default of {@link #replays} builds on it. PostgreSQL refuses it, because it assigns the IDs
@@ -150,6 +155,11 @@ public interface OutboxAdmin extends Installable {
 
     /** The number of matching events that it omits: a discarded event is sent only by its ID. */
     long discarded();
+
+    /** The number of stored events that it had handed to the relay when it was prepared. */
+    default long sent() {
+      return 0;
+    }
 
     /** Hands the next events to the relay, and returns their number; 0 at the end. */
     int advance(int limit);

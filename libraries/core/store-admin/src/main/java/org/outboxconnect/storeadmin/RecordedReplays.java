@@ -99,33 +99,54 @@ public final class RecordedReplays implements Replays {
     OutboxAdmin.Replay replay = outbox.replay(events, id, consumer);
     Instant now = Instant.now();
     Map<String, Long> counts = replay.remaining();
+    long total = counts.values().stream().mapToLong(Long::longValue).sum();
     return new Prepared(
         counts,
         replay.discarded(),
+        replay.sent(),
         () -> {
-          Run run = new Run(id.toString(), RUNNING, label, consumer, total(counts), 0, now);
+          Run run =
+              new Run(
+                  id.toString(),
+                  RUNNING,
+                  label,
+                  consumer,
+                  total + replay.sent(),
+                  replay.sent(),
+                  now);
           save(new Entry(command, run, events));
           sending = replay;
           return run;
         });
   }
 
+  /** The count is saved only once a second, and another process may send some of the events. */
   @Override
   public Run advance(Run run, int limit) {
     long sent = run.sent();
     if (sending == null) {
-      sending = resume(entry(run).orElseThrow());
-      sent =
-          Math.max(
-              sent, run.events() - total(sending.remaining())); // it is saved only once a second
+      sending = resume(run);
+      sent = Math.max(sent, sending.sent());
     }
     int taken = sending.advance(limit);
-    Run next = with(run, taken == 0 ? "completed" : RUNNING, sent + taken);
-    return taken > 0 && System.nanoTime() - nextSaveNanos < 0 ? next : update(next);
+    if (taken == 0) {
+      return end(with(run, RUNNING, sent), "completed");
+    }
+    Run next = with(run, RUNNING, sent + taken);
+    return System.nanoTime() - nextSaveNanos < 0 ? next : update(next);
+  }
+
+  private Run end(Run run, String state) {
+    boolean isCounted =
+        run.sent() >= run.events()
+            || running().filter(each -> each.id().equals(run.id())).isEmpty();
+    return update(
+        with(run, state, isCounted ? run.sent() : Math.max(run.sent(), resume(run).sent())));
   }
 
   /** Events that were written after the start are not part of it. */
-  private OutboxAdmin.Replay resume(Entry entry) {
+  private OutboxAdmin.Replay resume(Run run) {
+    Entry entry = entry(run).orElseThrow();
     OutboxAdmin.Selection all = entry.events;
     Instant start = entry.run.startedAt();
     Instant until = all.until() == null || all.until().isAfter(start) ? start : all.until();
@@ -137,8 +158,8 @@ public final class RecordedReplays implements Replays {
   }
 
   @Override
-  public void cancel(Run run) {
-    update(with(run, "cancelled", run.sent()));
+  public Run cancel(Run run) {
+    return end(run, "cancelled");
   }
 
   /** Another process may have cancelled it. */
@@ -147,7 +168,10 @@ public final class RecordedReplays implements Replays {
     if (stored == null) {
       return run;
     }
-    Run next = isRunning(stored.run) ? run : with(run, stored.run.state(), run.sent());
+    Run next =
+        isRunning(stored.run)
+            ? run
+            : with(run, stored.run.state(), Math.max(run.sent(), stored.run.sent()));
     save(new Entry(stored.command, next, stored.events));
     return next;
   }
@@ -181,9 +205,5 @@ public final class RecordedReplays implements Replays {
   private static Run with(Run run, String state, long sent) {
     return new Run(
         run.id(), state, run.selection(), run.forConsumer(), run.events(), sent, run.startedAt());
-  }
-
-  private static long total(Map<String, Long> counts) {
-    return counts.values().stream().mapToLong(Long::longValue).sum();
   }
 }

@@ -12,6 +12,16 @@ public final class ReplayHeaders {
 
   private ReplayHeaders() {}
 
+  /** An event has room for one replay's headers, so it must be sent before the next replay. */
+  public static void requireNoneWaiting(long events) {
+    if (events > 0) {
+      throw new StoreAdminException(
+          StoreAdminException.Kind.REFUSED,
+          events + " of the events still wait for the relay after an earlier replay",
+          "let the relay catch up, and retry or discard parked events; see `outboxctl status`");
+    }
+  }
+
   /** The JSON object with the headers of a replay. */
   public static String of(UUID id, @Nullable String consumer) {
     return "{\"outboxReplayId\":\"%s\"%s}"

@@ -27,16 +27,17 @@ public interface Replays {
   /** Hands the next events to the relay, and returns the new state. */
   Run advance(Run run, int limit);
 
-  /** Ends it without sending the remaining events. */
-  void cancel(Run run);
+  /** Ends it without sending the remaining events, and returns its last state. */
+  Run cancel(Run run);
 
   /**
    * A replay that has not started.
    *
    * @param events their number by aggregate type
    * @param discarded how many matching events it omits: a discarded event is sent only by its ID
+   * @param sent how many the same command has sent in a run that is not recorded
    */
-  record Prepared(Map<String, Long> events, long discarded, Supplier<Run> start) {}
+  record Prepared(Map<String, Long> events, long discarded, long sent, Supplier<Run> start) {}
 
   /**
    * A replay that has started.

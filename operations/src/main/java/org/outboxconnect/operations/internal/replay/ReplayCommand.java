@@ -71,7 +71,7 @@ public final class ReplayCommand extends Subcommand {
   @Option(
       names = "--cancel",
       order = 14,
-      description = "End the unfinished replay, so that cleanup can delete its rows.")
+      description = "End the unfinished replay without sending its other events.")
   private boolean cancel;
 
   @Option(
@@ -94,12 +94,6 @@ public final class ReplayCommand extends Subcommand {
   protected ExitCode run(Context context) throws Exception {
     checkOptions();
     OutboxAdmin outbox = outboxOption.one(context.store());
-    if (outbox.installation().isPresent()) {
-      context
-          .output()
-          .warning(
-              "The outbox has an older version, so a repeat of this command can send newer events. [Hint: run outboxctl install]");
-    }
     return replay(context, outbox, Routing.of(List.of(), topicPattern), events -> {});
   }
 
@@ -147,6 +141,12 @@ public final class ReplayCommand extends Subcommand {
     Replays replays = outbox.replays();
     Output output = context.output();
     Plan plan = new Plan(context);
+    List.of("topics", "aggregate_types").forEach(name -> output.field(name, List.of()));
+    output.field("discarded", 0);
+    if (outbox.installation().isPresent()) {
+      output.warning(
+          "The outbox has an older version, which may not record discarded events or replays. [Hint: run outboxctl install]");
+    }
     Run running = replays.running().orElse(null);
     Run earlier =
         resume || cancel ? running : replays.latest(selection.label(), consumer).orElse(null);
@@ -161,6 +161,7 @@ public final class ReplayCommand extends Subcommand {
     } else if (resume || cancel) {
       plan.note("%s has no unfinished replay.".formatted(outbox.name()));
     } else if (!again && earlier != null && earlier.state().equals("completed")) {
+      output.field("replay", earlier);
       plan.note(
           "The same command replayed %d events at %s. Add --again to replay once more."
               .formatted(earlier.sent(), earlier.startedAt()));
@@ -168,9 +169,7 @@ public final class ReplayCommand extends Subcommand {
       OutboxAdmin.Selection events = selection.resolve(context.terminal().clock(), output::message);
       Replays.Prepared prepared = replays.prepare(events, selection.label(), consumer, again);
       precondition.require(events);
-      // An earlier release has left its replays only in the events.
-      if (prepared.events().isEmpty()
-          && !replays.prepare(events, selection.label(), consumer, true).events().isEmpty()) {
+      if (prepared.sent() > 0 && prepared.events().isEmpty()) {
         plan.note(
             "The same command has replayed all matching events. Add --again to replay them once more.");
       } else {
@@ -179,6 +178,11 @@ public final class ReplayCommand extends Subcommand {
             "Publish %d events of %s again, %s".formatted(total, outbox.name(), new Pace(rate)),
             () -> new Pace(rate).send(output, replays, prepared.start().get()));
         warn(plan, consumer);
+        if (prepared.sent() > 0) {
+          plan.warn(
+              "An unrecorded run of this command has sent %d events. If it completed, the others are newer ones."
+                  .formatted(prepared.sent()));
+        }
       }
     }
     change.apply(plan);
@@ -190,8 +194,8 @@ public final class ReplayCommand extends Subcommand {
     long left = run.events() - run.sent();
     if (cancel) {
       plan.step(
-          "Cancel replay %s, leaving %d events unsent".formatted(run.id(), left),
-          () -> replays.cancel(run));
+          "Cancel replay %s, leaving up to %d events unsent".formatted(run.id(), left),
+          () -> plan.context().output().field("replay", replays.cancel(run)));
     } else {
       precondition.require(null);
       plan.step(
@@ -213,7 +217,7 @@ public final class ReplayCommand extends Subcommand {
     long total = prepared.events().values().stream().mapToLong(Long::longValue).sum();
     if (total == 0) {
       throw CommandException.refused("No retained event matches", NOT_RETAINED);
-    } else if (total < selection.distinctIds()) {
+    } else if (total + prepared.sent() < selection.distinctIds()) {
       throw CommandException.refused(
           "Only %d of the %d IDs match a retained event".formatted(total, selection.distinctIds()),
           NOT_RETAINED);

@@ -58,7 +58,7 @@ public final class OutboxOption {
     if (name != null && !store.outbox(name).isInstalled()) {
       throw CommandException.usage(
           "The database has no outbox [%s]".formatted(name),
-          "choose one of %s, or run outboxctl install --outbox".formatted(installed));
+          "choose one of %s, or run outboxctl install --outbox %s".formatted(installed, name));
     }
     return (name == null ? installed : List.of(name)).stream().map(store::outbox).toList();
   }

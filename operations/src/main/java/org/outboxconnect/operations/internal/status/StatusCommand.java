@@ -105,16 +105,10 @@ public final class StatusCommand extends Subcommand {
     return maxDelay == null ? null : Times.duration("--max-delay", maxDelay);
   }
 
-  /** An unfinished replay keeps cleanup from deleting its rows. Returns the connectors. */
+  /** Returns the connectors, each with its state. */
   private List<String> inspect(Context context, String table) throws SQLException {
     Outbox outbox = Registry.get(context.database(), table);
     isEmbeddedOnly &= outbox.hasEmbeddedRelay(context.database());
-    if (context.database().holds("SELECT outbox_is_replaying(?::regclass)", table)) {
-      report.note(
-          table,
-          "A replay is running or was interrupted",
-          "run `outboxctl replay --resume --outbox %s`".formatted(TerminalText.shellWord(table)));
-    }
     return context.hasConnect() ? connectors(context, outbox) : List.of();
   }
 

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Hinted;
+import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Output;
 import org.outboxconnect.operations.internal.server.Rules;
@@ -103,6 +104,12 @@ final class StatusReport {
             name,
             "The delay is unknown, because no relay reports its progress",
             "run `outboxctl doctor`");
+      }
+      if (all.get(i).isReplaying()) {
+        note(
+            name,
+            "A replay is running or was interrupted",
+            "run `outboxctl replay --resume --outbox %s`".formatted(TerminalText.shellWord(name)));
       }
       String error = Rules.blockingError(status);
       if (error != null && found.stream().noneMatch(each -> each.rule().equals("relay-delayed"))) {

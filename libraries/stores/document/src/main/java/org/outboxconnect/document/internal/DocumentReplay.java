@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.ReplayHeaders;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
 /**
@@ -27,6 +28,7 @@ final class DocumentReplay implements OutboxAdmin.Replay {
   private final DocumentOutboxAdmin admin;
   private final String headers;
   private final int discarded;
+  private final int sent;
   private List<Item> remaining;
 
   DocumentReplay(DocumentOutboxAdmin admin, OutboxAdmin.Selection selection, String headers) {
@@ -39,9 +41,7 @@ final class DocumentReplay implements OutboxAdmin.Replay {
               try (Stream<Item> all = outbox.scan(selection).stream()) {
                 return all.filter(
                         item ->
-                            !item.isPending()
-                                && item.publishedAt() != null
-                                && !headers.equals(item.replay()))
+                            item.isPending() ? item.replay() != null : item.publishedAt() != null)
                     .filter(item -> ids == null || ids.contains(item.event().id()))
                     .filter(item -> matches(item, selection))
                     .limit(MAX_EVENTS + 1)
@@ -49,8 +49,11 @@ final class DocumentReplay implements OutboxAdmin.Replay {
                     .toList();
               }
             });
-    this.remaining = matching.stream().filter(item -> ids != null || item.isDelivered()).toList();
-    this.discarded = matching.size() - remaining.size();
+    List<Item> others = matching.stream().filter(item -> !headers.equals(item.replay())).toList();
+    ReplayHeaders.requireNoneWaiting(others.stream().filter(Item::isPending).count());
+    this.remaining = others.stream().filter(item -> ids != null || item.isDelivered()).toList();
+    this.discarded = others.size() - remaining.size();
+    this.sent = matching.size() - others.size();
     if (matching.size() > MAX_EVENTS) {
       throw new StoreAdminException(
           StoreAdminException.Kind.REFUSED,
@@ -88,17 +91,19 @@ final class DocumentReplay implements OutboxAdmin.Replay {
   }
 
   @Override
+  public long sent() {
+    return sent;
+  }
+
+  /** Some events may have expired, or another process may have taken them. */
+  @Override
   public int advance(int limit) {
-    List<Item> next = remaining.subList(0, Math.min(limit, remaining.size()));
-    int replayed = next.isEmpty() ? 0 : admin.call(outbox -> outbox.replay(next, headers));
-    if (replayed < next.size()) {
-      throw new StoreAdminException(
-          StoreAdminException.Kind.REFUSED,
-          "%d selected events have expired or were replayed meanwhile"
-              .formatted(next.size() - replayed),
-          "repeat the command to replay the rest");
+    int taken = 0;
+    while (taken == 0 && !remaining.isEmpty()) {
+      List<Item> next = remaining.subList(0, Math.min(limit, remaining.size()));
+      taken = admin.call(outbox -> outbox.replay(next, headers));
+      remaining = remaining.subList(next.size(), remaining.size());
     }
-    remaining = remaining.subList(next.size(), remaining.size());
-    return replayed;
+    return taken;
   }
 }

@@ -38,7 +38,7 @@ public interface EventCollection extends Definition {
 
   /**
    * Makes published events pending in this order, ends their time to live, and returns their
-   * number.
+   * number. It skips those that have these headers already.
    */
   int replay(List<Item> items, String replayHeaders);
 

@@ -173,7 +173,11 @@ final class DynamoDbEvents extends DynamoDbState {
    */
   private boolean update(Item item, String change, Map<String, AttributeValue> given) {
     boolean hasId = !StoredForm.ID.equals(item.invalidField());
-    String condition = hasId ? "#id IN (:id, :upper)" : "attribute_exists(#aggregate)";
+    String condition =
+        (hasId ? "#id IN (:id, :upper)" : "attribute_exists(#aggregate)")
+            + (given.containsKey(":bucket")
+                ? " AND NOT #replay = :replay"
+                : ""); // a replay takes it once
     Map<String, AttributeValue> values = new HashMap<>(given);
     if (hasId) {
       values.putAll(

@@ -164,6 +164,7 @@ final class FirestoreEvents extends FirestoreState {
   public int replay(List<Item> items, String replayHeaders) {
     return changePublished(
         items,
+        item -> !replayHeaders.equals(item.replay()),
         (transaction, item) ->
             transaction.update(
                 events.document(item.key()),
@@ -181,10 +182,13 @@ final class FirestoreEvents extends FirestoreState {
   @Override
   public int delete(List<Item> items) {
     return changePublished(
-        items, (transaction, item) -> transaction.delete(events.document(item.key())));
+        items,
+        item -> true,
+        (transaction, item) -> transaction.delete(events.document(item.key())));
   }
 
-  private int changePublished(List<Item> items, BiConsumer<Transaction, Item> change) {
+  private int changePublished(
+      List<Item> items, Predicate<Item> wanted, BiConsumer<Transaction, Item> change) {
     AtomicInteger changed = new AtomicInteger();
     Calls.inParts(
         items,
@@ -200,7 +204,7 @@ final class FirestoreEvents extends FirestoreState {
                         List<Item> published =
                             existing(transaction.getAll(documents, FieldMask.of(SUMMARY)).get())
                                 .stream()
-                                .filter(item -> !item.isPending())
+                                .filter(item -> !item.isPending() && wanted.test(item))
                                 .toList();
                         published.forEach(item -> change.accept(transaction, item));
                         return published.size();

@@ -172,7 +172,7 @@ public final class MongoEvents extends MongoOutboxCollections implements EventCo
                 .map(
                     item ->
                         new UpdateOneModel<Document>(
-                            eq(idOf(item.key())),
+                            and(eq(idOf(item.key())), Filters.ne(StoredForm.REPLAY, replayHeaders)),
                             Updates.combine(
                                 Updates.set(StoredForm.PENDING, item.homeBucket()),
                                 Updates.set(StoredForm.REPLAY, replayHeaders),

@@ -87,7 +87,7 @@ public final class MongoProvider extends DocumentProvider {
                   reason.contains("://") || url.url().matches("(?is).*(passw|secret|token).*")
                       ? ""
                       : ": " + reason),
-          "use the form mongodb://user:password@host:27017/shop?replicaSet=rs0");
+          "use the form mongodb://user:password@host:27017/shop?replicaSet=rs0; the tools also read OUTBOX_STORE_PASSWORD");
     }
   }
 

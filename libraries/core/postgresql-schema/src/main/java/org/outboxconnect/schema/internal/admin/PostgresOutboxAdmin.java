@@ -74,6 +74,11 @@ final class PostgresOutboxAdmin extends PostgresInstallable implements OutboxAdm
   }
 
   @Override
+  public boolean isReplaying() {
+    return database.call(() -> database.holds("SELECT outbox_is_replaying(?::regclass)", table));
+  }
+
+  @Override
   public Replay replay(Selection selection, UUID id, @Nullable String consumer) {
     throw PostgresClient.refused("PostgreSQL assigns the ID of a replay itself", "use replays()");
   }

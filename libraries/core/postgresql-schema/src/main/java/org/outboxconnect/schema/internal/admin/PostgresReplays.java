@@ -84,6 +84,7 @@ public record PostgresReplays(PostgresClient database, String table) implements 
     return new Prepared(
         counts,
         selection.ids() == null ? discarded(events) : 0,
+        0,
         () ->
             get(
                 database
@@ -147,8 +148,9 @@ public record PostgresReplays(PostgresClient database, String table) implements 
   }
 
   @Override
-  public void cancel(Run run) {
+  public Run cancel(Run run) {
     database.call(
         () -> database.execute("SELECT outbox_replay_cancel(outbox_table)" + IF_RUNNING, run.id()));
+    return get(run.id());
   }
 }

@@ -20,12 +20,15 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
  */
 final class SqlReplay implements OutboxAdmin.Replay {
 
+  private static final String OTHER_REPLAY = "(replay IS NULL OR replay <> ?)";
+
   private final SqlAdmin admin;
   private final Table outbox;
   private final String headers;
-  private final StringBuilder condition = new StringBuilder("published_at IS NOT NULL");
+  private final StringBuilder condition = new StringBuilder("1 = 1");
   private final List<Object> parameters = new ArrayList<>();
   private final long discarded;
+  private final long sent;
   private long after = Long.MIN_VALUE;
 
   SqlReplay(
@@ -40,7 +43,7 @@ final class SqlReplay implements OutboxAdmin.Replay {
     require(
         "position <= ?",
         admin.call(sql -> sql.number("SELECT MAX(position) FROM " + outbox)).orElse(0L));
-    require("(replay IS NULL OR replay <> ?)", headers);
+
     require(
         "id IN (" + Sql.marks(requireNonNullElse(selection.ids(), List.of())) + ")",
         selection.ids());
@@ -49,14 +52,23 @@ final class SqlReplay implements OutboxAdmin.Replay {
     require("event_type = ?", selection.eventType());
     require("created_at >= ?", selection.since() == null ? null : Sql.micros(selection.since()));
     require("created_at < ?", selection.until() == null ? null : Sql.micros(selection.until()));
-    String omitted = selection.ids() == null ? ReplayHeaders.DISCARDED : null;
-    discarded = omitted == null ? 0 : countWith(omitted);
-    require("(replay IS NULL OR replay <> ?)", omitted);
+    sent = count("replay = ?", headers);
+    require(OTHER_REPLAY, headers);
+    ReplayHeaders.requireNoneWaiting(
+        count("published_at IS NULL AND replay <> ?", ReplayHeaders.DISCARDED));
+    condition.append(" AND published_at IS NOT NULL");
+    discarded = selection.ids() == null ? count("replay = ?", ReplayHeaders.DISCARDED) : 0;
+    require(OTHER_REPLAY, selection.ids() == null ? ReplayHeaders.DISCARDED : null);
   }
 
-  private long countWith(String replay) {
-    String count = "SELECT count(*) FROM %s WHERE %s AND replay = ?".formatted(outbox, condition);
-    return admin.call(sql -> sql.query(count, row -> row.getLong(1), parameters, replay)).get(0);
+  private long count(String also, String replay) {
+    String count = "SELECT count(*) FROM %s WHERE %s AND %s".formatted(outbox, condition, also);
+    return admin.call(sql -> sql.number(count, parameters, replay)).orElseThrow();
+  }
+
+  @Override
+  public long sent() {
+    return sent;
   }
 
   @Override
@@ -86,27 +98,28 @@ final class SqlReplay implements OutboxAdmin.Replay {
     return counts;
   }
 
+  /** Another process may have taken some of the rows. */
   @Override
   public int advance(int limit) {
     return admin.call(
         sql -> {
-          List<Long> positions =
-              sql.query(
-                  "SELECT position FROM %s WHERE position > ? AND %s ORDER BY position %s"
-                      .formatted(
-                          outbox, condition, sql.dialect().limit(Math.min(limit, Sql.MAX_LIST))),
-                  row -> row.getLong(1),
-                  after,
-                  parameters);
-          if (!positions.isEmpty()) {
-            sql.update(
-                "UPDATE %s SET published_at = NULL, replay = ? WHERE position IN (%s)"
-                    .formatted(
-                        sql.dialect().usingIndex(outbox.toString(), null), Sql.numbers(positions)),
-                headers);
+          String next =
+              "SELECT position FROM %s WHERE position > ? AND %s ORDER BY position %s"
+                  .formatted(outbox, condition, sql.dialect().limit(Math.min(limit, Sql.MAX_LIST)));
+          String update =
+              "UPDATE %s SET published_at = NULL, replay = ? WHERE position IN (%s) AND "
+                  + OTHER_REPLAY;
+          String table = sql.dialect().usingIndex(outbox.toString(), null);
+          int taken = 0;
+          while (taken == 0) {
+            List<Long> positions = sql.query(next, row -> row.getLong(1), after, parameters);
+            if (positions.isEmpty()) {
+              break;
+            }
+            taken = sql.update(update.formatted(table, Sql.numbers(positions)), headers, headers);
             after = positions.get(positions.size() - 1);
           }
-          return positions.size();
+          return taken;
         });
   }
 }
