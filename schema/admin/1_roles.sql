@@ -223,7 +223,7 @@ BEGIN
   END IF;
   FOR name IN
     SELECT oid::regclass FROM pg_class
-    WHERE relnamespace = ANY (homes) AND relname IN ('outbox_marks', 'outbox_adoption_rows') AND relowner = owner
+    WHERE relnamespace = ANY (homes) AND relname IN ('outbox_marks', 'outbox_adoption_rows', 'outbox_discarded') AND relowner = owner
   LOOP
     EXECUTE format('GRANT SELECT, INSERT, UPDATE, DELETE ON %s TO outbox_housekeeper%2$s', name, suffix);
   END LOOP;

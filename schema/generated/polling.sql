@@ -8,6 +8,10 @@ CREATE TABLE outbox_discarded (
 );
 ALTER TABLE outbox_discarded OWNER TO outbox_owner;
 COMMENT ON TABLE outbox_discarded IS 'Private: the events that outbox_discard has marked as published without sending them.';
+GRANT DELETE ON outbox_discarded TO outbox_housekeeper;
+GRANT INSERT ON outbox_discarded TO outbox_housekeeper;
+GRANT SELECT ON outbox_discarded TO outbox_housekeeper;
+GRANT UPDATE ON outbox_discarded TO outbox_housekeeper;
 
 CREATE TABLE outbox_parked (
   event_id uuid NOT NULL,
@@ -108,7 +112,6 @@ COMMENT ON ROUTINE outbox_create_polling(regclass) IS 'Creates and returns the t
 CREATE OR REPLACE FUNCTION public.outbox_discard(event_ids uuid[], outbox regclass DEFAULT 'outbox'::regclass)
  RETURNS integer
  LANGUAGE plpgsql
- SECURITY DEFINER
  SET search_path TO 'pg_catalog', 'pg_temp'
 AS $function$
 DECLARE
@@ -116,13 +119,7 @@ DECLARE
   discarded uuid[];
   unknown text;
 BEGIN
-  -- The triggers of somebody else's table would run with this function's privileges.
-  IF NOT (public.outbox_is_owned(outbox) AND public.outbox_is_owned(parked)) THEN
-    RAISE EXCEPTION USING
-      ERRCODE = 'insufficient_privilege',
-      MESSAGE = format('outbox_discard: %s does not belong to %I.', outbox, current_user),
-      HINT = 'Run admin/1_roles.sql for it.';
-  ELSIF event_ids IS NULL THEN
+  IF event_ids IS NULL THEN
     RAISE EXCEPTION USING
       ERRCODE = 'invalid_parameter_value',
       MESSAGE = 'outbox_discard: expected the ids of parked events, found NULL.',
@@ -143,12 +140,19 @@ BEGIN
   END IF;
 
   EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND published_at IS NULL', outbox) USING discarded;
-  -- Cleanup has deleted these events since.
-  EXECUTE format(
-    'DELETE FROM %s AS old WHERE outbox_table = $1 AND NOT EXISTS (SELECT FROM %s WHERE id = old.id)',
-    $name$public.outbox_discarded$name$, outbox)
-  USING outbox;
-  INSERT INTO public.outbox_discarded SELECT outbox, unnest(discarded) ON CONFLICT DO NOTHING;
+  -- Released versions of admin/1_roles.sql grant nothing on outbox_discarded.
+  IF has_table_privilege($name$public.outbox_discarded$name$, 'INSERT') THEN
+    -- Cleanup has deleted these events since.
+    EXECUTE format(
+      'DELETE FROM %s AS old WHERE outbox_table = $1 AND NOT EXISTS (SELECT FROM %s WHERE id = old.id)',
+      $name$public.outbox_discarded$name$, outbox)
+    USING outbox;
+    INSERT INTO public.outbox_discarded SELECT outbox, unnest(discarded) ON CONFLICT DO NOTHING;
+  ELSE
+    RAISE WARNING USING
+      MESSAGE = format('outbox_discard: %I may not record discarded events, so a replay can send these.', current_user),
+      HINT = 'Run outboxctl install, or the current admin/1_roles.sql.';
+  END IF;
   RETURN cardinality(discarded);
 END
 $function$;

@@ -13,9 +13,8 @@ DO $block$
 BEGIN
   EXECUTE pg_catalog.replace($definitions$
 
--- It runs as its owner, because released versions of admin/1_roles.sql grant nothing on outbox_discarded.
 CREATE OR REPLACE FUNCTION outbox_discard(event_ids uuid[], outbox regclass DEFAULT 'outbox') RETURNS integer
-LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
@@ -23,13 +22,7 @@ DECLARE
   discarded uuid[];
   unknown text;
 BEGIN
-  -- The triggers of somebody else's table would run with this function's privileges.
-  IF NOT (outbox_home.outbox_is_owned(outbox) AND outbox_home.outbox_is_owned(parked)) THEN
-    RAISE EXCEPTION USING
-      ERRCODE = 'insufficient_privilege',
-      MESSAGE = format('outbox_discard: %s does not belong to %I.', outbox, current_user),
-      HINT = 'Run admin/1_roles.sql for it.';
-  ELSIF event_ids IS NULL THEN
+  IF event_ids IS NULL THEN
     RAISE EXCEPTION USING
       ERRCODE = 'invalid_parameter_value',
       MESSAGE = 'outbox_discard: expected the ids of parked events, found NULL.',
@@ -50,12 +43,19 @@ BEGIN
   END IF;
 
   EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND published_at IS NULL', outbox) USING discarded;
-  -- Cleanup has deleted these events since.
-  EXECUTE format(
-    'DELETE FROM %s AS old WHERE outbox_table = $1 AND NOT EXISTS (SELECT FROM %s WHERE id = old.id)',
-    $name$outbox_home.outbox_discarded$name$, outbox)
-  USING outbox;
-  INSERT INTO outbox_home.outbox_discarded SELECT outbox, unnest(discarded) ON CONFLICT DO NOTHING;
+  -- Released versions of admin/1_roles.sql grant nothing on outbox_discarded.
+  IF has_table_privilege($name$outbox_home.outbox_discarded$name$, 'INSERT') THEN
+    -- Cleanup has deleted these events since.
+    EXECUTE format(
+      'DELETE FROM %s AS old WHERE outbox_table = $1 AND NOT EXISTS (SELECT FROM %s WHERE id = old.id)',
+      $name$outbox_home.outbox_discarded$name$, outbox)
+    USING outbox;
+    INSERT INTO outbox_home.outbox_discarded SELECT outbox, unnest(discarded) ON CONFLICT DO NOTHING;
+  ELSE
+    RAISE WARNING USING
+      MESSAGE = format('outbox_discard: %I may not record discarded events, so a replay can send these.', current_user),
+      HINT = 'Run outboxctl install, or the current admin/1_roles.sql.';
+  END IF;
   RETURN cardinality(discarded);
 END
 $function$;
@@ -91,3 +91,17 @@ END
 $block$;
 
 SELECT outbox_secure_objects(ARRAY['outbox_discarded', 'outbox_discard']::text[]);
+
+-- The housekeepers can record their discards before admin/1_roles.sql has run again.
+DO $block$
+DECLARE
+  housekeeper regrole;
+BEGIN
+  FOR housekeeper IN
+    SELECT grantee FROM pg_catalog.pg_class, pg_catalog.aclexplode(relacl)
+    WHERE pg_class.oid = 'outbox_marks'::pg_catalog.regclass::pg_catalog.oid AND privilege_type = 'INSERT' AND grantee NOT IN (0, relowner)
+  LOOP
+    EXECUTE 'GRANT SELECT, INSERT, UPDATE, DELETE ON outbox_discarded TO ' || housekeeper::text;
+  END LOOP;
+END
+$block$;
