@@ -114,7 +114,7 @@ class DoctorIT {
             "topic-unclean-election topic " + name + "unclean.events",
             "topic-partitions topic " + name + "single.events",
             "inbox-retention consumer shipping");
-    assertThat(findings(shop.ctl(), "--trust-offsets", "--ignore", "topic-limit")).hasSize(6);
+    assertThat(findings(shop.ctl(), "--trust-offsets", "--ignore", "topic-limit")).hasSize(7);
 
     for (String rule :
         List.of(

@@ -100,7 +100,7 @@ class EmbeddedFaultsIT {
                 "check --url " + outbox.url().replaceFirst("//.*@", "//watcher:x@")))
         .contains("no relay is polling");
     assertThat(Tools.run(1, Tools.OUTBOXCTL, "doctor --url " + outbox.url()))
-        .contains("No relay is polling it", "Findings: 1.");
+        .contains("no-relay", "relay-delayed", "Findings: 2.");
   }
 
   private void start(String name) {

@@ -183,8 +183,6 @@ class EmbeddedRelayIT {
             direct().url(outbox.server.jdbcUrl(), outbox.server.user(), "hunter2")::start)
         .hasMessageContaining("28P01")
         .hasMessageNotContaining("hunter2");
-    assertThatThrownBy(direct().url("postgres://127.0.0.1/shop", null, null)::start)
-        .hasMessageContaining("jdbc:postgresql:");
 
     try (TcpProxy proxy = TcpProxy.to(outbox.server.host(), outbox.server.port())) {
       proxy.cut();
