@@ -5,7 +5,7 @@
 set -u
 
 root=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")" && pwd -P) || exit 3
-module=demo
+module=examples/demo
 # Only these need the vendors' SDKs.
 if [[ " $* " =~ \ --store[=\ ](mongodb|dynamodb|firestore)\  ]]; then
   module=examples/document-stores
