@@ -6,8 +6,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A value and since when it has been so, by the monitor's clock and looks. Null is a value like any
- * other. Not thread-safe.
+ * A value and the time of the poll at which it last changed. Null is a value like any other. Not
+ * thread-safe.
  *
  * @param <T> its type
  */
@@ -33,7 +33,7 @@ final class LastChange<T> {
     return value;
   }
 
-  /** Null before the first look. */
+  /** Null before the first poll. */
   @Nullable Instant since() {
     return since;
   }

@@ -11,7 +11,7 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.WalSender;
 import org.outboxconnect.monitor.sample.WalStatus;
 
-/** What a slot showed at the last look, each with the time since when. Not thread-safe. */
+/** A slot's values at the last poll, each with the time of its last change. Not thread-safe. */
 final class Marks {
 
   /**
@@ -100,7 +100,7 @@ final class Marks {
     growing.see(retained > retainedBaseline + ServerHistory.RESIDUE_BYTES, now);
   }
 
-  /** A slot that is unused at two looks was used between them all the same if it moved. */
+  /** A slot that has moved between two polls was in use, even if it was inactive at both. */
   private boolean hasMoved(SlotSample slot) {
     boolean logical = slot.identity().logical();
     Lsn last = logical ? confirmed.value() : restart.value();

@@ -46,8 +46,8 @@ final class RecentPoints {
   }
 
   /**
-   * Tells whether every look of the last {@code time} shows more than every look of as long before.
-   * Healthy distances go up and down like a saw, so that two looks say nothing.
+   * Tells whether every sample of the last {@code time} exceeds every sample of the period before.
+   * Healthy distances form a sawtooth, so two samples alone show no trend.
    */
   boolean grow(Function<SlotPoint, @Nullable Long> measure, Duration time) {
     Instant middle = newest().at().minus(time);
@@ -63,9 +63,9 @@ final class RecentPoints {
   }
 
   /**
-   * Time since the first look, of those after the last transaction was handed out, that shows more
-   * bytes on disk than the look before; zero if there is none. That nothing was handed out for a
-   * while before is no part of it: the server may have been idle.
+   * Time since the first sample, of those after the last transaction was handed out, that shows
+   * more bytes on disk than the previous one; zero if there is none. That nothing was handed out
+   * for a while before is no part of it: the server may have been idle.
    */
   Duration spilling() {
     SlotPoint before = null;
