@@ -108,7 +108,7 @@ final class HousekeepingScheduler implements SmartLifecycle {
     try {
       for (Job job : due) {
         String name = "org.outboxconnect.housekeeping " + job.task().name();
-        if (Queries.query(connection, TRY_LOCK, row -> row.getBoolean(1), name).get(0)) {
+        if (Queries.one(connection, TRY_LOCK, row -> row.getBoolean(1), name)) {
           claimed.add(job);
         }
       }
