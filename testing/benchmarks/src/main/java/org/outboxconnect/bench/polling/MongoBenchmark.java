@@ -70,7 +70,7 @@ public final class MongoBenchmark implements Benchmark {
   @Override
   public List<Line> report() {
     return List.of(
-        Ratio.of("mongodb_vs_batch_loop", RELAY, LOOP, Better.HIGHER).withBar(1.2),
+        Ratio.of("mongodb_vs_batch_loop", RELAY, LOOP, Better.HIGHER).withBar(1.3),
         LATENCY,
         RELAY,
         LOOP);
