@@ -29,14 +29,15 @@ import org.outboxconnect.stack.EmbeddedStack;
 
 /**
  * The polling relay drains a backlog, and so do the loops that teams write in its place, from the
- * same table to the same broker. Beside it: the other relay, latency at a steady rate, queries of
- * an idle relay, and what NOTIFY costs writers.
+ * same table to the same broker. Beside it: the other relay, a drain beside held events, latency at
+ * a steady rate, queries of an idle relay, and what NOTIFY costs writers.
  */
 public final class PollingBenchmark implements Benchmark {
 
   private static final int PER_SECOND = 500;
   private static final int SECONDS = 5;
   private static final int WRITERS = 4;
+  private static final int HELD = 100_000;
 
   /** Longer than the relay takes to slow down, and than a session keeps its counters to itself. */
   private static final Duration IDLE = Duration.ofSeconds(20);
@@ -92,7 +93,7 @@ public final class PollingBenchmark implements Benchmark {
     int events = round == 0 ? Math.min(backlog, WARM_UP_BACKLOG) : backlog;
     switch (side) {
       case OURS -> {
-        drains(events, values);
+        drains(round, events, values);
         steadyRate(round, values);
         if (round > 0) {
           notifyCost(values);
@@ -106,11 +107,25 @@ public final class PollingBenchmark implements Benchmark {
     return values;
   }
 
-  private void drains(int events, Map<String, Double> values) throws Exception {
+  private void drains(int round, int events, Map<String, Double> values) throws Exception {
     RelayRun.Measurement<Double> drain = relay -> relay.drainThroughput(events);
+    boolean heldFirst = round % 2 == 0; // so that neither drain is always the warmer one
+    if (heldFirst) {
+      values.put(PollingLines.DRAIN_WITH_HELD, drainWithHeld(events));
+    }
     values.put(PollingLines.DRAIN, measure(polling, drain));
+    if (!heldFirst) {
+      values.put(PollingLines.DRAIN_WITH_HELD, drainWithHeld(events));
+    }
     values.put(PollingLines.DRAIN_4_TASKS, measure(fourTasks, drain));
     values.put(PollingLines.CDC, measure(cdc, drain));
+  }
+
+  private double drainWithHeld(int events) throws Exception {
+    String name = nextName();
+    PollingSide side = polling.withMaxRecordBytes(HeldEvents.MAX_RECORD_BYTES);
+    HeldEvents held = new HeldEvents(stack.postgres(), side, name, Math.min(events, HELD));
+    return new RelayRun(stack, side, name).measure(relay -> held.drainThroughput(relay, events));
   }
 
   private void steadyRate(int round, Map<String, Double> values) throws Exception {
@@ -161,8 +176,12 @@ public final class PollingBenchmark implements Benchmark {
   }
 
   private <T> T measure(RelaySide side, RelayRun.Measurement<T> measurement) throws Exception {
-    // A name of its own for each run: Connect keeps offsets by connector name.
-    return new RelayRun(stack, side, "run-%d".formatted(++runs)).measure(measurement);
+    return new RelayRun(stack, side, nextName()).measure(measurement);
+  }
+
+  /** A name of its own for each run: Connect keeps offsets by connector name. */
+  private String nextName() {
+    return "run-%d".formatted(++runs);
   }
 
   /** Somebody reads the topic meanwhile, as with the relay. */

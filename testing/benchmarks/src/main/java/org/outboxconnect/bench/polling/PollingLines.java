@@ -13,6 +13,7 @@ final class PollingLines {
 
   static final String DRAIN = "polling_events_per_s";
   static final String DRAIN_4_TASKS = "polling_4_tasks_events_per_s";
+  static final String DRAIN_WITH_HELD = "polling_with_held_events_per_s";
   static final String CDC = "cdc_events_per_s";
   static final String ROW_LOOP = "row_loop_events_per_s";
   static final String BATCH_LOOP = "batch_loop_events_per_s";
@@ -32,6 +33,7 @@ final class PollingLines {
   static List<Line> all() {
     Figure polling = Figure.of(Side.OURS, DRAIN, RATE);
     Figure fourTasks = Figure.of(Side.OURS, DRAIN_4_TASKS, RATE);
+    Figure withHeld = Figure.of(Side.OURS, DRAIN_WITH_HELD, RATE);
     Figure cdc = Figure.of(Side.OURS, CDC, RATE);
     Figure rowLoop = Figure.of(Side.STOCK, ROW_LOOP, RATE);
     Figure batchLoop = Figure.of(Side.STOCK, BATCH_LOOP, RATE);
@@ -39,11 +41,14 @@ final class PollingLines {
         new ArrayList<>(
             List.of(
                 Ratio.of("polling_vs_row_loop", polling, rowLoop, Better.HIGHER).withBar(6),
-                Ratio.of("polling_vs_batch_loop", polling, batchLoop, Better.HIGHER).withBar(1.3),
+                Ratio.of("polling_vs_batch_loop", polling, batchLoop, Better.HIGHER).withBar(1.6),
                 Ratio.of("polling_vs_cdc", polling, cdc, Better.HIGHER),
                 Ratio.of("polling_4_tasks_vs_1", fourTasks, polling, Better.HIGHER).withBar(1),
+                Ratio.of("polling_with_held_vs_without", withHeld, polling, Better.HIGHER)
+                    .withBar(0.9),
                 polling,
                 fourTasks,
+                withHeld,
                 cdc,
                 rowLoop,
                 batchLoop,

@@ -6,6 +6,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.OptionalInt;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -20,6 +21,7 @@ public final class PollingSide extends PackagedSide {
   private final Path connectorFile;
   private final int tasks;
   private final boolean notify;
+  private final OptionalInt maxRecordBytes;
 
   /**
    * The packaged connector with two changes.
@@ -27,10 +29,20 @@ public final class PollingSide extends PackagedSide {
    * @param notify whether commits wake the relay
    */
   public PollingSide(Path connectorFile, int tasks, boolean notify) {
+    this(connectorFile, tasks, notify, OptionalInt.empty());
+  }
+
+  private PollingSide(Path connectorFile, int tasks, boolean notify, OptionalInt maxRecordBytes) {
     super(DATABASE, OutboxMode.RETAINED);
     this.connectorFile = connectorFile;
     this.tasks = tasks;
     this.notify = notify;
+    this.maxRecordBytes = maxRecordBytes;
+  }
+
+  /** The same with a connector that parks larger records. */
+  public PollingSide withMaxRecordBytes(int bytes) {
+    return new PollingSide(connectorFile, tasks, notify, OptionalInt.of(bytes));
   }
 
   @Override
@@ -45,10 +57,14 @@ public final class PollingSide extends PackagedSide {
 
   @Override
   public ConnectorFile connector() throws Exception {
-    return ConnectorFile.read(connectorFile)
-        .with("database.dbname", DATABASE)
-        .with("tasks.max", Integer.toString(tasks))
-        .with("notify.enabled", Boolean.toString(notify));
+    ConnectorFile file =
+        ConnectorFile.read(connectorFile)
+            .with("database.dbname", DATABASE)
+            .with("tasks.max", Integer.toString(tasks))
+            .with("notify.enabled", Boolean.toString(notify));
+    return maxRecordBytes.isPresent()
+        ? file.with("payload.max.bytes", Integer.toString(maxRecordBytes.getAsInt()))
+        : file;
   }
 
   @Override
