@@ -15,6 +15,7 @@
   <properties>
     <!-- Not in the default build: "./bench.sh embedded" compiles it. Spring Boot chooses the dependencies. -->
     <enforcer.skip>true</enforcer.skip>
+    <modulith.version>2.1.1</modulith.version>
     <slf4j.version>2.0.17</slf4j.version>
   </properties>
 
@@ -23,7 +24,7 @@
       <dependency>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-dependencies</artifactId>
-        <version>4.0.6</version>
+        <version>${spring-boot4.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -45,6 +46,17 @@
       <groupId>com.gruelbox</groupId>
       <artifactId>transactionoutbox-core</artifactId>
       <version>4.2.268</version>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.modulith</groupId>
+      <artifactId>spring-modulith-starter-jdbc</artifactId>
+      <version>${modulith.version}</version>
+    </dependency>
+    <!-- The starter has it only at run time. -->
+    <dependency>
+      <groupId>org.springframework.modulith</groupId>
+      <artifactId>spring-modulith-events-core</artifactId>
+      <version>${modulith.version}</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>

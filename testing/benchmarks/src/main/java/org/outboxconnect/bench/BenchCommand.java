@@ -64,7 +64,7 @@ final class BenchCommand implements Callable<Integer> {
           "polling",
           100_000,
           "embedded",
-          100_000,
+          20_000,
           "writer",
           20_000,
           "smt",
@@ -97,9 +97,12 @@ final class BenchCommand implements Callable<Integer> {
             + " same transactions: the lower, the better.",
         "polling: a backlog that the polling relay drains, against two loops that teams write in"
             + " its place, row by row and in batches, and against the default CDC: the higher, the"
-            + " better. Latency at 500 events/s with NOTIFY and without, queries of an idle relay,"
+            + " better. The same drain while 100000 events, or as many as the backlog has if it is"
+            + " smaller, are held behind a parked one. Latency at 500 events/s with NOTIFY and without, queries of an idle relay,"
             + " and the commit rate with NOTIFY for 1, 8 and 32 writers.",
-        "embedded: a backlog that the embedded relay drains, against the polling connector, Namastack and gruelbox: the higher, the better. Latency at 200 events/s, and ten times the backlog with a heap of 128 MB.",
+        "embedded: a backlog that the embedded relay drains, against the polling connector, a"
+            + " batch loop, Namastack, gruelbox and Spring Modulith: the higher, the better. Latency"
+            + " at 200 events/s against the same libraries: the lower, the better. Also ten times the backlog with a heap of 128 MB.",
         "outboxctl: seconds for an audit with a heap of 256 MB, and events per second of a replay"
             + " through each relay, by the packaged jar."
       })
@@ -121,7 +124,7 @@ final class BenchCommand implements Callable<Integer> {
       names = "--events",
       paramLabel = "N",
       description =
-          "Events of a backlog, default 150000 (smt: 50000, inbox, polling and embedded: 100000, outboxctl:"
+          "Events of a backlog, default 150000 (smt: 50000, inbox and polling: 100000, embedded: 20000, outboxctl:"
               + " 2000000, of which up to 100000 are replayed); writer: of a series with"
               + " ten in a call, default 20000, the other series make as many calls. JMH has its own"
               + " number.")

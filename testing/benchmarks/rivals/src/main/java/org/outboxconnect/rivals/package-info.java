@@ -1,4 +1,4 @@
-/** Other outbox libraries, tuned to drain a backlog into Kafka. */
+/** Other outbox libraries, each relaying events to Kafka. */
 @NullMarked
 package org.outboxconnect.rivals;
 

@@ -38,6 +38,7 @@ public final class EventWriters {
           sequence -> {
             write(connection, sequence, 1);
             afterCommit.run();
+            return System.nanoTime();
           });
     }
     return writers;

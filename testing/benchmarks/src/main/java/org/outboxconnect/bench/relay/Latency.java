@@ -30,7 +30,8 @@ public final class Latency {
   private final Histogram nanos = new Histogram(3);
   private long start;
 
-  Latency(int events, int perSecond) {
+  /** A run of so many events at this rate. */
+  public Latency(int events, int perSecond) {
     this.events = events;
     this.intervalNanos = Duration.ofSeconds(1).toNanos() / perSecond;
     this.committedNanos = new AtomicLongArray(events);
@@ -43,7 +44,7 @@ public final class Latency {
    * @param reader reads them
    * @param before number of events written before; sequences go on from there
    */
-  void measure(List<Writer> writers, TopicReader reader, int before) throws Exception {
+  public void measure(List<Writer> writers, TopicReader reader, int before) throws Exception {
     ExecutorService threads = Executors.newFixedThreadPool(writers.size());
     try {
       start = System.nanoTime();
@@ -74,8 +75,7 @@ public final class Latency {
       for (int i = writer; i < events; i += writers.size()) {
         long jitter = ThreadLocalRandom.current().nextLong(intervalNanos / 2);
         Moment.await(start + i * intervalNanos + jitter);
-        writers.get(writer).write(before + i);
-        committedNanos.set(i, System.nanoTime());
+        committedNanos.set(i, writers.get(writer).write(before + i));
       }
       return null;
     };
@@ -85,7 +85,8 @@ public final class Latency {
     return nanos.getValueAtPercentile(percentile) / 1e6;
   }
 
-  void requireRate() throws VoidRunException {
+  /** Voids a run whose writers fell behind. */
+  public void requireRate() throws VoidRunException {
     long last = start;
     for (int i = 0; i < events; i++) {
       last = Math.max(last, committedNanos.get(i));
@@ -98,7 +99,9 @@ public final class Latency {
   }
 
   /** Writes one event in a transaction of its own. */
-  interface Writer {
-    void write(int sequence) throws Exception;
+  public interface Writer {
+
+    /** Returns the {@link System#nanoTime} at which the commit returned. */
+    long write(int sequence) throws Exception;
   }
 }

@@ -9,7 +9,7 @@ import org.outboxconnect.stack.EmbeddedStack;
 public final class RelayRun {
 
   /** Enough for the rate at which latency is measured, when a commit takes a few milliseconds. */
-  private static final int WRITERS = 4;
+  public static final int WRITERS = 4;
 
   private final EmbeddedStack stack;
   private final RelaySide side;

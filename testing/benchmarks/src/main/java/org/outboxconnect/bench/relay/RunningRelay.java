@@ -10,7 +10,7 @@ import org.outboxconnect.stack.EmbeddedStack;
  * A connector that has relayed its first event, with what writes events to it and reads them from
  * its topic.
  */
-public final class RunningRelay {
+public final class RunningRelay implements Workload {
 
   static final Duration START_TIMEOUT = Duration.ofMinutes(2);
 
@@ -48,7 +48,7 @@ public final class RunningRelay {
     reader.readUntil(written, START_TIMEOUT, sequence -> {});
   }
 
-  /** Writes at a steady rate and waits until all of it has arrived. */
+  @Override
   public Latency latency(int events, int perSecond) throws Exception {
     Latency latency = new Latency(events, perSecond);
     latency.measure(writers.single(control::committed), reader, written);
@@ -57,7 +57,7 @@ public final class RunningRelay {
     return latency;
   }
 
-  /** Writes at a steady rate, or as near to it as a cold JVM can, and measures nothing. */
+  @Override
   public void warmUp(int events, int perSecond) throws Exception {
     new Latency(events, perSecond).measure(writers.single(control::committed), reader, written);
     written += events;
@@ -112,7 +112,7 @@ public final class RunningRelay {
     void run() throws Exception;
   }
 
-  /** Events per second of a drained backlog. */
+  @Override
   public double drainThroughput(int backlog) throws Exception {
     DrainClock clock = new DrainClock();
     drain(backlog, clock);
