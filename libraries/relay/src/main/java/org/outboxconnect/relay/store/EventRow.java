@@ -18,6 +18,8 @@ public record EventRow(
     @Nullable String createdAt,
     @Nullable String invalidField) {
 
+  private static final String TOO_LARGE = "content";
+
   /** For a store whose schema guarantees the types of the fields. */
   public EventRow(
       Event event,
@@ -26,6 +28,16 @@ public record EventRow(
       @Nullable String headers,
       @Nullable String createdAt) {
     this(event, eventType, payload, headers, createdAt, null);
+  }
+
+  /** Stands for an event above {@link StoreSettings#maxEventBytes}, which was not loaded. */
+  public static EventRow tooLarge(Event event) {
+    return new EventRow(event, null, null, null, null, TOO_LARGE);
+  }
+
+  /** Whether {@link #tooLarge} has created it. */
+  public boolean isTooLarge() {
+    return TOO_LARGE.equals(invalidField);
   }
 
   /** The length of all parts that can be long. */

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * One relay's access to an outbox. One thread uses it, and closes it after any exception.
@@ -49,7 +50,17 @@ public interface StoreSession extends AutoCloseable {
    */
   Optional<Batch> read(Query query) throws StoreException;
 
-  /** Makes the next reads consider all unpublished events again. */
+  /**
+   * Moves unpublished events out of the range that reads examine, so that they cost nothing until
+   * the next {@link #rescan}. A store whose reads skip them anyway needs no implementation.
+   *
+   * <p>The session has read the events, and has confirmed its buckets since. Every later owner
+   * therefore finds them in its first scan, however late this call takes effect. The store may
+   * leave any of them in place, and never has to move one back.
+   */
+  default void hold(List<Event> events) throws StoreException {}
+
+  /** Makes the next reads consider all unpublished events again, including held ones. */
   void rescan();
 
   /** Whether the reads since the last rescan have covered the earlier events of its aggregate. */
@@ -62,6 +73,11 @@ public interface StoreSession extends AutoCloseable {
    *     and that everything it has read is durable
    */
   void mark(List<Event> events, boolean confirm) throws StoreException;
+
+  /** Whether the last read has already proved what a confirming {@link #mark} would. */
+  default boolean isConfirmed() {
+    return false;
+  }
 
   /** Opens a second connection that marks during a backlog; empty if there is none. Thread-safe. */
   default Optional<Marks> openMarks() throws StoreException {
@@ -100,6 +116,7 @@ public interface StoreSession extends AutoCloseable {
    * @param known excluded, because they are in flight or parked
    * @param waiting excluded: by {@link Event#aggregate}, the events from this position on
    * @param suspendedTypes excluded, because their topics are unavailable
+   * @param isSuspended excludes further events, because their partitions are unavailable
    */
   record Query(
       Set<Integer> buckets,
@@ -107,11 +124,24 @@ public interface StoreSession extends AutoCloseable {
       int limit,
       List<Event> known,
       Map<String, Long> waiting,
-      List<String> suspendedTypes) {
+      List<String> suspendedTypes,
+      Predicate<Event> isSuspended) {
 
-    /** Whether {@link #waiting} or {@link #suspendedTypes} excludes it. */
+    /** While all partitions of the other topics are available. */
+    public Query(
+        Set<Integer> buckets,
+        List<Event> retries,
+        int limit,
+        List<Event> known,
+        Map<String, Long> waiting,
+        List<String> suspendedTypes) {
+      this(buckets, retries, limit, known, waiting, suspendedTypes, event -> false);
+    }
+
+    /** Whether it has to wait for an earlier event, a topic or a partition. */
     public boolean holdsBack(Event event) {
       return (event.aggregateType() != null && suspendedTypes.contains(event.aggregateType()))
+          || isSuspended.test(event)
           || (!waiting.isEmpty()
               && event.position() >= waiting.getOrDefault(event.aggregate(), Long.MAX_VALUE));
     }
@@ -122,8 +152,15 @@ public interface StoreSession extends AutoCloseable {
    *
    * @param retries those that are still unpublished
    * @param isLast whether there are no further new events
+   * @param heldBack events that the query holds back, and that the store wants to {@link #hold}
    */
-  record Batch(List<EventRow> retries, List<EventRow> rows, boolean isLast) {}
+  record Batch(List<EventRow> retries, List<EventRow> rows, boolean isLast, List<Event> heldBack) {
+
+    /** Without events to hold. */
+    public Batch(List<EventRow> retries, List<EventRow> rows, boolean isLast) {
+      this(retries, rows, isLast, List.of());
+    }
+  }
 
   /** Marks events without owning their buckets, which is safe once Kafka has acknowledged them. */
   interface Marks extends AutoCloseable {

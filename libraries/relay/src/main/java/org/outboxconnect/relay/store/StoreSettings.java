@@ -10,10 +10,23 @@ import java.time.Duration;
  * @param listens whether the store signals commits
  * @param readsCreatedAt whether rows need their time
  * @param maxBatchBytes a read ends with the event that reaches this size
+ * @param maxEventBytes a larger event cannot be sent, so a read returns {@link EventRow#tooLarge}
  */
 public record StoreSettings(
     String table,
     Duration sessionTimeout,
     boolean listens,
     boolean readsCreatedAt,
-    long maxBatchBytes) {}
+    long maxBatchBytes,
+    long maxEventBytes) {
+
+  /** Loads events of any size. */
+  public StoreSettings(
+      String table,
+      Duration sessionTimeout,
+      boolean listens,
+      boolean readsCreatedAt,
+      long maxBatchBytes) {
+    this(table, sessionTimeout, listens, readsCreatedAt, maxBatchBytes, Long.MAX_VALUE);
+  }
+}

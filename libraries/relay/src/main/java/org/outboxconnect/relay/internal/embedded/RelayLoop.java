@@ -16,6 +16,7 @@ import org.outboxconnect.relay.internal.engine.Destination;
 import org.outboxconnect.relay.internal.engine.Engine;
 import org.outboxconnect.relay.internal.kafka.KafkaSender;
 import org.outboxconnect.relay.internal.kafka.ProducerSettings;
+import org.outboxconnect.relay.internal.store.Renewal;
 import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreException;
 import org.outboxconnect.relay.store.StoreSession;
@@ -48,6 +49,7 @@ public final class RelayLoop implements AutoCloseable {
   private volatile @Nullable Engine engine;
   private volatile int ownedBuckets;
   private volatile @Nullable String problem;
+  private volatile @Nullable VirtualMachineError fatal;
 
   private RelayLoop(
       String instance,
@@ -90,7 +92,10 @@ public final class RelayLoop implements AutoCloseable {
     loop.thread.start();
     var unused =
         loop.reports.scheduleWithFixedDelay(
-            store::writeErrors, REPORT_SECONDS, REPORT_SECONDS, TimeUnit.SECONDS);
+            Renewal.repeatable(store::writeErrors),
+            REPORT_SECONDS,
+            REPORT_SECONDS,
+            TimeUnit.SECONDS);
     return loop;
   }
 
@@ -120,7 +125,12 @@ public final class RelayLoop implements AutoCloseable {
     ExistingTopics.setForThread(sender::topicNames);
     try {
       while (closed.getCount() > 0) {
-        pollOrWait();
+        try {
+          pollOrWait();
+        } catch (VirtualMachineError e) {
+          fatal = e; // handling it needs memory too, so that is retried as well
+          TimeUnit.SECONDS.sleep(RECONNECT_SECONDS);
+        }
       }
       Engine last = engine;
       if (last != null) {
@@ -144,6 +154,13 @@ public final class RelayLoop implements AutoCloseable {
   }
 
   private void pollOrWait() throws InterruptedException {
+    VirtualMachineError error = fatal;
+    if (error != null) { // the session and Kafka's clients may be in any state
+      sender.disconnect();
+      closeEngine();
+      LOG.warn("Restarting the relay of {} after {}", store, error.toString());
+      fatal = null;
+    }
     try {
       Engine current = engine;
       current = current == null ? open() : current;
@@ -151,7 +168,18 @@ public final class RelayLoop implements AutoCloseable {
         var unused = closed.await(KAFKA_RETRY_SECONDS, TimeUnit.SECONDS);
         return;
       }
-      current.poll();
+      if (sender.isUnreachable() && buckets.hasPeers()) {
+        LOG.warn(
+            "Instance {} cannot reach Kafka, and leaves its buckets to the other instances until it can",
+            instance);
+        sender.disconnect();
+        current.finish(false);
+        closeEngine();
+        return;
+      }
+      if (current.poll()) {
+        sender.release();
+      }
       if (ownedBuckets != buckets.count()) {
         ownedBuckets = buckets.count();
         LOG.info(
@@ -184,11 +212,15 @@ public final class RelayLoop implements AutoCloseable {
 
   private void closeEngine() {
     Engine current = engine;
-    engine = null;
     ownedBuckets = 0;
-    if (current != null) {
-      current.close();
+    try {
+      if (current != null) {
+        current.close();
+      }
+    } catch (RuntimeException e) {
+      LOG.warn("Cannot close the session, which will expire", e);
     }
+    engine = null; // not after an OutOfMemoryError, because the session would keep its buckets
   }
 
   /** Ends the wait for the next poll. */
@@ -201,7 +233,8 @@ public final class RelayLoop implements AutoCloseable {
 
   /** The current state. */
   public RelayHealth health() {
-    String known = problem;
+    String known =
+        fatal == null ? problem : "The JVM is out of memory; the relay resumes by itself";
     return new RelayHealth(
         instance, thread.isAlive(), ownedBuckets, known == null ? sender.problem() : known);
   }

@@ -36,6 +36,7 @@ public final class Buckets {
   private long handoverEndNanos;
   private @Nullable Long nextRefreshNanos;
   private int failedAttempts;
+  private int relays = 1;
 
   private Buckets(@Nullable Share fixedShare) {
     this.fixedShare = fixedShare;
@@ -56,6 +57,11 @@ public final class Buckets {
     return owned.size();
   }
 
+  /** Whether other relays would take over these buckets. */
+  public boolean hasPeers() {
+    return relays > 1;
+  }
+
   Set<Integer> owned() {
     return owned;
   }
@@ -67,7 +73,9 @@ public final class Buckets {
       return false;
     }
     nextRefreshNanos = now + REFRESH_NANOS;
-    Set<Integer> wanted = bucketsOf(fixedShare == null ? session.share() : fixedShare);
+    Share share = fixedShare == null ? session.share() : fixedShare;
+    relays = share.count();
+    Set<Integer> wanted = bucketsOf(share);
     boolean hasSurplus = !wanted.containsAll(owned);
     if (hasSurplus) {
       owned.stream().filter(bucket -> !wanted.contains(bucket)).forEach(leaving::add);

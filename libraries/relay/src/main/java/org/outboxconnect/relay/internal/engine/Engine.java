@@ -6,9 +6,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
-import org.outboxconnect.contract.internal.TopicNaming;
-import org.outboxconnect.records.internal.guard.Violation;
 import org.outboxconnect.relay.RelayListener;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.EventRow;
@@ -30,6 +27,9 @@ public final class Engine implements AutoCloseable {
   /** Connect waits 5 seconds for all tasks of a worker. */
   private static final long MAX_FINISH_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+  /** Finds an event that was held while it was being replayed, or by hand. */
+  private static final long RESCAN_NANOS = TimeUnit.HOURS.toNanos(1);
+
   private final RelaySettings settings;
   private final StoreSession session;
   private final Buckets buckets;
@@ -37,14 +37,15 @@ public final class Engine implements AutoCloseable {
   private final RelayListener listener;
   private final Ticker time;
   private final Pace pace;
-  private final Outcomes outcomes = new Outcomes();
+
   private final InFlight inFlight = new InFlight();
   private final Semaphore wakeUps = new Semaphore(0);
   private final HeldEvents held;
   private final Outages outages;
-  private final Messages messages;
+  private final Dispatch dispatch;
   private final Marker marker;
   private final Destination destination;
+  private long nextRescanNanos;
 
   /** Takes over the session, and closes it in {@link #close}. */
   public Engine(
@@ -73,7 +74,8 @@ public final class Engine implements AutoCloseable {
     this.held = new HeldEvents(session, settings, listener, time);
     this.outages = new Outages(session, inFlight, time);
     this.marker = new Marker(settings, session, inFlight, held, time);
-    this.messages = new Messages(settings, outcomes);
+    this.dispatch = new Dispatch(settings, sender, listener, inFlight, held, outages, marker);
+    this.nextRescanNanos = time.nanos() + RESCAN_NANOS;
     this.destination = new Destination(session, settings.topicPattern());
     session.onChange(this::wakeUp);
     listener.onSessionOpened();
@@ -90,6 +92,8 @@ public final class Engine implements AutoCloseable {
     boolean isReady = sender.awaitReady(MAX_WAIT_MILLIS);
     settle(0);
     if (buckets.refresh(session, inFlight, time.nanos())) {
+      dispatch.withdrawAll();
+      outages.replaceProbes();
       held.refresh(buckets.owned(), true);
       session.rescan();
     }
@@ -137,153 +141,77 @@ public final class Engine implements AutoCloseable {
   }
 
   private void settle(long maxMillis) throws StoreException, InterruptedException {
-    boolean anyRefused = false;
-    for (Outcomes.Outcome outcome : outcomes.take(time.blockFor(maxMillis))) {
-      Refusal refusal = outcome.refusal();
-      if (refusal == null) {
-        acknowledged(outcome.event());
-      } else if (refusal == Refusal.CANCELLED) {
-        cancelled(outcome.event());
-      } else if (refusal.isOutage()) {
-        unavailable(outcome.event(), outcome.topic(), refusal.cause());
-      } else {
-        refused(outcome.event(), outcome.topic(), refusal, true);
-      }
-      anyRefused |= refusal != null;
+    if (dispatch.settle(time.blockFor(maxMillis))) {
+      session.rescan();
     }
-    if (anyRefused) {
-      withdraw(event -> held.holdsBack(event) || outages.suspends(event));
-    }
-  }
-
-  private void acknowledged(Event event) {
-    marker.add(event);
-    outages.acknowledged(event);
-    listener.onPublished();
-  }
-
-  private void cancelled(Event event) throws StoreException {
-    held.interrupted(event);
-    inFlight.remove(List.of(event));
-    session.rescan();
-  }
-
-  private void unavailable(Event event, String topic, String cause) throws StoreException {
-    listener.onRefused();
-    sender.reportRefusal(
-        topic,
-        "Cannot send to topic [%s]: %s. Its events wait, and delivery resumes by itself. Check the producer's ACLs and credentials, and the brokers."
-            .formatted(topic, cause));
-    outages.refused(event, topic, cause);
-    held.interrupted(event);
-    inFlight.remove(List.of(event));
-  }
-
-  private void refused(Event event, String topic, Refusal refusal, boolean retries)
-      throws StoreException {
-    listener.onRefused();
-    String cause =
-        refusal.isExplained()
-            ? ": " + refusal.cause()
-            : ", or an SMT dropped it; " + refusal.cause();
-    sender.reportRefusal(
-        topic, "Kafka rejected event [%s] for topic [%s]%s.".formatted(event.id(), topic, cause));
-    held.refused(event, "Kafka rejected it for topic [%s]%s".formatted(topic, cause), retries);
-    inFlight.remove(List.of(event));
   }
 
   /** Parks an event at once whose refusal the host cannot report through its receipt. */
   public void park(Outcomes.Receipt receipt) throws StoreException {
-    refused(receipt.event(), receipt.topic(), Refusal.of(null), false);
-  }
-
-  /** The events are read again when they can be sent. */
-  private void withdraw(Predicate<Event> unwanted) {
-    List<Event> events = sender.withdraw(unwanted);
-    events.forEach(held::withdrawn);
-    inFlight.remove(events);
+    dispatch.refused(receipt.event(), receipt.topic(), Refusal.of(null), false);
   }
 
   /**
-   * Nothing is sent before the store has confirmed that the session still owned the buckets when it
-   * read the rows, and that they are durable.
+   * Nothing is sent or held before the store has confirmed that the session still owned the buckets
+   * when it read the rows, and that they are durable.
    */
   private void read() throws StoreException, InterruptedException {
     wakeUps.drainPermits(); // the query will see their events
-    Optional<Batch> found = query();
-    if (found.isEmpty()) {
+    if (held.refresh(buckets.owned(), false) || time.nanos() - nextRescanNanos >= 0) {
+      nextRescanNanos = time.nanos() + RESCAN_NANOS;
+      session.rescan();
+    }
+    List<Event> probes = outages.dueProbes(held.events()::contains);
+    Batch batch = query(probes).orElse(null);
+    if (batch == null) {
       held.refresh(buckets.owned(), true);
       return;
     }
-    List<EventRow> rows = new ArrayList<>(held.beginAttempts(found.get().retries()));
-    rows.addAll(found.get().rows());
+    List<EventRow> rows = new ArrayList<>(held.beginAttempts(batch.retries()));
+    batch.retries().stream().filter(row -> probes.contains(row.event())).forEach(rows::add);
+    rows.addAll(batch.rows());
+    List<Event> toHold = new ArrayList<>(held.takeAdded());
+    toHold.addAll(batch.heldBack());
     pace.polled(!rows.isEmpty() || marker.size() > 0);
-    if (!found.get().isLast()) {
+    if (!batch.isLast()) {
       pace.hurry();
     }
     if (rows.isEmpty()) {
+      marker.mark(!toHold.isEmpty());
+    } else if (session.isConfirmed() && marker.canFollow(rows.size())) {
+      dispatch.send(rows, probes);
       marker.mark(false);
     } else {
       marker.markBeforeSending(rows.size());
-      sender.add(sendable(rows));
+      dispatch.send(rows, probes);
+    }
+    if (!toHold.isEmpty()) {
+      session.hold(toHold);
     }
   }
 
-  private Optional<Batch> query() throws StoreException {
-    outages.refresh();
-    if (held.refresh(buckets.owned(), false)) {
-      session.rescan();
-    }
+  private Optional<Batch> query(List<Event> probes) throws StoreException {
     int limit = held.isFull() || buckets.count() == 0 ? 0 : settings.batchSize();
     List<Event> known = inFlight.toList();
     known.addAll(held.events());
+    known.addAll(outages.probes());
+    List<Event> retries = new ArrayList<>(probes);
+    retries.addAll(held.due(inFlight, outages));
     Query query =
         new Query(
             buckets.owned(),
-            held.due(inFlight, outages),
+            retries,
             limit,
             known,
             held.waiting(),
-            outages.suspendedTypes());
+            outages.suspendedTypes(),
+            outages::suspends);
     long begin = time.nanos();
     Optional<Batch> batch = session.read(query);
     if (limit > 0) {
       listener.onQuery(Duration.ofNanos(time.nanos() - begin));
     }
     return batch;
-  }
-
-  private List<Message> sendable(List<EventRow> rows) throws StoreException, InterruptedException {
-    List<Message> sendable = new ArrayList<>(rows.size());
-    for (EventRow row : rows) {
-      Event event = row.event();
-      if (row.invalidField() != null) {
-        sender.reportError(
-            "Event [%s] has an invalid field [%s], and was parked."
-                .formatted(event.id(), row.invalidField()));
-        held.hasInvalidField(event, row.invalidField());
-        continue;
-      }
-      Violation violation = messages.violation(row);
-      if (violation != null) {
-        sender.reportError(
-            "Event [%s] violates rule [%s], and was parked."
-                .formatted(event.id(), violation.rule()));
-        held.violates(event, violation);
-      } else if (TopicNaming.TEST_TYPE.equals(event.aggregateType())
-          && !sender.admitsTestEvent(messages.of(row))) {
-        inFlight.add(event);
-        marker.add(event);
-      } else if (outages.suspends(event)) {
-        held.interrupted(event);
-      } else if (!held.holdsBack(event)) {
-        outages.sent(event);
-        inFlight.add(event);
-        held.sent(event);
-        sendable.add(messages.of(row));
-      }
-    }
-    return sendable;
   }
 
   /**
@@ -294,17 +222,11 @@ public final class Engine implements AutoCloseable {
    */
   public void finish(boolean waits) throws StoreException, InterruptedException {
     marker.await();
-    withdraw(event -> true);
+    dispatch.withdrawAll();
     long end = time.nanos() + (waits ? MAX_FINISH_NANOS : 0);
     int left = inFlight.size() - marker.size();
     do {
-      for (Outcomes.Outcome outcome :
-          outcomes.take(time.blockFor(waits && left > 0 ? MAX_WAIT_MILLIS : 0))) {
-        left--;
-        if (outcome.refusal() == null) {
-          acknowledged(outcome.event());
-        }
-      }
+      left -= dispatch.settleAcknowledged(time.blockFor(waits && left > 0 ? MAX_WAIT_MILLIS : 0));
     } while (left > 0 && time.nanos() - end < 0);
     marker.mark(false);
   }
@@ -312,7 +234,7 @@ public final class Engine implements AutoCloseable {
   /** Gives up the buckets. Events that were sent and not marked will be sent again. */
   @Override
   public void close() {
-    withdraw(event -> true);
+    dispatch.withdrawAll();
     marker.close();
     session.close();
   }

@@ -11,7 +11,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.outboxconnect.contract.internal.TerminalText;
-import org.outboxconnect.records.internal.guard.Violation;
 import org.outboxconnect.relay.RelayListener;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.EventRow;
@@ -37,7 +36,7 @@ public final class HeldEvents {
   private static final String REFUSED = "refused";
 
   private static final Logger LOG = LoggerFactory.getLogger(HeldEvents.class);
-  private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private static final int MAX_BACKOFF_SECONDS = 64;
 
   /** An event that is held. */
@@ -72,6 +71,7 @@ public final class HeldEvents {
   private final int maxAttempts;
   private final NavigableMap<Event, Held> held = new TreeMap<>(Event.ORDER);
   private final Map<String, Long> firstOfAggregate = new HashMap<>();
+  private final List<Event> added = new ArrayList<>();
   private final Ticker time;
   private long nextRefreshNanos;
 
@@ -88,6 +88,13 @@ public final class HeldEvents {
   /** The events, which a read has to exclude. */
   Collection<Event> events() {
     return held.keySet();
+  }
+
+  /** Those that were added since the last call. */
+  List<Event> takeAdded() {
+    List<Event> taken = added.stream().filter(held::containsKey).toList();
+    added.clear();
+    return taken;
   }
 
   /** Whether an event has to wait for an earlier one of its aggregate. */
@@ -113,7 +120,8 @@ public final class HeldEvents {
   }
 
   /**
-   * Reads what operators have released or discarded, once a second while events are held.
+   * Reads what operators have released or discarded, once a second while events are held, and less
+   * often beyond 100 of them.
    *
    * @param now whether to read in any case
    * @return whether events that have waited may continue
@@ -122,7 +130,7 @@ public final class HeldEvents {
     if (!now && (held.isEmpty() || time.nanos() - nextRefreshNanos < 0)) {
       return false;
     }
-    nextRefreshNanos = time.nanos() + REFRESH_NANOS;
+    nextRefreshNanos = time.nanos() + TimeUnit.SECONDS.toNanos(Math.min(10, 1 + held.size() / 100));
     Set<Event> stored = new TreeSet<>(Event.ORDER);
     for (Parked parked : session.parked(buckets)) {
       stored.add(parked.event());
@@ -146,6 +154,9 @@ public final class HeldEvents {
 
   private void hold(Held one) {
     boolean isNew = held.put(one.event, one) == null;
+    if (isNew) {
+      added.add(one.event);
+    }
     if (laterEventsWait) {
       firstOfAggregate.merge(one.event.aggregate(), one.event.position(), Math::min);
     }
@@ -254,17 +265,9 @@ public final class HeldEvents {
     return one;
   }
 
-  /** The event violates a rule, so a retry cannot succeed. */
-  void violates(Event event, Violation violation) throws StoreException {
-    park(heldOrNew(event, 0, State.PARKED), violation.rule().toString(), violation.reason());
-  }
-
-  /** The store cannot read the event. */
-  void hasInvalidField(Event event, String field) throws StoreException {
-    park(
-        heldOrNew(event, 0, State.PARKED),
-        "invalid-" + field,
-        "Its field [%s] is missing, or differs from the documented stored form".formatted(field));
+  /** A retry cannot succeed, so the event is parked at once. */
+  void invalid(Event event, String reason, String details) throws StoreException {
+    park(heldOrNew(event, 0, State.PARKED), reason, details);
   }
 
   /** The reason is short, so that operators can choose by it; the log has the rest. */

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Predicate;
 import org.outboxconnect.relay.store.Event;
 
 /** The events that were sent and are not yet marked as published. */
@@ -35,8 +35,8 @@ final class InFlight {
                     && Objects.equals(other.aggregateType(), event.aggregateType()));
   }
 
-  boolean containsType(@Nullable String aggregateType) {
-    return events.stream().anyMatch(event -> Objects.equals(event.aggregateType(), aggregateType));
+  boolean anyMatch(Predicate<Event> condition) {
+    return events.stream().anyMatch(condition);
   }
 
   void add(Event event) {

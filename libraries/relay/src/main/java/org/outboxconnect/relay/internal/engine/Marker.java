@@ -18,14 +18,17 @@ import org.slf4j.LoggerFactory;
 /**
  * Marks acknowledged events as published, which ends their time in flight.
  *
- * <p>The update takes as long as reading and sending the events, so during a backlog it runs on a
- * second connection. That connection needs no buckets, because an acknowledged event is published
- * whoever owns its bucket. Whatever it fails to mark is marked by the session itself.
+ * <p>The update takes longer than reading and sending the events, so during a backlog most of it
+ * runs on a second connection. That connection needs no buckets, because an acknowledged event is
+ * published whoever owns its bucket. Whatever it fails to mark is marked by the session itself.
  */
 public final class Marker implements AutoCloseable {
 
   /** With fewer events, the overlap saves less than its additional commit costs. */
   public static final int BACKGROUND_MIN_EVENTS = 500;
+
+  /** The session marks one in this many itself, which keeps both connections equally busy. */
+  private static final int SESSION_SHARE = 5;
 
   private static final Logger LOG = LoggerFactory.getLogger(Marker.class);
   private static final long IDLE_NANOS = Duration.ofSeconds(1).toNanos();
@@ -97,11 +100,19 @@ public final class Marker implements AutoCloseable {
       mark(true);
       return;
     }
-    List<Event> events = take();
+    List<Event> all = take();
+    List<Event> own = all.subList(0, all.size() / SESSION_SHARE);
+    List<Event> events = all.subList(own.size(), all.size());
     inBackground = events;
     lastStartNanos = time.nanos();
     succeeded = CompletableFuture.supplyAsync(() -> markOnSecondConnection(events), thread);
-    session.mark(List.of(), true);
+    session.mark(own, true);
+    inFlight.remove(own);
+  }
+
+  /** Whether so few events wait, and are about to be sent, that marking can follow the send. */
+  boolean canFollow(int nextEvents) {
+    return size() < BACKGROUND_MIN_EVENTS && inFlight.size() + nextEvents <= settings.maxInFlight();
   }
 
   private boolean markOnSecondConnection(List<Event> events) {

@@ -1,9 +1,13 @@
 package org.outboxconnect.relay.internal.engine;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.StoreSession;
@@ -11,28 +15,49 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The aggregate types whose topic refuses all events. Their rows wait in the outbox. After each
- * backoff, the first row is sent as a probe, and the others follow only when Kafka has acknowledged
- * it, so none can arrive out of order when the outage ends.
+ * The topics and partitions that refuse all events. Their events wait in the outbox. After each
+ * backoff, one is sent as a probe, and the others follow only when Kafka has acknowledged it, so
+ * none can arrive out of order when the outage ends.
+ *
+ * <p>A scan finds the first probe, which is therefore the oldest event of its aggregate. Later
+ * probes repeat that event, so their cost does not depend on how many wait.
  */
 final class Outages {
 
   private static final Logger LOG = LoggerFactory.getLogger(Outages.class);
   private static final int MAX_BACKOFF_SECONDS = 8;
 
+  /** Of one aggregate type. */
   private final class Outage {
+    final @Nullable String type;
     final String topic;
+    final Partition partition;
     int backoffSeconds = 1;
     long nextProbeNanos = time.nanos() + TimeUnit.SECONDS.toNanos(1);
-    boolean needsProbe;
+    boolean isScanning;
+    boolean repeatsProbe;
     @Nullable Event probe;
 
-    Outage(String topic) {
+    Outage(@Nullable String type, String topic, Partition partition) {
+      this.type = type;
       this.topic = topic;
+      this.partition = partition;
+    }
+
+    boolean concerns(Event event) {
+      return Objects.equals(type, event.aggregateType()) && partition.contains(event.aggregateId());
+    }
+
+    boolean isDue() {
+      return !isScanning
+          && time.nanos() - nextProbeNanos >= 0
+          && !inFlight.anyMatch(this::concerns);
     }
   }
 
-  private final Map<@Nullable String, Outage> byType = new HashMap<>();
+  /** The outages of one type have the same partition count, so they never overlap. */
+  private final Map<@Nullable String, List<Outage>> byType = new HashMap<>();
+
   private final StoreSession session;
   private final InFlight inFlight;
   private final Ticker time;
@@ -43,47 +68,81 @@ final class Outages {
     this.inFlight = inFlight;
   }
 
-  /** Suspends the event's aggregate type. */
-  void refused(Event event, String topic, String cause) {
-    if (byType.putIfAbsent(event.aggregateType(), new Outage(topic)) == null) {
-      LOG.warn(
-          "Cannot send to topic [{}]: {}. Its events wait in the outbox, and delivery resumes by itself. [Hint: check the producer's ACLs and credentials, and the brokers]",
-          topic,
-          cause);
+  /** Suspends the event's aggregate type, in the refused partition or in all of them. */
+  void refused(Event event, String topic, Refusal refusal) {
+    Partition partition = refusal.partition();
+    Outage known = outageOf(event);
+    List<Outage> ofType = byType.computeIfAbsent(event.aggregateType(), type -> new ArrayList<>());
+    if (known != null && known.partition.equals(partition)) {
+      return;
+    } else if (known != null && known.partition.equals(Partition.ALL)) {
+      if (!event.equals(known.probe)) {
+        return;
+      }
+      ofType.clear(); // the probe shows that only its partition is left
+      session.rescan();
+    } else if (!ofType.isEmpty() && ofType.get(0).partition.count() != partition.count()) {
+      ofType.clear();
+      partition = Partition.ALL;
     }
+    ofType.add(new Outage(event.aggregateType(), topic, partition));
+    LOG.warn(
+        "Cannot send to {}: {}. Its events wait in the outbox, and delivery resumes by itself. [Hint: check the producer's ACLs and credentials, and the brokers]",
+        partition.describe(topic),
+        refusal.cause());
   }
 
-  /** Lets the next query find a probe for each type whose backoff is over. */
-  void refresh() {
-    byType.forEach(
-        (type, outage) -> {
-          if (!outage.needsProbe
-              && time.nanos() - outage.nextProbeNanos >= 0
-              && !inFlight.containsType(type)) {
-            outage.needsProbe = true;
-            session.rescan();
-          }
-        });
+  /**
+   * The probes to read again now. For an outage that has none, the next query finds one.
+   *
+   * @param isParked such a probe has its own schedule
+   */
+  List<Event> dueProbes(Predicate<Event> isParked) {
+    List<Event> due = new ArrayList<>();
+    for (Outage outage : all().filter(Outage::isDue).toList()) {
+      Event probe = outage.probe;
+      if (probe != null && outage.repeatsProbe && !isParked.test(probe)) {
+        outage.repeatsProbe = false; // unless it is sent: another relay may have published it
+        due.add(probe);
+      } else {
+        outage.repeatsProbe = false;
+        outage.probe = null;
+        outage.isScanning = true;
+        session.rescan();
+      }
+    }
+    return due;
   }
 
-  /** The types that a query has to leave out. */
+  /** The events that a query has to treat as known. */
+  List<Event> probes() {
+    return all().flatMap(outage -> Stream.ofNullable(outage.probe)).toList();
+  }
+
+  /** For when the probes may belong to another relay's buckets. */
+  void replaceProbes() {
+    all().forEach(outage -> outage.repeatsProbe = false);
+  }
+
+  /** The types that a query has to leave out entirely. */
   List<String> suspendedTypes() {
-    return byType.entrySet().stream()
-        .filter(entry -> !entry.getValue().needsProbe)
-        .map(entry -> String.valueOf(entry.getKey()))
+    return all()
+        .filter(outage -> !outage.isScanning && outage.partition.equals(Partition.ALL))
+        .map(outage -> String.valueOf(outage.type))
         .toList();
   }
 
   boolean suspends(Event event) {
     Outage outage = outageOf(event);
-    return outage != null && !outage.needsProbe;
+    return outage != null && !outage.isScanning;
   }
 
-  /** Makes the event the probe, if its type needs one. */
+  /** Makes the event the probe, if it belongs to an outage. */
   void sent(Event event) {
     Outage outage = outageOf(event);
     if (outage != null) {
-      outage.needsProbe = false;
+      outage.isScanning = false;
+      outage.repeatsProbe = true;
       outage.probe = event;
       outage.backoffSeconds = Math.min(MAX_BACKOFF_SECONDS, 2 * outage.backoffSeconds);
       outage.nextProbeNanos = time.nanos() + TimeUnit.SECONDS.toNanos(outage.backoffSeconds);
@@ -94,13 +153,21 @@ final class Outages {
   void acknowledged(Event event) {
     Outage outage = outageOf(event);
     if (outage != null && event.equals(outage.probe)) {
-      LOG.info("Topic [{}] accepts events again", outage.topic);
-      byType.remove(event.aggregateType());
+      LOG.info("Kafka accepts events again for {}", outage.partition.describe(outage.topic));
+      byType.values().forEach(ofType -> ofType.remove(outage));
+      byType.values().removeIf(List::isEmpty);
       session.rescan();
     }
   }
 
+  private Stream<Outage> all() {
+    return byType.values().stream().flatMap(List::stream);
+  }
+
   private @Nullable Outage outageOf(Event event) {
-    return byType.isEmpty() ? null : byType.get(event.aggregateType());
+    List<Outage> ofType = byType.isEmpty() ? null : byType.get(event.aggregateType());
+    return ofType == null
+        ? null
+        : ofType.stream().filter(outage -> outage.concerns(event)).findFirst().orElse(null);
   }
 }

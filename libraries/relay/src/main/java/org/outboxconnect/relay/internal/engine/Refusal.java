@@ -19,6 +19,7 @@ public final class Refusal {
 
   private final boolean isOutageByDefault;
   private volatile @Nullable Exception error;
+  private Partition partition = Partition.ALL;
 
   /**
    * Creates it without an error.
@@ -34,6 +35,18 @@ public final class Refusal {
     Refusal refusal = new Refusal(false);
     refusal.error = error;
     return refusal;
+  }
+
+  /** Creates it for an error that says nothing about the topic's other partitions. */
+  public static Refusal of(Exception error, Partition partition) {
+    Refusal refusal = of(error);
+    refusal.partition = partition;
+    return refusal;
+  }
+
+  /** The part of the topic that an outage concerns. */
+  public Partition partition() {
+    return partition;
   }
 
   /** Adds the producer's error. */

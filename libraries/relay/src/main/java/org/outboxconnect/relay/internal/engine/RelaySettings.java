@@ -66,6 +66,9 @@ public class RelaySettings extends AbstractConfig {
   private static final String PARKING = "Parking";
   private static final String WAIT = "wait";
 
+  /** With twice the record's limit, it leaves room for Base64 and for headers that are not sent. */
+  private static final long STORED_MARGIN_BYTES = 1024 * 1024;
+
   /** Reserved, because the guard of the CDC relay may use it. */
   private static final String QUARANTINE_TOPIC = "outbox.quarantine";
 
@@ -197,7 +200,8 @@ public class RelaySettings extends AbstractConfig {
         Duration.ofMillis(getInt(SESSION_TIMEOUT_CONFIG)),
         listens(),
         headers().createdAt(),
-        maxBatchBytes);
+        maxBatchBytes,
+        2L * RuleSettings.maxBytes(this) + STORED_MARGIN_BYTES);
   }
 
   String topicPattern() {

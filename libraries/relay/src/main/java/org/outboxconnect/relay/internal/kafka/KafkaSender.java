@@ -3,9 +3,12 @@ package org.outboxconnect.relay.internal.kafka;
 import static java.util.Objects.requireNonNull;
 
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -13,6 +16,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.TimeoutException;
@@ -20,20 +24,34 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Causes;
 import org.outboxconnect.relay.RelayListener;
 import org.outboxconnect.relay.internal.engine.Message;
+import org.outboxconnect.relay.internal.engine.Outcomes.Receipt;
+import org.outboxconnect.relay.internal.engine.Partition;
 import org.outboxconnect.relay.internal.engine.Refusal;
 import org.outboxconnect.relay.internal.engine.Sender;
+import org.outboxconnect.relay.store.Event;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Sends an embedded relay's messages. It creates missing topics, and replaces broken producers. */
+/**
+ * Queues an embedded relay's messages, and sends them as fast as Kafka acknowledges them. It
+ * creates missing topics, and replaces broken producers.
+ */
 public final class KafkaSender implements Sender, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(KafkaSender.class);
   private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
-  private static final long CLUSTER_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** Clients up to 4.1 split and retry a batch without end if it exceeds the topic's limit. */
   private static final int MAX_SPLITS_PER_CHECK = 20;
+
+  /** The events of one type that a topic, or one of its partitions, does not accept. */
+  private record Outage(@Nullable String type, String topic, Partition partition) {
+
+    boolean concerns(Receipt receipt) {
+      return Objects.equals(type, receipt.event().aggregateType())
+          && partition.contains(receipt.event().aggregateId());
+    }
+  }
 
   private final ProducerSettings settings;
   private final Function<String, NewTopic> newTopic;
@@ -41,16 +59,15 @@ public final class KafkaSender implements Sender, AutoCloseable {
   private final RelayListener listener;
 
   private final Set<String> existingTopics = ConcurrentHashMap.newKeySet();
-  private final Map<String, String> outages = new ConcurrentHashMap<>();
-  private TopicAdmin admin;
+  private final Map<Outage, String> outages = new ConcurrentHashMap<>();
+  private final Deque<Message> queue = new ArrayDeque<>();
+  private final Cluster cluster;
   private boolean hasConnected;
-  private volatile @Nullable String cluster;
-  private long nextClusterNanos = System.nanoTime() + CLUSTER_NANOS;
   private @Nullable OrderedProducer producer;
   private int batchBytes = 128 * 1024;
   private double splits;
   private long nextCheckNanos = System.nanoTime();
-  private volatile boolean hasTimedOut;
+  private volatile boolean hasRefused;
   private volatile @Nullable String clientProblem = "Kafka has not answered yet";
 
   /**
@@ -68,7 +85,7 @@ public final class KafkaSender implements Sender, AutoCloseable {
     this.newTopic = newTopic;
     this.errors = errors;
     this.listener = listener;
-    this.admin = settings.newAdmin();
+    this.cluster = new Cluster(settings);
     try {
       settings.newProducer(batchBytes).close(Duration.ZERO);
     } catch (KafkaException e) {
@@ -78,30 +95,37 @@ public final class KafkaSender implements Sender, AutoCloseable {
     }
   }
 
-  /** Returns whether Kafka has ever accepted this login. It tries for up to 10 seconds. */
+  /** Returns whether Kafka has accepted this login. It tries for up to 10 seconds. */
   public boolean connect() throws InterruptedException {
     if (!hasConnected) {
       try {
-        cluster = admin.cluster().get();
+        cluster.connect();
         hasConnected = true;
         clientProblem = null;
       } catch (ExecutionException | KafkaException e) {
-        admin.close(); // it would go on trying, and log each attempt
-        admin = settings.newAdmin();
+
         note(e);
       }
     }
     return hasConnected;
   }
 
-  /** Refreshed in the background, because the brokers' address can move to another cluster. */
+  /** Whether Kafka has stopped answering this instance. It does not block. */
+  public boolean isUnreachable() {
+    return cluster.isUnreachable();
+  }
+
+  /** Abandons what is in flight. {@link #connect} has to succeed again. */
+  public void disconnect() {
+    hasConnected = false;
+    closeProducer();
+    outages.clear();
+    existingTopics.clear();
+  }
+
   @Override
   public @Nullable String cluster() {
-    if (hasConnected && System.nanoTime() - nextClusterNanos >= 0) {
-      nextClusterNanos = System.nanoTime() + CLUSTER_NANOS;
-      var unused = admin.cluster().thenApply(id -> cluster = id);
-    }
-    return cluster;
+    return cluster.id();
   }
 
   private void createProducer() {
@@ -135,9 +159,11 @@ public final class KafkaSender implements Sender, AutoCloseable {
   public boolean awaitReady(long maxMillis) throws InterruptedException {
     boolean isCheckDue = System.nanoTime() - nextCheckNanos >= 0;
     nextCheckNanos = isCheckDue ? System.nanoTime() + CHECK_NANOS : nextCheckNanos;
-    if (producer != null && (producer.isBroken() || (isCheckDue && shrinksBatches(producer)))) {
-      producer.close(); // no event may be read again while a later one awaits its cancellation
-      producer = null;
+    if (producer != null && isCheckDue) {
+      check(producer);
+    }
+    if (producer != null && producer.isBroken()) {
+      closeProducer(); // no event may be read again while a later one awaits its cancellation
     }
     if (producer == null && isCheckDue) {
       createProducer();
@@ -147,6 +173,24 @@ public final class KafkaSender implements Sender, AutoCloseable {
       return false;
     }
     return producer.awaitRoom(maxMillis);
+  }
+
+  private void check(OrderedProducer current) {
+    if (current.isSilent()) {
+      disconnect();
+      throw new IllegalStateException("Kafka's producer has stopped reporting outcomes");
+    } else if (shrinksBatches(current)) {
+      current.close();
+    } else {
+      current.abandonLeaderless();
+    }
+  }
+
+  private void closeProducer() {
+    if (producer != null) {
+      producer.close();
+      producer = null;
+    }
   }
 
   private boolean shrinksBatches(OrderedProducer current) {
@@ -163,55 +207,81 @@ public final class KafkaSender implements Sender, AutoCloseable {
   }
 
   @Override
+  public boolean hasQueued() {
+    return !queue.isEmpty();
+  }
+
+  @Override
   public void add(List<Message> messages) throws InterruptedException {
+    queue.addAll(messages);
+    release();
+  }
+
+  @Override
+  public List<Event> withdraw(Predicate<Event> unwanted) {
+    List<Event> events =
+        queue.stream().map(message -> message.receipt().event()).filter(unwanted).toList();
+    queue.removeIf(message -> unwanted.test(message.receipt().event()));
+    return events;
+  }
+
+  /** Sends the queued messages that fit the window. Call it after a poll that found it ready. */
+  public void release() throws InterruptedException {
     OrderedProducer current = requireNonNull(producer);
-    Set<String> unavailable = new HashSet<>();
-    hasTimedOut = false;
+    Map<String, Integer> partitions = new HashMap<>();
+    hasRefused = false;
     int sent = 0;
-    for (Message message : messages) {
-      // After a timeout, each further message could block as long.
-      if (hasTimedOut || unavailable.contains(message.topic())) {
-        message.receipt().settle(Refusal.CANCELLED);
-        continue;
-      }
-      Exception missing = createIfMissing(message.topic());
-      if (missing == null) {
-        current.send(message);
+    // After an outage, each further message could block until its own timeout.
+    while (!queue.isEmpty() && !hasRefused && current.hasRoom()) {
+      Message message = queue.remove();
+      try {
+        if (!partitions.containsKey(message.topic())) {
+          createIfMissing(message.topic());
+          partitions.put(message.topic(), current.partitionsOf(message.topic()));
+        }
+        current.send(message, requireNonNull(partitions.get(message.topic())), isProbe(message));
         sent++;
-      } else {
-        unavailable.add(message.topic());
-        current.fail(message, missing);
+      } catch (ExecutionException | KafkaException | IllegalStateException e) {
+        current.fail(
+            message,
+            e instanceof ExecutionException && e.getCause() instanceof Exception cause ? cause : e);
+        break; // the engine withdraws the topic's other messages
       }
     }
-    listener.onSent(sent);
-  }
-
-  /**
-   * Returns why the topic may not exist. A send would let the broker create it with its defaults.
-   */
-  private @Nullable Exception createIfMissing(String topic) throws InterruptedException {
-    try {
-      if (!existingTopics.contains(topic)) {
-        admin.createIfMissing(newTopic.apply(topic));
-        existingTopics.add(topic);
-      }
-      return null;
-    } catch (ExecutionException e) {
-      return e.getCause() instanceof Exception cause ? cause : e;
-    } catch (KafkaException e) {
-      return new ExecutionException(e);
+    if (sent > 0) {
+      listener.onSent(sent);
     }
   }
 
-  private void onOutcome(String topic, @Nullable Exception error) {
-    if (error == null) {
-      outages.remove(topic);
-    } else if (Refusal.of(error).isOutage()) {
-      existingTopics.remove(topic); // it may have been deleted
-      outages.put(topic, error.getClass().getSimpleName());
-      if (error instanceof TimeoutException) {
-        hasTimedOut = true;
+  private boolean isProbe(Message message) {
+    return !outages.isEmpty()
+        && outages.keySet().stream().anyMatch(outage -> outage.concerns(message.receipt()));
+  }
+
+  /** A send would let the broker create it with its defaults. */
+  private void createIfMissing(String topic) throws ExecutionException, InterruptedException {
+    if (!existingTopics.contains(topic)) {
+      try {
+        cluster.admin().createIfMissing(newTopic.apply(topic));
+      } catch (KafkaException e) { // a plain one would count as a cancellation
+        throw new ExecutionException(new ExecutionException(e));
       }
+      existingTopics.add(topic);
+    }
+  }
+
+  private void onOutcome(Receipt receipt, @Nullable Refusal refusal) {
+    if (!outages.isEmpty() && (refusal == null || refusal.isOutage())) {
+      outages.keySet().removeIf(outage -> outage.concerns(receipt));
+    }
+    if (refusal == null) {
+      cluster.answered();
+    } else if (refusal.isOutage()) {
+      existingTopics.remove(receipt.topic()); // it may have been deleted
+      outages.put(
+          new Outage(receipt.event().aggregateType(), receipt.topic(), refusal.partition()),
+          refusal.cause());
+      hasRefused = true;
     }
   }
 
@@ -222,22 +292,29 @@ public final class KafkaSender implements Sender, AutoCloseable {
 
   /** The names of Kafka's topics. It can block. */
   public Set<String> topicNames() {
-    return admin.names();
+    return cluster.admin().names();
   }
 
   /** Why Kafka does not take events; null if nothing is known. Thread-safe. */
   public @Nullable String problem() {
-    return outages.isEmpty()
+    Map<String, String> causes = new TreeMap<>();
+    outages.forEach(
+        (outage, cause) ->
+            causes.put(
+                outage.topic
+                    + (outage.partition.count() == 1
+                        ? ""
+                        : " partition " + outage.partition.index()),
+                cause));
+    return causes.isEmpty()
         ? clientProblem
         : "Cannot send to the topics %s. [Hint: check the brokers, and the producer's credentials and ACLs]"
-            .formatted(new TreeMap<>(outages));
+            .formatted(causes);
   }
 
   @Override
   public void close() {
-    if (producer != null) {
-      producer.close();
-    }
-    admin.close();
+    closeProducer();
+    cluster.close();
   }
 }

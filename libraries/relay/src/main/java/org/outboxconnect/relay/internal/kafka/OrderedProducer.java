@@ -4,16 +4,22 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.PartitionInfo;
+import org.apache.kafka.common.errors.LeaderNotAvailableException;
+import org.apache.kafka.common.errors.RetriableException;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.internal.engine.Message;
 import org.outboxconnect.relay.internal.engine.Outcomes.Receipt;
+import org.outboxconnect.relay.internal.engine.Partition;
 import org.outboxconnect.relay.internal.engine.Refusal;
 
 /**
@@ -25,23 +31,36 @@ import org.outboxconnect.relay.internal.engine.Refusal;
  */
 final class OrderedProducer {
 
-  /** The buffer is four times as large, so that a send rarely waits for memory. */
-  private static final long MAX_CHARACTERS_IN_FLIGHT = 8L * 1024 * 1024;
+  /** An estimate of a record's key and headers. */
+  private static final int OVERHEAD_BYTES = 256;
+
+  /** Longer than the delivery timeout, within which a working producer settles each message. */
+  private static final long MAX_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(40);
+
+  /** A message in flight. A probe has no size, because it can stay for a whole outage. */
+  private record Sent(Receipt receipt, String aggregate, int partitions, int size) {
+
+    Partition partition() {
+      return Partition.of(receipt.event().aggregateId(), partitions);
+    }
+  }
 
   private final Producer<byte[], Message> producer;
-  private final BiConsumer<String, @Nullable Exception> onOutcome;
-  private final Map<String, Receipt> lastOfAggregate = new HashMap<>();
+  private final BiConsumer<Receipt, @Nullable Refusal> onOutcome;
+  private final Map<String, Sent> lastOfAggregate = new HashMap<>();
   private final Set<String> failedAggregates = new HashSet<>();
-  private long charactersInFlight;
+  private final SendWindow window = new SendWindow(System::nanoTime);
+  private Set<String> leaderlessAggregates = Set.of();
+  private long progressNanos;
   private boolean isBroken;
 
   /**
    * Takes over a producer.
    *
-   * @param onOutcome gets the topic, and the error unless Kafka has acknowledged the message
+   * @param onOutcome gets null for an acknowledgement, and is not called for a cancellation
    */
   OrderedProducer(
-      Producer<byte[], Message> producer, BiConsumer<String, @Nullable Exception> onOutcome) {
+      Producer<byte[], Message> producer, BiConsumer<Receipt, @Nullable Refusal> onOutcome) {
     this.producer = producer;
     this.onOutcome = onOutcome;
   }
@@ -51,22 +70,35 @@ final class OrderedProducer {
     return isBroken;
   }
 
+  /** Whether outcomes are overdue, as when an {@link OutOfMemoryError} has ended Kafka's thread. */
+  synchronized boolean isSilent() {
+    return !lastOfAggregate.isEmpty() && System.nanoTime() - progressNanos > MAX_SILENCE_NANOS;
+  }
+
+  synchronized boolean hasRoom() {
+    return window.hasRoom();
+  }
+
   /** The caller then takes all outcomes, and holds back the aggregates that have failed. */
   synchronized boolean awaitRoom(long maxMillis) throws InterruptedException {
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(maxMillis);
-    while (charactersInFlight > MAX_CHARACTERS_IN_FLIGHT && end - System.nanoTime() > 0) {
+    while (!window.hasRoom() && end - System.nanoTime() > 0) {
       TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
     }
     failedAggregates.clear();
-    return !isBroken && charactersInFlight <= MAX_CHARACTERS_IN_FLIGHT;
+    return !isBroken && window.hasRoom();
   }
 
-  void send(Message message) {
+  /** It blocks, and throws, as a send to that topic would. */
+  int partitionsOf(String topic) {
+    return producer.partitionsFor(topic).size();
+  }
+
+  void send(Message message, int partitions, boolean isProbe) {
     Receipt receipt = message.receipt();
-    String aggregate = receipt.event().aggregate();
-    int size = message.payload().length();
-    if (!begin(aggregate, receipt, size)) {
-      receipt.settle(Refusal.CANCELLED);
+    int size = isProbe ? 0 : message.payload().length() + OVERHEAD_BYTES;
+    Sent sent = new Sent(receipt, receipt.event().aggregate(), partitions, size);
+    if (!begin(sent)) {
       return;
     }
     try {
@@ -74,54 +106,104 @@ final class OrderedProducer {
           producer.send(
               new ProducerRecord<>(
                   message.topic(), message.key().getBytes(StandardCharsets.UTF_8), message),
-              (metadata, error) -> complete(aggregate, receipt, size, error, false));
+              (metadata, error) -> complete(sent, error, false));
     } catch (KafkaException | IllegalStateException e) { // closed, or unusable after an error
-      complete(aggregate, receipt, size, e, true);
+      complete(sent, e, true);
     }
   }
 
-  /** Fails a message without sending it. */
+  /** Fails a message without sending it, for a cause that concerns its whole topic. */
   void fail(Message message, Exception error) {
-    Receipt receipt = message.receipt();
-    String aggregate = receipt.event().aggregate();
-    if (begin(aggregate, receipt, 0)) {
-      complete(aggregate, receipt, 0, error, false);
-    } else {
-      receipt.settle(Refusal.CANCELLED);
+    Sent sent = new Sent(message.receipt(), message.receipt().event().aggregate(), 1, 0);
+    if (begin(sent)) {
+      complete(sent, error, false);
     }
   }
 
-  private synchronized boolean begin(String aggregate, Receipt receipt, int size) {
-    if (isBroken || failedAggregates.contains(aggregate)) {
+  /** Returns false if it has cancelled the message. */
+  private synchronized boolean begin(Sent sent) {
+    if (isBroken || failedAggregates.contains(sent.aggregate)) {
+      sent.receipt.settle(Refusal.CANCELLED);
       return false;
     }
-    lastOfAggregate.put(aggregate, receipt);
-    charactersInFlight += size;
+    if (lastOfAggregate.isEmpty()) {
+      progressNanos = System.nanoTime();
+    }
+    lastOfAggregate.put(sent.aggregate, sent);
+    window.sent(sent.size);
     return true;
   }
 
-  private void complete(
-      String aggregate, Receipt receipt, int size, @Nullable Exception error, boolean isFatal) {
+  private void complete(Sent sent, @Nullable Exception error, boolean isFatal) {
     boolean breaks;
     synchronized (this) {
-      boolean isLast = lastOfAggregate.remove(aggregate, receipt);
-      // A plain KafkaException comes from a closed producer, or another record of the same batch.
-      boolean isCancelled =
-          error != null && (isFatal ? isBroken : error.getClass() == KafkaException.class);
+      boolean isLast = lastOfAggregate.remove(sent.aggregate, sent);
+      Refusal refusal = error == null ? null : refusalOf(sent, error, isFatal);
       breaks = error != null && !isBroken && (isFatal || !isLast);
       isBroken |= breaks;
       if (error != null) {
-        failedAggregates.add(aggregate);
+        failedAggregates.add(sent.aggregate);
       }
-      if (!isCancelled) {
-        onOutcome.accept(receipt.topic(), error);
+      if (refusal != Refusal.CANCELLED) {
+        onOutcome.accept(sent.receipt, refusal);
       }
-      receipt.settle(isCancelled ? Refusal.CANCELLED : error == null ? null : Refusal.of(error));
-      charactersInFlight -= size;
+      sent.receipt.settle(refusal);
+      window.settled(sent.size, error == null);
+      progressNanos = System.nanoTime();
       notifyAll();
     }
     if (breaks) {
       close();
+    }
+  }
+
+  private Refusal refusalOf(Sent sent, Exception error, boolean isFatal) {
+    // A plain KafkaException comes from a closed producer, or another record of the same batch.
+    if (isFatal ? isBroken : error.getClass() == KafkaException.class) {
+      return leaderlessAggregates.contains(sent.aggregate)
+          ? Refusal.of(
+              new LeaderNotAvailableException("The partition has no leader"), sent.partition())
+          : Refusal.CANCELLED;
+    }
+    return error instanceof RetriableException
+        ? Refusal.of(error, sent.partition())
+        : Refusal.of(error);
+  }
+
+  /**
+   * Closes it if messages wait for a partition without a leader, and refuses those. They would
+   * otherwise fill the window until they expire. Probes stay.
+   */
+  void abandonLeaderless() {
+    List<Sent> waiting;
+    synchronized (this) {
+      waiting = lastOfAggregate.values().stream().filter(sent -> sent.size > 0).toList();
+    }
+    Map<String, Set<Integer>> byTopic = new HashMap<>();
+    Set<String> aggregates = new HashSet<>();
+    for (Sent sent : waiting) {
+      Set<Integer> partitions = byTopic.computeIfAbsent(sent.receipt.topic(), this::leaderlessOf);
+      if (!partitions.isEmpty() && partitions.contains(sent.partition().index())) {
+        aggregates.add(sent.aggregate);
+      }
+    }
+    if (!aggregates.isEmpty()) {
+      synchronized (this) {
+        leaderlessAggregates = aggregates;
+      }
+      close();
+    }
+  }
+
+  /** The producer keeps this current while it has records for such a partition. */
+  private Set<Integer> leaderlessOf(String topic) {
+    try {
+      return producer.partitionsFor(topic).stream()
+          .filter(partition -> partition.leader() == null || partition.leader().isEmpty())
+          .map(PartitionInfo::partition)
+          .collect(Collectors.toSet());
+    } catch (KafkaException | IllegalStateException e) {
+      return Set.of(); // the messages fail with the same cause
     }
   }
 

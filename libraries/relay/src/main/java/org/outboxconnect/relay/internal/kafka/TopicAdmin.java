@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.CreateTopicsOptions;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
@@ -51,7 +52,7 @@ public final class TopicAdmin implements AutoCloseable {
       return names;
     }
     try {
-      names = admin().listTopics(new ListTopicsOptions().timeoutMs(TIMEOUT_MILLIS)).names().get();
+      names = await(admin().listTopics(new ListTopicsOptions().timeoutMs(TIMEOUT_MILLIS)).names());
     } catch (ExecutionException | KafkaException e) {
       LOG.warn(
           "Cannot list Kafka's topics, so a name that collides with one of them is left for Kafka to reject: {}",
@@ -108,20 +109,29 @@ public final class TopicAdmin implements AutoCloseable {
             .includeAuthorizedOperations(withOperations)
             .timeoutMs(TIMEOUT_MILLIS);
     return requireNonNull(
-        admin().describeTopics(Set.of(topic), options).allTopicNames().get().get(topic));
+        await(admin().describeTopics(Set.of(topic), options).allTopicNames()).get(topic));
   }
 
   private void create(NewTopic topic) throws ExecutionException, InterruptedException {
     try {
-      admin()
-          .createTopics(Set.of(topic), new CreateTopicsOptions().timeoutMs(TIMEOUT_MILLIS))
-          .all()
-          .get();
+      await(
+          admin()
+              .createTopics(Set.of(topic), new CreateTopicsOptions().timeoutMs(TIMEOUT_MILLIS))
+              .all());
       LOG.info("Created topic [{}]", topic.name());
     } catch (ExecutionException e) {
       if (!(e.getCause() instanceof TopicExistsException)) {
         throw e;
       }
+    }
+  }
+
+  /** The client enforces its own timeout only while its thread lives. */
+  static <T> T await(KafkaFuture<T> call) throws ExecutionException, InterruptedException {
+    try {
+      return call.get(2L * TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+    } catch (TimeoutException e) {
+      throw new ExecutionException(e);
     }
   }
 

@@ -35,7 +35,19 @@ public final class Renewal implements AutoCloseable {
   public Renewal(Duration timeout, Action action) {
     long millis = timeout.toMillis() / PER_TIMEOUT;
     var unused =
-        thread.scheduleWithFixedDelay(() -> renew(action), millis, millis, TimeUnit.MILLISECONDS);
+        thread.scheduleWithFixedDelay(
+            repeatable(() -> renew(action)), millis, millis, TimeUnit.MILLISECONDS);
+  }
+
+  /** An executor would never run the task again after an {@link OutOfMemoryError}. */
+  public static Runnable repeatable(Runnable task) {
+    return () -> {
+      try {
+        task.run();
+      } catch (VirtualMachineError retriedByTheNextRun) {
+        // Logging it would need memory.
+      }
+    };
   }
 
   private static void renew(Action action) {

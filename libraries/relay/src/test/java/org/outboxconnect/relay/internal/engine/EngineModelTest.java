@@ -12,8 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class EngineModelTest {
   private static final int SEEDS = Integer.getInteger("engine.seeds", 100);
 
-  private static Map<String, Integer> runAllSeeds(Simulation.Defect defect)
-      throws InterruptedException {
+  private static Map<String, Integer> runAllSeeds(Simulation.Defect defect) {
     Map<String, Integer> faults = new TreeMap<>();
     for (int seed = 0; seed < SEEDS; seed++) {
       Simulation simulation = new Simulation(seed, defect);
@@ -28,17 +27,36 @@ class EngineModelTest {
   }
 
   @Test
-  void should_neither_lose_nor_reorder_events() throws InterruptedException {
+  void should_neither_lose_nor_reorder_events() {
     assertThat(runAllSeeds(null))
         .containsOnlyKeys(
-            "crash", "lost lease", "outage", "refusal", "release", "discard", "duplicate")
+            "crash",
+            "lost lease",
+            "outage",
+            "refusal",
+            "release",
+            "discard",
+            "duplicate",
+            "hold",
+            "partition outage",
+            "cancellation",
+            "freeze")
         .allSatisfy((fault, count) -> assertThat(count).as(fault).isGreaterThan(SEEDS));
+  }
+
+  @Test
+  void should_probe_an_outage_without_scanning_the_events_that_wait() {
+    Simulation simulation = new Simulation(0, null);
+
+    assertThat(simulation.rescansDuringOutage(3_000)).isZero();
+    assertThat(simulation.faults.get("outage")).isGreaterThan(20);
   }
 
   @ParameterizedTest
   @CsvSource({
     "KEEPS_EVENTS_QUEUED_AFTER_A_REFUSAL, overtaken",
     "NEVER_RESCANS, overtaken|stuck",
+    "HOLDS_WITHOUT_ITS_LEASE, overtaken|stuck",
     "MARKS_WHAT_IT_HAS_ONLY_QUEUED, overtaken|lost"
   })
   void should_catch_a_planted_defect(Simulation.Defect defect, String symptom) {

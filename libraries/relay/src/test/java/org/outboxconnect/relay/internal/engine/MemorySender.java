@@ -15,12 +15,12 @@ class MemorySender implements Sender {
   private boolean isStopped;
 
   /** The broker returns its error, or null after it has stored the event. */
-  void transmit(Function<Event, Exception> broker) {
+  void transmit(Function<Event, Refusal> broker) {
     Message message = isStopped ? null : queued.poll();
     if (message != null) {
-      Exception error = broker.apply(message.receipt().event());
+      Refusal error = broker.apply(message.receipt().event());
       isStopped = error != null;
-      outcomes.add(() -> message.receipt().settle(error == null ? null : Refusal.of(error)));
+      outcomes.add(() -> message.receipt().settle(error));
     }
   }
 

@@ -1,7 +1,10 @@
 package org.outboxconnect.relay.internal.engine;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -19,6 +22,12 @@ import org.outboxconnect.relay.store.StoreSession;
 final class MemoryStore {
   final NavigableSet<Event> unpublished = new TreeSet<>(Event.ORDER);
   final Map<Event, Parked> parked = new TreeMap<>(Event.ORDER);
+  final Set<Event> held = new HashSet<>();
+
+  /** Holds that are on their way. They can take effect at any time, even after a crash. */
+  final Deque<Event> pendingHolds = new ArrayDeque<>();
+
+  int rescans;
   private final Map<Integer, Session> owners = new HashMap<>();
   private final List<Session> live = new ArrayList<>();
 
@@ -33,6 +42,9 @@ final class MemoryStore {
   /** After its lease is lost, only {@link #park} and a confirming {@link #mark} have to fail. */
   class Session implements StoreSession {
     private long cursor;
+
+    /** Only events up to here are found although they are held. */
+    private long scanEnd = Long.MAX_VALUE;
 
     Session() {
       live.add(this);
@@ -67,24 +79,40 @@ final class MemoryStore {
     @Override
     public Optional<Batch> read(Query query) {
       List<EventRow> rows = new ArrayList<>();
+      List<Event> heldBack = new ArrayList<>();
+      if (scanEnd == Long.MAX_VALUE) {
+        scanEnd = unpublished.isEmpty() ? 0 : unpublished.last().position();
+      }
       for (Event event : unpublished) {
         if (event.position() > cursor && rows.size() < query.limit()) {
           cursor = event.position();
           if (query.buckets().contains(bucket(event))
               && !query.known().contains(event)
-              && !query.holdsBack(event)) {
-            rows.add(row(event));
+              && (event.position() <= scanEnd || !held.contains(event))) {
+            if (query.holdsBack(event)) {
+              heldBack.add(event);
+            } else {
+              rows.add(row(event));
+            }
           }
         }
       }
       List<EventRow> retries =
           query.retries().stream().filter(unpublished::contains).map(MemoryStore::row).toList();
-      return Optional.of(new Batch(retries, rows, rows.size() < query.limit() || rows.isEmpty()));
+      return Optional.of(
+          new Batch(retries, rows, rows.size() < query.limit() || rows.isEmpty(), heldBack));
+    }
+
+    @Override
+    public void hold(List<Event> events) {
+      pendingHolds.addAll(events);
     }
 
     @Override
     public void rescan() {
+      rescans++;
       cursor = 0;
+      scanEnd = Long.MAX_VALUE;
     }
 
     @Override

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -14,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.outboxconnect.relay.RelayListener;
 import org.outboxconnect.relay.store.Event;
@@ -28,6 +30,7 @@ final class Simulation implements Ticker {
   enum Defect {
     KEEPS_EVENTS_QUEUED_AFTER_A_REFUSAL,
     NEVER_RESCANS,
+    HOLDS_WITHOUT_ITS_LEASE,
     MARKS_WHAT_IT_HAS_ONLY_QUEUED
   }
 
@@ -48,6 +51,8 @@ final class Simulation implements Ticker {
   private final Set<String> unavailable = new HashSet<>();
   private final List<Relay> relays;
   private long nanos;
+  private Relay frozen;
+  private boolean isCalm;
 
   Simulation(long seed, Defect defect) {
     this.random = new Random(seed);
@@ -66,15 +71,9 @@ final class Simulation implements Ticker {
     return 0;
   }
 
-  void run(int steps) throws InterruptedException {
-    for (int step = 0; step < steps; step++) {
-      if (random.nextInt(8) == 0) {
-        commit();
-      } else if (random.nextInt(25) == 0) {
-        disturb();
-      }
-      work();
-    }
+  void run(int steps) {
+    advance(steps);
+    isCalm = true;
     oversized.clear();
     unavailable.clear();
     for (int step = 0; step < 20 * steps && !store.unpublished.isEmpty(); step++) {
@@ -84,6 +83,37 @@ final class Simulation implements Ticker {
     relays.forEach(relay -> relay.engine.close());
     assertThat(store.unpublished).as("stuck").isEmpty();
     assertThat(committed.stream().filter(this::isMissing)).as("lost").isEmpty();
+  }
+
+  private void advance(int steps) {
+    for (int step = 0; step < steps; step++) {
+      if (random.nextInt(8) == 0) {
+        commit();
+      } else if (random.nextInt(25) == 0) {
+        disturb();
+      }
+      work();
+    }
+  }
+
+  private Relay anyRelay() {
+    Relay relay = relays.get(random.nextInt(relays.size()));
+    return relay == frozen ? anyRelay() : relay;
+  }
+
+  /** How often the outbox is scanned during an outage of this many steps, after its beginning. */
+  int rescansDuringOutage(int steps) {
+    isCalm = true;
+    unavailable.addAll(List.of("type0", "type1-0", "type1-1"));
+    for (int step = 0; step < 2 * steps; step++) {
+      store.rescans = step == steps ? 0 : store.rescans;
+      if (step % 20 == 0) {
+        commit();
+      }
+      work();
+    }
+    relays.forEach(relay -> relay.engine.close());
+    return store.rescans;
   }
 
   private boolean isMissing(Event event) {
@@ -105,9 +135,13 @@ final class Simulation implements Ticker {
     }
   }
 
-  private void work() throws InterruptedException {
-    Relay relay = relays.get(random.nextInt(relays.size()));
+  private void work() {
+    Relay relay = anyRelay();
     blockFor(random.nextInt(40));
+    if (!store.pendingHolds.isEmpty() && random.nextInt(4) == 0) {
+      count("hold");
+      store.held.add(store.pendingHolds.remove());
+    }
     switch (random.nextInt(3)) {
       case 0 -> relay.poll();
       case 1 -> relay.sender.transmit(this::receive);
@@ -116,13 +150,14 @@ final class Simulation implements Ticker {
   }
 
   private void disturb() {
-    Relay relay = relays.get(random.nextInt(relays.size()));
-    String type = "type" + random.nextInt(2);
+    Relay relay = anyRelay();
+    String type =
+        "type" + random.nextInt(2) + (random.nextBoolean() ? "" : "-" + random.nextInt(2));
     switch (random.nextInt(8)) {
       case 0 -> relay.restart("crash");
       case 1 -> relay.session.close(); // the engine does not know yet
       case 2 -> unavailable.add(type);
-      case 3, 4 -> unavailable.remove(type);
+      case 3, 4 -> unavailable.removeIf(name -> name.startsWith(type));
       case 5 -> parked().stream().limit(1).forEach(this::discard);
       default -> parked().forEach(this::release);
     }
@@ -148,13 +183,20 @@ final class Simulation implements Ticker {
     store.unpublished.remove(event);
   }
 
-  private Exception receive(Event event) {
+  private Refusal receive(Event event) {
+    Partition partition = Partition.of(event.aggregateId(), 2);
     if (unavailable.contains(event.aggregateType())) {
       count("outage");
-      return new TopicAuthorizationException("denied");
+      return Refusal.of(new TopicAuthorizationException("denied"));
+    } else if (unavailable.contains(event.aggregateType() + "-" + partition.index())) {
+      count("partition outage");
+      return Refusal.of(new TimeoutException("expired"), partition);
+    } else if (random.nextInt(60) == 0) {
+      count("cancellation");
+      return Refusal.CANCELLED;
     } else if (oversized.contains(event)) {
       count("refusal");
-      return new RecordTooLargeException();
+      return Refusal.of(new RecordTooLargeException());
     }
     assertThat(
             committed.subList(0, (int) event.position() - 1).stream()
@@ -184,6 +226,18 @@ final class Simulation implements Ticker {
     private void start() {
       session =
           store.new Session() {
+            @Override
+            public Optional<Batch> read(Query query) {
+              if (frozen == null && !isCalm && random.nextInt(40) == 0) {
+                freeze();
+              }
+              Optional<Batch> batch = super.read(query);
+              if (defect == Defect.HOLDS_WITHOUT_ITS_LEASE) {
+                store.held.addAll(batch.orElseThrow().heldBack());
+              }
+              return batch;
+            }
+
             @Override
             public void rescan() {
               if (defect != Defect.NEVER_RESCANS) {
@@ -218,12 +272,25 @@ final class Simulation implements Ticker {
               Simulation.this);
     }
 
-    void poll() throws InterruptedException {
+    void poll() {
       try {
         engine.poll();
       } catch (StoreException e) {
         restart("lost lease");
+      } catch (InterruptedException e) {
+        throw new IllegalStateException(e);
       }
+    }
+
+    /** It loses its lease just before a read, and the others go on. */
+    void freeze() {
+      count("freeze");
+      session.close();
+      frozen = this;
+      advance(200);
+      commit();
+      commit();
+      frozen = null;
     }
 
     /** Closing marks nothing, so it leaves what a crash leaves. */

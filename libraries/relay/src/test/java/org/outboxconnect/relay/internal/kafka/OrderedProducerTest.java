@@ -52,7 +52,7 @@ class OrderedProducerTest {
   private void send(String... aggregateIds) {
     for (String aggregateId : aggregateIds) {
       Event event = new Event(1, UUID.randomUUID().toString(), "order", aggregateId);
-      producer.send(messages.of(new EventRow(event, "Placed", "{}", null, null)));
+      producer.send(messages.of(new EventRow(event, "Placed", "{}", null, null)), 1, false);
     }
   }
 }

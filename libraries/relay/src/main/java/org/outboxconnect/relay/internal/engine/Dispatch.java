@@ -1,0 +1,177 @@
+package org.outboxconnect.relay.internal.engine;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import org.outboxconnect.contract.internal.TopicNaming;
+import org.outboxconnect.records.internal.guard.Rule;
+import org.outboxconnect.records.internal.guard.Violation;
+import org.outboxconnect.relay.RelayListener;
+import org.outboxconnect.relay.store.Event;
+import org.outboxconnect.relay.store.EventRow;
+import org.outboxconnect.relay.store.StoreException;
+
+/** Decides which of the rows that were read are sent, and acts on their outcomes. */
+final class Dispatch {
+
+  private final Outcomes outcomes = new Outcomes();
+  private final Messages messages;
+  private final Sender sender;
+  private final RelayListener listener;
+  private final InFlight inFlight;
+  private final HeldEvents held;
+  private final Outages outages;
+  private final Marker marker;
+
+  Dispatch(
+      RelaySettings settings,
+      Sender sender,
+      RelayListener listener,
+      InFlight inFlight,
+      HeldEvents held,
+      Outages outages,
+      Marker marker) {
+    this.messages = new Messages(settings, outcomes);
+    this.sender = sender;
+    this.listener = listener;
+    this.inFlight = inFlight;
+    this.held = held;
+    this.outages = outages;
+    this.marker = marker;
+  }
+
+  /**
+   * Parks the invalid rows, and sends those that need not wait.
+   *
+   * @param probes are sent although their topics or partitions are suspended
+   */
+  void send(List<EventRow> rows, List<Event> probes) throws StoreException, InterruptedException {
+    List<Message> sendable = new ArrayList<>(rows.size());
+    for (EventRow row : rows) {
+      Event event = row.event();
+      if (parksAsInvalid(row)) {
+        continue;
+      }
+      if (TopicNaming.TEST_TYPE.equals(event.aggregateType())
+          && !sender.admitsTestEvent(messages.of(row))) {
+        inFlight.add(event);
+        marker.add(event);
+      } else if (outages.suspends(event) && !probes.contains(event)) {
+        held.interrupted(event);
+      } else if (!held.holdsBack(event)) {
+        outages.sent(event);
+        inFlight.add(event);
+        held.sent(event);
+        sendable.add(messages.of(row));
+      }
+    }
+    sender.add(sendable);
+  }
+
+  private boolean parksAsInvalid(EventRow row) throws StoreException {
+    Event event = row.event();
+    String field = row.invalidField();
+    if (field != null && !row.isTooLarge()) {
+      sender.reportError(
+          "Event [%s] has an invalid field [%s], and was parked.".formatted(event.id(), field));
+      held.invalid(
+          event,
+          "invalid-" + field,
+          "Its field [%s] is missing, or differs from the documented stored form".formatted(field));
+      return true;
+    }
+    Violation violation =
+        row.isTooLarge()
+            ? new Violation(
+                Rule.RECORD_SIZE,
+                "It has more than twice the size of payload.max.bytes, and was not loaded",
+                "none")
+            : messages.violation(row);
+    if (violation != null) {
+      sender.reportError(
+          "Event [%s] violates rule [%s], and was parked.".formatted(event.id(), violation.rule()));
+      held.invalid(event, violation.rule().toString(), violation.reason());
+    }
+    return violation != null;
+  }
+
+  /** Acts on the outcomes that have arrived, and returns whether cancelled events need a rescan. */
+  boolean settle(long maxMillis) throws StoreException, InterruptedException {
+    boolean anyRefused = false;
+    boolean anyCancelled = false;
+    for (Outcomes.Outcome outcome : outcomes.take(maxMillis)) {
+      Refusal refusal = outcome.refusal();
+      if (refusal == null) {
+        acknowledged(outcome.event());
+      } else if (refusal == Refusal.CANCELLED) {
+        interrupted(outcome.event());
+        anyCancelled = true;
+      } else if (refusal.isOutage()) {
+        unavailable(outcome.event(), outcome.topic(), refusal);
+      } else {
+        refused(outcome.event(), outcome.topic(), refusal, true);
+      }
+      anyRefused |= refusal != null;
+    }
+    if (anyCancelled) {
+      withdrawAll();
+    } else if (anyRefused) {
+      withdraw(event -> held.holdsBack(event) || outages.suspends(event));
+    }
+    return anyCancelled;
+  }
+
+  /** Takes only the acknowledgements, and returns how many outcomes have arrived. */
+  int settleAcknowledged(long maxMillis) throws InterruptedException {
+    List<Outcomes.Outcome> taken = outcomes.take(maxMillis);
+    taken.stream()
+        .filter(outcome -> outcome.refusal() == null)
+        .forEach(outcome -> acknowledged(outcome.event()));
+    return taken.size();
+  }
+
+  private void acknowledged(Event event) {
+    marker.add(event);
+    outages.acknowledged(event);
+    listener.onPublished();
+  }
+
+  private void interrupted(Event event) throws StoreException {
+    held.interrupted(event);
+    inFlight.remove(List.of(event));
+  }
+
+  private void unavailable(Event event, String topic, Refusal refusal) throws StoreException {
+    listener.onRefused();
+    sender.reportRefusal(
+        topic,
+        "Cannot send to %s: %s. Its events wait, and delivery resumes by itself. Check the producer's ACLs and credentials, and the brokers."
+            .formatted(refusal.partition().describe(topic), refusal.cause()));
+    outages.refused(event, topic, refusal);
+    interrupted(event);
+  }
+
+  /** Without retries, the event is parked whatever attempts it has left. */
+  void refused(Event event, String topic, Refusal refusal, boolean retries) throws StoreException {
+    listener.onRefused();
+    String cause =
+        refusal.isExplained()
+            ? ": " + refusal.cause()
+            : ", or an SMT dropped it; " + refusal.cause();
+    sender.reportRefusal(
+        topic, "Kafka rejected event [%s] for topic [%s]%s.".formatted(event.id(), topic, cause));
+    held.refused(event, "Kafka rejected it for topic [%s]%s".formatted(topic, cause), retries);
+    inFlight.remove(List.of(event));
+  }
+
+  /** Takes back the queued events. Only a rescan reads them again. */
+  void withdrawAll() {
+    withdraw(event -> true);
+  }
+
+  private void withdraw(Predicate<Event> unwanted) {
+    List<Event> events = sender.withdraw(unwanted);
+    events.forEach(held::withdrawn);
+    inFlight.remove(events);
+  }
+}

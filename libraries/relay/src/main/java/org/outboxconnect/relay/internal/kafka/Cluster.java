@@ -1,0 +1,93 @@
+package org.outboxconnect.relay.internal.kafka;
+
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.KafkaException;
+import org.jspecify.annotations.Nullable;
+
+/** Whether an embedded relay reaches Kafka, and which cluster it is. One thread uses it. */
+final class Cluster implements AutoCloseable {
+
+  private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** Two probes in a row have failed by then. */
+  private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(20);
+
+  private final ProducerSettings settings;
+  private TopicAdmin admin;
+  private volatile @Nullable String id;
+  private volatile boolean hasAnswered = true;
+  private long silentSinceNanos;
+  private long nextProbeNanos = System.nanoTime() + PROBE_NANOS;
+
+  Cluster(ProducerSettings settings) {
+    this.settings = settings;
+    this.admin = settings.newAdmin();
+  }
+
+  TopicAdmin admin() {
+    return admin;
+  }
+
+  /** Null until Kafka has answered. The brokers' address can move to another cluster. */
+  @Nullable String id() {
+    return id;
+  }
+
+  /** Waits up to 10 seconds until Kafka accepts the login. */
+  void connect() throws ExecutionException, InterruptedException {
+    try {
+      id = TopicAdmin.await(admin.cluster());
+      answered();
+    } catch (ExecutionException | KafkaException e) {
+      replaceAdmin();
+      throw e;
+    }
+  }
+
+  /** Thread-safe. */
+  void answered() {
+    hasAnswered = true;
+  }
+
+  /** Whether neither a probe nor a message has had an answer for a while. It does not block. */
+  boolean isUnreachable() {
+    long now = System.nanoTime();
+    if (now - nextProbeNanos >= 0) {
+      nextProbeNanos = now + PROBE_NANOS;
+      if (hasAnswered) {
+        hasAnswered = false;
+        silentSinceNanos = now;
+      } else {
+        replaceAdmin();
+      }
+      probe();
+    }
+    return !hasAnswered && now - silentSinceNanos > SILENCE_NANOS;
+  }
+
+  private void probe() {
+    try {
+      var unused = admin.cluster().thenApply(this::identified);
+    } catch (KafkaException unresolvable) {
+      // It counts as a probe without an answer.
+    }
+  }
+
+  private String identified(String clusterId) {
+    id = clusterId;
+    answered();
+    return clusterId;
+  }
+
+  /** The old client would go on retrying and logging, or its thread may have died. */
+  private void replaceAdmin() {
+    admin.close();
+    admin = settings.newAdmin();
+  }
+
+  @Override
+  public void close() {
+    admin.close();
+  }
+}

@@ -1,0 +1,54 @@
+package org.outboxconnect.relay.internal.kafka;
+
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Limits the bytes in flight to what Kafka has acknowledged in the last 4 to 8 seconds. On a slow
+ * link, a fixed window would expire before it is transmitted, and be sent again. Not thread-safe.
+ */
+final class SendWindow {
+
+  private static final long MIN_BYTES = 128 * 1024;
+
+  /** The producer's buffer is four times as large, so that a send rarely waits for memory. */
+  private static final long MAX_BYTES = 8L * 1024 * 1024;
+
+  private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(4);
+
+  private final LongSupplier nanoTime;
+  private long periodStartNanos;
+  private long acknowledged;
+  private long acknowledgedBefore;
+  private long inFlight;
+
+  SendWindow(LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
+    this.periodStartNanos = nanoTime.getAsLong();
+  }
+
+  /** An empty window has room for a message of any size. */
+  boolean hasRoom() {
+    advance();
+    return inFlight < Math.max(MIN_BYTES, Math.min(MAX_BYTES, acknowledgedBefore + acknowledged));
+  }
+
+  void sent(long bytes) {
+    inFlight += bytes;
+  }
+
+  void settled(long bytes, boolean isAcknowledged) {
+    advance();
+    inFlight -= bytes;
+    acknowledged += isAcknowledged ? bytes : 0;
+  }
+
+  private void advance() {
+    long periods = (nanoTime.getAsLong() - periodStartNanos) / PERIOD_NANOS;
+    if (periods > 0) {
+      periodStartNanos += periods * PERIOD_NANOS;
+      acknowledgedBefore = periods == 1 ? acknowledged : 0;
+      acknowledged = 0;
+    }
+  }
+}
