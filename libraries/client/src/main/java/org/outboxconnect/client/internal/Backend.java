@@ -31,7 +31,13 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
 
   /** A pool may hand out connections with auto-commit off or at another isolation level. */
   static <T> T inAutoCommit(DataSource pool, Work<T> work) throws SQLException {
-    return SqlDatabase.borrow(pool, connection -> work.on(of(connection)));
+    return SqlDatabase.borrow(
+        pool,
+        connection ->
+            work.on(
+                Sql.of(connection)
+                    .<Backend>map(sql -> new StandardBackend(sql.readingPrimary()))
+                    .orElseGet(() -> new PostgresBackend(connection))));
   }
 
   /** Whether an error aborts the whole transaction. Otherwise the client has to roll it back. */

@@ -1,12 +1,14 @@
 package org.outboxconnect.sql.internal;
 
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.outboxconnect.sql.SqlDialect;
+import org.outboxconnect.sql.SqlFailure;
 
 /**
  * A table. A later version can add tables, and columns that may be NULL.
@@ -20,12 +22,13 @@ record Definition(
   private static final String NUMBER = " BIGINT NOT NULL";
   private static final String INTEGER = " INTEGER NOT NULL";
 
-  /** The tables that each version adds. */
+  /** The tables that each version adds. Version 3 adds only the {@link Lanes}. */
   static List<List<Definition>> outbox(Table outbox, SqlDialect dialect) {
     String history = "history " + dialect.longTextType();
     return List.of(
         firstOutbox(outbox, dialect),
-        List.of(of(outbox.with("replays"), "id", "id" + INTEGER, history)));
+        List.of(of(outbox.with("replays"), "id", "id" + INTEGER, history)),
+        List.of());
   }
 
   /** The outbox comes last, so that writers cannot use a partial installation. */
@@ -181,12 +184,39 @@ record Definition(
                 Stream.concat(columns.stream(), constraints.stream())
                     .collect(Collectors.joining(",\n  ")),
                 dialect.tableOptions()));
-    new TreeMap<>(indexes)
-        .forEach(
-            (suffix, indexed) ->
-                statements.add(
-                    "CREATE INDEX %s ON %s (%s)"
-                        .formatted(table.with(suffix).name(), table, indexed)));
+    new TreeSet<>(indexes.keySet()).forEach(suffix -> statements.add(createIndex(suffix)));
     return statements;
+  }
+
+  /** The statements for the indexes that the dialect's hints cannot find. */
+  List<String> missingIndexes(Sql sql) throws SQLException {
+    List<String> statements = new ArrayList<>();
+    for (String suffix : new TreeSet<>(indexes.keySet())) {
+      if (!succeeds(
+          sql,
+          "SELECT 1 FROM "
+              + sql.dialect().usingIndex(table.toString(), table.with(suffix).name()))) {
+        statements.add(createIndex(suffix));
+      }
+    }
+    return statements;
+  }
+
+  private String createIndex(String suffix) {
+    return "CREATE INDEX %s ON %s (%s)"
+        .formatted(table.with(suffix).name(), table, indexes.get(suffix));
+  }
+
+  /** Whether the table, columns and index that a query names exist. It reads no row. */
+  static boolean succeeds(Sql sql, String query) throws SQLException {
+    try {
+      sql.query(query + " WHERE 1 = 0", row -> true);
+      return true;
+    } catch (SQLException e) {
+      return switch (SqlFailure.of(e)) {
+        case MISSING_TABLE, MISSING_COLUMN, OTHER -> false;
+        default -> throw e;
+      };
+    }
   }
 }

@@ -4,7 +4,8 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 /** Deletes old rows of an outbox or the inbox, a batch at a time. */
 public final class Expiry {
@@ -49,30 +50,49 @@ public final class Expiry {
     for (List<Long> chunk : Sql.chunks(positions, Sql.MAX_LIST)) {
       deleted +=
           sql.update(
-              "DELETE FROM %s WHERE position IN (%s) AND published_at + 0 <= ?"
-                  .formatted(outbox, Sql.numbers(chunk)),
+              "%s WHERE position IN (%s) AND published_at + 0 <= ?"
+                  .formatted(sql.deleteByKey(outbox), Sql.numbers(chunk)),
               until);
     }
     return deleted;
   }
 
   /**
-   * Deletes about {@code limit} of the messages that were received before a time; more if they
-   * share the time of the last one. Their dead letters go first, so that none is applied twice.
+   * Deletes up to {@code limit} of the messages that were received before a time. Their dead
+   * letters go first, so that none is applied twice.
    */
   public static int prune(Sql sql, Table inbox, Instant before, int limit) throws SQLException {
-    Optional<Long> last =
-        sql.number(
-            "SELECT MAX(received_at) FROM (SELECT received_at FROM %s WHERE received_at < ? ORDER BY received_at %s) oldest"
-                .formatted(inbox, sql.dialect().limit(limit)),
-            Sql.micros(before));
-    if (last.isEmpty()) {
-      return 0;
+    record Received(String consumer, String id) {}
+    Map<String, List<String>> byConsumer =
+        sql
+            .query(
+                "SELECT consumer, message_id FROM %s WHERE received_at < ? ORDER BY received_at %s"
+                    .formatted(inbox, sql.dialect().limit(limit)),
+                row -> new Received(row.getString(1), row.getString(2)),
+                Sql.micros(before))
+            .stream()
+            .collect(
+                Collectors.groupingBy(
+                    Received::consumer, Collectors.mapping(Received::id, Collectors.toList())));
+    int deleted = 0;
+    for (Map.Entry<String, List<String>> expired : byConsumer.entrySet()) {
+      for (List<String> ids : Sql.chunks(expired.getValue(), Sql.MAX_LIST)) {
+        String chosen = " WHERE consumer = ? AND message_id IN (%s)".formatted(Sql.marks(ids));
+        Table parked = inbox.with("parked");
+        // Unlike the DELETE, the query does not wait for a consumer's open transaction.
+        if (sql.number("SELECT count(*) FROM " + parked + chosen, expired.getKey(), ids)
+                .orElseThrow()
+            > 0) {
+          sql.update("DELETE FROM " + parked + chosen, expired.getKey(), ids);
+        }
+        deleted +=
+            sql.update(
+                sql.deleteByKey(inbox) + chosen + " AND received_at + 0 < ?",
+                expired.getKey(),
+                ids,
+                Sql.micros(before));
+      }
     }
-    sql.update(
-        "DELETE FROM %1$s WHERE EXISTS (SELECT 1 FROM %2$s i WHERE i.consumer = %1$s.consumer AND i.message_id = %1$s.message_id AND i.received_at <= ?)"
-            .formatted(inbox.with("parked"), inbox),
-        last.get());
-    return sql.update("DELETE FROM %s WHERE received_at <= ?".formatted(inbox), last.get());
+    return deleted;
   }
 }

@@ -5,6 +5,8 @@ import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.sql.SqlDialect;
 import org.outboxconnect.sql.SqlDialect.TransactionMark;
 import org.outboxconnect.sql.SqlFailure;
@@ -40,6 +42,16 @@ record H2Dialect() implements SqlDialect {
   @Override
   public String textType(int maxLength) {
     return "VARCHAR_CASESENSITIVE(" + maxLength + ")";
+  }
+
+  @Override
+  public Optional<String> generatedInteger(String expression) {
+    return Optional.of("INTEGER GENERATED ALWAYS AS (" + expression + ")");
+  }
+
+  @Override
+  public String usingIndex(String table, @Nullable String index) {
+    return index == null ? table : "%s USE INDEX (%s)".formatted(table, index);
   }
 
   @Override

@@ -1,11 +1,9 @@
 package org.outboxconnect.sql.internal;
 
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.util.Optional;
 import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.storeadmin.Finding;
 
@@ -18,10 +16,8 @@ import org.outboxconnect.storeadmin.Finding;
  */
 public record Installation(Table table, boolean isInbox) {
 
-  public static final int OUTBOX_VERSION = 2;
+  public static final int OUTBOX_VERSION = 3;
   public static final int INBOX_VERSION = 1;
-
-  private static final int ATTEMPTS = 5;
 
   private enum Found {
     NOTHING,
@@ -72,9 +68,9 @@ public record Installation(Table table, boolean isInbox) {
             .intValue();
   }
 
-  /** Whether the current version is recorded, and its tables are {@link #isUsable}. */
+  /** Whether the current version is recorded, and nothing is missing. */
   public boolean isCurrent(Sql sql) throws SQLException {
-    return version(sql) >= latest() && isUsable(sql);
+    return version(sql) >= latest() && isUsable(sql) && statements(sql).isEmpty();
   }
 
   /** Whether the tables that delivery needs exist, with all columns. */
@@ -93,9 +89,7 @@ public record Installation(Table table, boolean isInbox) {
       return latest();
     }
     int from = isUsable(sql) ? version(sql) : 0;
-    for (String statement : statements(sql)) {
-      apply(sql, statement);
-    }
+    Ddl.apply(sql, statements(sql), from > 0);
     return from;
   }
 
@@ -115,6 +109,9 @@ public record Installation(Table table, boolean isInbox) {
     for (int version = 1; version <= latest(); version++) {
       for (Definition definition : steps(sql).get(version - 1)) {
         statements.addAll(statements(sql, definition, version <= installed));
+      }
+      if (!isInbox && version == 3) {
+        statements.addAll(new Lanes(table).missing(sql));
       }
       if (installed > 0 && version > installed) {
         statements.add(
@@ -136,7 +133,7 @@ public record Installation(Table table, boolean isInbox) {
     Found found = find(sql, definition);
     if (found != Found.INCOMPLETE) {
       return isRecorded && found == Found.COMPLETE
-          ? List.of()
+          ? definition.missingIndexes(sql)
           : definition.statements(sql.dialect());
     } else if (!isRecorded) {
       throw refusal(
@@ -174,37 +171,6 @@ public record Installation(Table table, boolean isInbox) {
         throw refusal(
             "%s differs only in case from %s, which is installed".formatted(table.name(), name),
             "use that spelling, or another name");
-      }
-    }
-  }
-
-  /** Concurrent DDL can also fail in ways that say nothing about the result. */
-  private static void apply(Sql sql, String statement) throws SQLException {
-    for (int attempt = 1; ; attempt++) {
-      // The driver's message is kept, because these statements contain no data.
-      try (Statement ddl = sql.connection().createStatement()) {
-        ddl.execute(statement);
-        return;
-      } catch (SQLException e) {
-        SqlFailure failure = sql.dialect().classify(e);
-        if (failure == SqlFailure.ALREADY_EXISTS || failure == SqlFailure.DUPLICATE_KEY) {
-          return;
-        } else if (attempt == ATTEMPTS
-            || failure == SqlFailure.DENIED
-            || failure == SqlFailure.UNAVAILABLE) {
-          throw new HintedSqlException(
-              "%s failed: %s"
-                  .formatted(
-                      statement.replaceFirst("(?s) \\(.*", ""),
-                      String.valueOf(e.getMessage()).lines().findFirst().orElse("")),
-              "fix the cause and migrate again, which continues from here"
-                  + (failure == SqlFailure.DENIED
-                      ? "; the user needs CREATE, ALTER, INDEX, INSERT, UPDATE and SELECT"
-                      : ""),
-              sql.translate(e).getSQLState(),
-              e.getErrorCode());
-        }
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100L * attempt));
       }
     }
   }
@@ -263,10 +229,22 @@ public record Installation(Table table, boolean isInbox) {
 
   /** What the dialect finds wrong with the server and these tables. */
   public List<Finding> check(Sql sql) throws SQLException {
-    return sql.dialect()
-        .check(
-            sql.connection(),
-            steps(sql).get(0).stream().map(each -> each.table().toString()).toList());
+    List<String> tables = steps(sql).get(0).stream().map(each -> each.table().toString()).toList();
+    return sql.read(primary -> primary.dialect().check(primary.connection(), tables));
+  }
+
+  /** A warning if an outbox lacks its {@link Lanes}. */
+  public Optional<Finding> checkLanes(Sql sql) throws SQLException {
+    return new Lanes(table).missing(sql).isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new Finding(
+                false,
+                "index-missing",
+                table.toString(),
+                "Outbox %s lacks the index %s".formatted(table, table.with("lane").name()),
+                "Each poll reads all events that wait, which is slow while many do",
+                "run outboxctl install --outbox " + table));
   }
 
   /** What is wrong with the application's own tables, which takes longer. */

@@ -9,6 +9,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +54,11 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
   @Override
   public String positionType() {
     return "BIGINT NOT NULL AUTO_INCREMENT PRIMARY KEY";
+  }
+
+  @Override
+  public Optional<String> generatedInteger(String expression) {
+    return Optional.of("INTEGER GENERATED ALWAYS AS (" + expression + ") VIRTUAL");
   }
 
   @Override
@@ -108,7 +114,7 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
     }
     return switch (error.getErrorCode()) {
       case 1062 -> SqlFailure.DUPLICATE_KEY;
-      case 1050, 1061 -> SqlFailure.ALREADY_EXISTS;
+      case 1050, 1060, 1061 -> SqlFailure.ALREADY_EXISTS;
       case 1142, 1143, 1227 -> SqlFailure.DENIED;
       case 1205 -> SqlFailure.LOCK_TIMEOUT;
       case 1020, 1213 -> SqlFailure.CONFLICT;

@@ -5,6 +5,7 @@ import java.sql.DatabaseMetaData;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
+import java.sql.Statement;
 import java.sql.Types;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -27,8 +28,10 @@ import org.outboxconnect.storeadmin.Finding;
 /**
  * Runs statements on a connection. A {@link Collection} parameter fills several placeholders. Its
  * exceptions have the SQLSTATE of their {@link SqlFailure}, and quote no values.
+ *
+ * @param pinsReads whether queries in autocommit get a transaction; see {@link #readingPrimary}
  */
-public record Sql(Connection connection, SqlDialect dialect) {
+public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) {
 
   /** The rule of a {@link Finding} that a failover can resolve. */
   public static final String READ_ONLY_RULE = "read-only-server";
@@ -47,6 +50,11 @@ public record Sql(Connection connection, SqlDialect dialect) {
                   new SqliteDialect()))
           .toList();
 
+  /** For a connection whose transactions belong to the caller. */
+  public Sql(Connection connection, SqlDialect dialect) {
+    this(connection, dialect, false);
+  }
+
   /** Empty if no dialect supports the database, as for PostgreSQL. It sends nothing. */
   public static Optional<Sql> of(Connection connection) throws SQLException {
     DatabaseMetaData database = connection.getMetaData();
@@ -60,9 +68,54 @@ public record Sql(Connection connection, SqlDialect dialect) {
     return Optional.empty();
   }
 
+  /**
+   * The same for a connection that is ours. A MySQL proxy may send queries to a replica, unless
+   * they are in a transaction.
+   */
+  public Sql readingPrimary() {
+    return new Sql(connection, dialect, dialect instanceof MySqlDialect);
+  }
+
+  /** Runs queries that share that transaction. They must not lock or change rows. */
+  @SuppressWarnings({"try", "UnusedVariable"})
+  public <T> T read(SqlDatabase.Work<T> queries) throws SQLException {
+    if (!pinsReads || !connection.getAutoCommit()) {
+      return queries.on(this);
+    }
+    Sql plain = new Sql(connection, dialect);
+    plain.execute("START TRANSACTION");
+    try (Step end = () -> plain.execute("COMMIT")) {
+      return queries.on(plain);
+    }
+  }
+
+  /** What has to follow other statements, even after their failure. */
+  interface Step extends AutoCloseable {
+    @Override
+    void close() throws SQLException;
+  }
+
+  void execute(String sql) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      statement.execute(sql);
+    } catch (SQLException e) {
+      throw translate(e);
+    }
+  }
+
+  /** Begins a DELETE by the primary key. Another plan would wait for uncommitted inserts. */
+  public String deleteByKey(Table table) {
+    return dialect instanceof MySqlDialect
+        ? "DELETE %s FROM %s".formatted(table, dialect.usingIndex(table.toString(), null))
+        : "DELETE FROM " + table;
+  }
+
   /** Runs a query, and maps all its rows. */
   public <T> List<T> query(String sql, RowMapper<T> mapper, @Nullable Object... parameters)
       throws SQLException {
+    if (pinsReads && connection.getAutoCommit()) {
+      return read(plain -> plain.query(sql, mapper, parameters));
+    }
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
       bind(statement, 1, Arrays.asList(parameters));
       return Queries.map(statement.executeQuery(), mapper);
@@ -139,17 +192,21 @@ public record Sql(Connection connection, SqlDialect dialect) {
           case OTHER ->
               "The database rejected a statement with error %s (SQLSTATE %s)"
                   .formatted(error.getErrorCode(), error.getSQLState());
-          default ->
-              String.valueOf(error.getMessage())
-                  .lines()
-                  .findFirst()
-                  .orElse("")
-                  .replaceFirst("; SQL statement:$|\\.$", "");
+          default -> reasonOf(error);
         };
     String state = failure == SqlFailure.OTHER ? error.getSQLState() : failure.sqlState();
     return failure == SqlFailure.CONFLICT // frameworks retry by the class
         ? new SQLTransactionRollbackException(text, state, error.getErrorCode())
         : new SQLException(text, state, error.getErrorCode());
+  }
+
+  /** The server's own words, which can quote the values of a statement or a row. */
+  static String reasonOf(SQLException error) {
+    return String.valueOf(error.getMessage())
+        .lines()
+        .findFirst()
+        .orElse("")
+        .replaceFirst("; SQL statement:$|\\.$", "");
   }
 
   /** What an operator can do about it; empty if that is unknown. */

@@ -9,10 +9,12 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
+import org.outboxconnect.sql.SqlFailure;
 
 /**
  * Runs short pieces of work in autocommit at READ COMMITTED, which takes no gap locks and sees no
- * uncommitted rows. Nothing depends on a session, so pools and proxies work. Thread-safe.
+ * uncommitted rows. Nothing depends on a session, and reads reach the primary, so pools and proxies
+ * work. Thread-safe.
  */
 public final class SqlDatabase implements AutoCloseable {
 
@@ -65,7 +67,7 @@ public final class SqlDatabase implements AutoCloseable {
       T result = work.on(sql);
       idle.addFirst(new Idle(sql, System.nanoTime()));
       return result;
-    } catch (SQLException | RuntimeException e) {
+    } catch (SQLException | RuntimeException | VirtualMachineError e) {
       close(connection);
       close(); // after a failover, the others lead to the former primary too
       throw e;
@@ -79,12 +81,27 @@ public final class SqlDatabase implements AutoCloseable {
           int timeout = networkTimeout(connection);
           try {
             return work.on(prepare(connection));
+          } catch (SQLException e) {
+            if (SqlFailure.of(e) == SqlFailure.READ_ONLY) {
+              evict(connection);
+            }
+            throw e;
           } finally {
             if (!connection.isClosed()) {
               setNetworkTimeout(connection, timeout);
             }
           }
         });
+  }
+
+  /** After a switchover, a pool would lend connections to the former primary until they expire. */
+  private static void evict(Connection connection) {
+    try {
+      connection.abort(Runnable::run);
+      connection.createStatement().close(); // its failure tells the pool
+    } catch (SQLException expected) {
+      // The caller reports the original failure.
+    }
   }
 
   /** Statements on a connection to any database. */
@@ -123,7 +140,7 @@ public final class SqlDatabase implements AutoCloseable {
     if (timeoutMillis > 0) {
       setNetworkTimeout(connection, timeoutMillis);
     }
-    return sql.get();
+    return sql.get().readingPrimary();
   }
 
   private static Connection readCommitted(Connection connection) throws SQLException {
@@ -135,7 +152,7 @@ public final class SqlDatabase implements AutoCloseable {
     return connection;
   }
 
-  private static int networkTimeout(Connection connection) throws SQLException {
+  static int networkTimeout(Connection connection) throws SQLException {
     try {
       return connection.getNetworkTimeout();
     } catch (SQLFeatureNotSupportedException optional) {
@@ -143,7 +160,7 @@ public final class SqlDatabase implements AutoCloseable {
     }
   }
 
-  private static void setNetworkTimeout(Connection connection, int millis) throws SQLException {
+  static void setNetworkTimeout(Connection connection, int millis) throws SQLException {
     try {
       connection.setNetworkTimeout(Runnable::run, millis);
     } catch (SQLFeatureNotSupportedException optional) {

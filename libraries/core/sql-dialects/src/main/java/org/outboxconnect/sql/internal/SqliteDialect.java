@@ -1,9 +1,14 @@
 package org.outboxconnect.sql.internal;
 
+import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.sql.SqlDialect;
 import org.outboxconnect.sql.SqlFailure;
+import org.outboxconnect.storeadmin.Finding;
 
 /** SQLite 3.43 or later. It has one writer at a time, and its driver reports no SQLSTATE. */
 record SqliteDialect() implements SqlDialect {
@@ -39,6 +44,47 @@ record SqliteDialect() implements SqlDialect {
   @Override
   public String limit(long rows) {
     return "LIMIT " + rows;
+  }
+
+  @Override
+  public Optional<String> generatedInteger(String expression) {
+    return Optional.of("INTEGER GENERATED ALWAYS AS (" + expression + ") VIRTUAL");
+  }
+
+  @Override
+  public String usingIndex(String table, @Nullable String index) {
+    return index == null ? table : table + " INDEXED BY " + index;
+  }
+
+  /** A connection in autocommit is the relay's or a tool's, and begins no transaction. */
+  @Override
+  public List<Finding> check(Connection connection, List<String> tables) throws SQLException {
+    return connection.getAutoCommit() || !isDeferred(connection)
+        ? List.of()
+        : List.of(
+            new Finding(
+                false,
+                "transaction-mode",
+                "transaction_mode",
+                "Transactions on this SQLite connection begin without the write lock",
+                "One that reads before it writes fails with SQLITE_BUSY whenever the relay writes in between",
+                "add transaction_mode=IMMEDIATE to the application's JDBC URL"));
+  }
+
+  /** The mode can come from the URL or from properties, so only the driver knows it. */
+  private static boolean isDeferred(Connection connection) throws SQLException {
+    try {
+      Object own = connection.unwrap(Connection.class);
+      Object settings = own.getClass().getMethod("getConnectionConfig").invoke(own);
+      return "DEFERRED"
+          .equals(
+              String.valueOf(settings.getClass().getMethod("getTransactionMode").invoke(settings)));
+    } catch (ReflectiveOperationException wrapped) {
+      return !connection
+          .getMetaData()
+          .getURL()
+          .matches("(?is).*transaction_mode=(immediate|exclusive).*");
+    }
   }
 
   /** A transaction that writes fails if another has written since it read. */

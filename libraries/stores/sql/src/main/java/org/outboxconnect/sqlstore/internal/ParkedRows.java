@@ -10,20 +10,21 @@ import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
 /** The relay's side of {@code <outbox>_parked}. */
-record ParkedRows(Table outbox, Lease lease) {
+record ParkedRows(Table outbox, EventColumns columns, Lease lease) {
 
   /** COALESCE keeps the planner from starting with all unpublished rows. */
   List<Parked> load(Sql sql, Set<Integer> buckets) throws SQLException {
     return sql.query(
-        "SELECT e.position, e.id, e.aggregate_type, e.aggregate_id, p.attempts, p.state FROM %s p JOIN %s e ON e.id = p.event_id WHERE COALESCE(e.published_at, 0) = 0 AND %s IN (%s)"
+        "SELECT %s, p.attempts, p.state FROM %s p JOIN %s e ON e.id = p.event_id WHERE COALESCE(e.published_at, 0) = 0 AND %s IN (%s)"
             .formatted(
+                columns.identity(sql),
                 outbox.with("parked"),
                 outbox,
                 sql.dialect().bucketOf("e.aggregate_id"),
                 Sql.numbers(buckets)),
         row ->
             new Parked(
-                EventReader.event(row),
+                EventColumns.event(row),
                 row.getInt(5),
                 Parked.State.valueOf(row.getString(6).toUpperCase(Locale.ROOT))));
   }

@@ -17,6 +17,7 @@ import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.Parked;
 import org.outboxconnect.relay.store.StoreException;
 import org.outboxconnect.relay.store.StoreSession;
+import org.outboxconnect.sql.internal.Lanes;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.SqlDatabase;
 import org.slf4j.Logger;
@@ -39,11 +40,13 @@ final class SqlSession implements StoreSession {
   private boolean hasFailed;
   private long nextCheckNanos = System.nanoTime() + CHECK_NANOS;
 
-  SqlSession(SqlStore store) throws StoreException {
+  SqlSession(SqlStore store, boolean hasLanes) throws StoreException {
     this.store = store;
     this.lease = new Lease(store.table, store.settings.sessionTimeout());
-    this.reader = new EventReader(store.table, store.settings);
-    this.parked = new ParkedRows(store.table, lease);
+    EventColumns columns = new EventColumns(store.table, store.settings.maxEventBytes());
+    this.reader = new EventReader(columns, store.settings);
+    this.parked = new ParkedRows(store.table, columns, lease);
+    reader.useLanes(hasLanes);
     endAbandoned();
     store.abandoned.add(lease.id); // the insert may succeed although its answer is lost
     store.call(sql -> lease.begin(sql, store.instance));
@@ -105,10 +108,20 @@ final class SqlSession implements StoreSession {
   @Override
   public Optional<Batch> read(Query query) throws StoreException {
     if (System.nanoTime() - nextCheckNanos >= 0) {
-      store.check();
+      reader.useLanes(store.check());
       nextCheckNanos = System.nanoTime() + CHECK_NANOS;
     }
-    return Optional.of(call(sql -> reader.read(sql, query)));
+    if (reader.beginsScan() && query.limit() > 0) {
+      call(new Lanes(store.table)::clearStaleFlags);
+    }
+    return Optional.of(call(sql -> sql.read(primary -> reader.read(primary, query))));
+  }
+
+  @Override
+  public void hold(List<Event> events) throws StoreException {
+    if (reader.hasLanes()) {
+      call(sql -> update(sql, events, "held = 1", "published_at + 0 IS NULL AND "));
+    }
   }
 
   @Override
@@ -127,29 +140,39 @@ final class SqlSession implements StoreSession {
     if ((confirm || !events.isEmpty())
         && !call(
             sql -> {
-              update(sql, events);
+              markPublished(sql, events);
               return !confirm || lease.owns(sql, owned.size());
             })) {
       throw expired();
     }
   }
 
+  private int markPublished(Sql sql, List<Event> events) throws SQLException {
+    return update(
+        sql,
+        events,
+        "published_at = " + sql.dialect().nowMicros() + (reader.hasLanes() ? ", held = NULL" : ""),
+        "");
+  }
+
   /** By the IDs too, because another event can have the position after a TRUNCATE. */
-  private int update(Sql sql, List<Event> events) throws SQLException {
-    int marked = 0;
+  private int update(Sql sql, List<Event> events, String change, String condition)
+      throws SQLException {
+    int changed = 0;
     for (List<Event> chunk : Sql.chunks(events, Sql.MAX_LIST)) {
       List<String> ids = chunk.stream().map(Event::id).toList();
-      marked +=
+      changed +=
           sql.update(
-              "UPDATE %s SET published_at = %s WHERE %s AND id IN (%s)"
+              "UPDATE %s SET %s WHERE %s%s AND id IN (%s)"
                   .formatted(
                       sql.dialect().usingIndex(store.table.toString(), null),
-                      sql.dialect().nowMicros(),
-                      EventReader.positionsOf(chunk),
+                      change,
+                      condition,
+                      EventColumns.positionsOf(chunk),
                       Sql.marks(ids)),
               ids);
     }
-    return marked;
+    return changed;
   }
 
   /**
@@ -167,8 +190,8 @@ final class SqlSession implements StoreSession {
             List<Event> sorted = events.stream().sorted(Event.ORDER).toList();
             int half = sorted.size() / 2;
             Future<Integer> first =
-                helper.submit(() -> store.call(sql -> update(sql, sorted.subList(0, half))));
-            int second = store.call(sql -> update(sql, sorted.subList(half, sorted.size())));
+                helper.submit(() -> store.call(sql -> markPublished(sql, sorted.subList(0, half))));
+            int second = store.call(sql -> markPublished(sql, sorted.subList(half, sorted.size())));
             try {
               return first.get() + second;
             } catch (ExecutionException e) {
@@ -203,12 +226,12 @@ final class SqlSession implements StoreSession {
     call(sql -> parked.delete(sql, events));
   }
 
-  /** After a failure it does not wait for the database once more. */
   @Override
   public boolean awaitCommit(long maxMillis) {
     throw new IllegalStateException("The store refuses settings that listen");
   }
 
+  /** After a failure it does not wait for the database once more. */
   @Override
   public void close() {
     renewal.close();

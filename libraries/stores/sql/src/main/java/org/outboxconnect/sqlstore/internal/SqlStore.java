@@ -16,6 +16,8 @@ import org.outboxconnect.relay.store.StoreSession;
 import org.outboxconnect.relay.store.StoreSettings;
 import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.sql.internal.Installation;
+import org.outboxconnect.sql.internal.Lanes;
+import org.outboxconnect.sql.internal.Rehearsal;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.SqlDatabase;
 import org.outboxconnect.sql.internal.Table;
@@ -28,6 +30,7 @@ final class SqlStore implements OutboxStore {
 
   private static final Logger LOG = LoggerFactory.getLogger(SqlStore.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final int CONNECTION_ATTEMPTS = 4;
 
   final SqlDatabase database;
   final Table table;
@@ -53,28 +56,61 @@ final class SqlStore implements OutboxStore {
 
   @Override
   public StoreSession open() throws StoreException {
-    check();
-    return new SqlSession(this);
+    boolean hasLanes = check();
+    Optional<Finding> rejected = call(new Rehearsal(table)::run);
+    if (rejected.isPresent()) { // writers are not affected, so the application must still start
+      database.close(); // a corrected global setting applies only to new connections
+      throw new StoreException(StoreException.Kind.TRANSIENT, rejected.get().message(), null);
+    }
+    return new SqlSession(this, hasLanes);
   }
 
-  /** Throws if the outbox is unusable, and logs each lesser risk once. */
-  void check() throws StoreException {
+  /** Throws if the outbox is unusable, and returns whether it has its lanes. */
+  boolean check() throws StoreException {
     Installation installation = new Installation(table, false);
-    if (!call(installation::isUsable)) {
+    if (!call(sql -> sql.read(installation::isUsable))) {
       throw new StoreException(
           StoreException.Kind.UNUSABLE,
           "The database has no outbox [%s], or only a part of it. [Hint: run outboxctl install or SqlMigrator.migrateOutbox, or correct the setting table]"
               .formatted(table),
           null);
     }
-    for (Finding finding : call(installation::check)) {
+    report(checkOnPrimary(installation));
+    Optional<Finding> withoutLanes = call(installation::checkLanes);
+    report(withoutLanes.stream().toList());
+    return withoutLanes.isEmpty() && call(new Lanes(table)::exist);
+  }
+
+  /**
+   * A failure discards its connection. After a switchover, a pool can have many that lead to the
+   * former primary, so it tries several.
+   */
+  private List<Finding> checkOnPrimary(Installation installation) throws StoreException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return database.call(
+            sql -> {
+              List<Finding> findings = installation.check(sql);
+              for (Finding finding : findings) {
+                if (finding.rule().equals(Sql.READ_ONLY_RULE)) {
+                  throw new SQLException(finding.problem(), SqlFailure.READ_ONLY.sqlState());
+                }
+              }
+              return findings;
+            });
+      } catch (SQLException e) {
+        if (attempt == CONNECTION_ATTEMPTS || SqlFailure.of(e) != SqlFailure.READ_ONLY) {
+          throw failureOf(e);
+        }
+      }
+    }
+  }
+
+  /** Throws for an error, and logs each lesser risk once. */
+  private void report(List<Finding> findings) throws StoreException {
+    for (Finding finding : findings) {
       if (finding.isError()) {
-        throw new StoreException(
-            finding.rule().equals(Sql.READ_ONLY_RULE)
-                ? StoreException.Kind.TRANSIENT
-                : StoreException.Kind.UNUSABLE,
-            finding.message(),
-            null);
+        throw new StoreException(StoreException.Kind.UNUSABLE, finding.message(), null);
       } else if (reported.add(finding)) {
         LOG.warn("{}", finding.message());
       }

@@ -8,6 +8,7 @@ import java.util.Map;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.sql.internal.Installation;
+import org.outboxconnect.sql.internal.Rehearsal;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.SqlDatabase;
 import org.outboxconnect.sql.internal.Table;
@@ -50,7 +51,9 @@ public record SqlAdmin(SqlDatabase database) implements StoreAdmin {
     return call(
         sql -> {
           Map<String, Finding> findings = new LinkedHashMap<>();
-          List<Finding> all = new ArrayList<>(sql.dialect().check(sql.connection(), List.of()));
+          List<Finding> all =
+              new ArrayList<>(
+                  sql.read(primary -> primary.dialect().check(primary.connection(), List.of())));
           for (Installation installation : installations) {
             all.addAll(installation.check(sql));
             if (!installation.isUsable(sql)) {
@@ -71,6 +74,19 @@ public record SqlAdmin(SqlDatabase database) implements StoreAdmin {
               finding -> findings.putIfAbsent(finding.rule() + " " + finding.subject(), finding));
           return List.copyOf(findings.values());
         });
+  }
+
+  @Override
+  public List<Finding> inspect() {
+    List<Finding> findings = new ArrayList<>();
+    for (String name : outboxes()) {
+      Installation outbox = new Installation(Table.outbox(name), false);
+      if (call(outbox::isUsable)) {
+        call(new Rehearsal(outbox.table())::runAsFarAsAllowed).ifPresent(findings::add);
+        call(outbox::checkLanes).ifPresent(findings::add);
+      }
+    }
+    return findings;
   }
 
   <T> T call(SqlDatabase.Work<T> work) {

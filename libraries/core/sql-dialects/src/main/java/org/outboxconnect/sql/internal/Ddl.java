@@ -1,0 +1,92 @@
+package org.outboxconnect.sql.internal;
+
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.outboxconnect.sql.SqlFailure;
+
+/** Runs the statements of a migration beside writers and other migrations. */
+final class Ddl {
+
+  private static final int ATTEMPTS = 5;
+
+  /** For a long transaction, or for another instance that is building the same index. */
+  private static final long LOCK_PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+  private Ddl() {}
+
+  /** MySQL queues writers behind a statement that waits for a table, so that wait is kept short. */
+  @SuppressWarnings({"try", "UnusedVariable"})
+  static void apply(Sql sql, List<String> statements, boolean hasWriters) throws SQLException {
+    int timeout = SqlDatabase.networkTimeout(sql.connection());
+    SqlDatabase.setNetworkTimeout(sql.connection(), 0); // building an index reads the whole table
+    try (Sql.Step network = () -> SqlDatabase.setNetworkTimeout(sql.connection(), timeout);
+        Sql.Step locks = shortenLockWaits(sql)) {
+      for (String statement : statements) {
+        apply(sql, statement, hasWriters);
+      }
+    }
+  }
+
+  private static Sql.Step shortenLockWaits(Sql sql) throws SQLException {
+    if (!(sql.dialect() instanceof MySqlDialect)) {
+      return () -> {};
+    }
+    long seconds = sql.number("SELECT @@SESSION.lock_wait_timeout").orElseThrow();
+    sql.execute("SET SESSION lock_wait_timeout = 1");
+    return () -> sql.execute("SET SESSION lock_wait_timeout = " + seconds);
+  }
+
+  /** H2 alters a table by copying it, and would lose the rows that are inserted meanwhile. */
+  private static Sql.Step pauseOthers(Sql sql, Statement ddl, String statement)
+      throws SQLException {
+    if (!(sql.dialect() instanceof H2Dialect) || !statement.startsWith("ALTER")) {
+      return () -> {};
+    }
+    ddl.execute("SET EXCLUSIVE 1");
+    return () -> ddl.execute("SET EXCLUSIVE 0");
+  }
+
+  /** Concurrent DDL can also fail in ways that say nothing about the result. */
+  @SuppressWarnings({"try", "UnusedVariable"})
+  private static void apply(Sql sql, String statement, boolean hasWriters) throws SQLException {
+    long start = System.nanoTime();
+    for (int attempt = 1; ; attempt++) {
+      try (Statement ddl = sql.connection().createStatement();
+          Sql.Step others = hasWriters ? pauseOthers(sql, ddl, statement) : () -> {}) {
+        ddl.execute(statement);
+        return;
+      } catch (SQLException e) {
+        SqlFailure failure = sql.dialect().classify(e);
+        if (failure == SqlFailure.ALREADY_EXISTS || failure == SqlFailure.DUPLICATE_KEY) {
+          return;
+        } else if (failure == SqlFailure.DENIED
+            || failure == SqlFailure.UNAVAILABLE
+            || Thread.currentThread().isInterrupted()
+            || (failure == SqlFailure.LOCK_TIMEOUT
+                ? System.nanoTime() - start > LOCK_PATIENCE_NANOS
+                : attempt >= ATTEMPTS)) {
+          throw failed(sql, statement, e);
+        }
+        LockSupport.parkNanos(
+            TimeUnit.MILLISECONDS.toNanos(Math.min(5_000, 100L * attempt * attempt)));
+      }
+    }
+  }
+
+  /** The driver's message is kept, because these statements contain no data. */
+  private static SQLException failed(Sql sql, String statement, SQLException error) {
+    return new HintedSqlException(
+        "%s failed: %s".formatted(statement.replaceFirst("(?s) \\(.*", ""), Sql.reasonOf(error)),
+        "fix the cause and migrate again, which continues from here"
+            + switch (sql.dialect().classify(error)) {
+              case DENIED -> "; the user needs CREATE, ALTER, INDEX, INSERT, UPDATE and SELECT";
+              case LOCK_TIMEOUT -> "; a long transaction is using the table";
+              default -> "";
+            },
+        sql.translate(error).getSQLState(),
+        error.getErrorCode());
+  }
+}

@@ -1,0 +1,72 @@
+package org.outboxconnect.sql.internal;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What version 3 adds to an outbox, so that a poll reads only its own buckets, and no held events.
+ * The database computes {@code lane}: the bucket of an unpublished event, plus {@link #HELD} once a
+ * relay has set {@code held} to 1. Earlier writers and relays ignore both columns.
+ */
+public record Lanes(Table outbox) {
+
+  /** The distance between the two lanes of a bucket. */
+  public static final int HELD = 64;
+
+  /** The lane of events that were published or discarded without losing their flag. */
+  private static final int STALE = 2 * HELD;
+
+  /** The table in FROM, read by lane and position. */
+  public String indexed(Sql sql) {
+    return sql.dialect().usingIndex(outbox.toString(), outbox.with("lane").name());
+  }
+
+  /** Whether a relay can use them. */
+  public boolean exist(Sql sql) throws SQLException {
+    return laneType(sql).isPresent()
+        && Definition.succeeds(sql, "SELECT held, lane FROM " + indexed(sql));
+  }
+
+  /** Removes the flag from published events, because it would hide their replay. */
+  public int clearStaleFlags(Sql sql) throws SQLException {
+    String stale =
+        "SELECT position FROM %s WHERE lane = %s %s"
+            .formatted(indexed(sql), STALE, sql.dialect().limit(Sql.MAX_LIST));
+    int cleared = 0;
+    for (List<Long> positions; !(positions = sql.query(stale, row -> row.getLong(1))).isEmpty(); ) {
+      cleared +=
+          sql.update(
+              "UPDATE %s SET held = NULL WHERE position IN (%s)"
+                  .formatted(
+                      sql.dialect().usingIndex(outbox.toString(), null), Sql.numbers(positions)));
+    }
+    return cleared;
+  }
+
+  /** The statements that add what is missing; none if the dialect has no lanes. */
+  List<String> missing(Sql sql) throws SQLException {
+    List<String> statements = new ArrayList<>();
+    Optional<String> laneType = laneType(sql);
+    if (laneType.isEmpty() || exist(sql)) {
+      return statements;
+    }
+    for (String column : List.of("held INTEGER", "lane " + laneType.get())) {
+      if (!Definition.succeeds(
+          sql, "SELECT %s FROM %s".formatted(Definition.name(column), outbox))) {
+        statements.add("ALTER TABLE %s ADD %s".formatted(outbox, column));
+      }
+    }
+    statements.add(
+        "CREATE INDEX %s ON %s (lane, position)".formatted(outbox.with("lane").name(), outbox));
+    return statements;
+  }
+
+  private static Optional<String> laneType(Sql sql) {
+    return sql.dialect()
+        .generatedInteger(
+            "CASE WHEN published_at IS NULL THEN %s + %s * COALESCE(held, 0) WHEN held = 1 THEN %s END"
+                .formatted(sql.dialect().bucketOf("aggregate_id"), HELD, STALE));
+  }
+}

@@ -1,0 +1,47 @@
+package org.outboxconnect.sqlstore.internal;
+
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.List;
+import org.outboxconnect.relay.store.Event;
+import org.outboxconnect.sql.internal.Sql;
+import org.outboxconnect.sql.internal.Table;
+
+/**
+ * The SQL that identifies events.
+ *
+ * @param maxBytes a longer aggregate ID is read as null
+ */
+record EventColumns(Table outbox, long maxBytes) {
+
+  /** The columns of {@link #event}. */
+  String identity(Sql sql) {
+    return "position, id, aggregate_type, " + upTo(sql, "aggregate_id", maxBytes);
+  }
+
+  /** From the first four columns. */
+  static Event event(ResultSet row) throws SQLException {
+    return new Event(row.getLong(1), row.getString(2), row.getString(3), row.getString(4));
+  }
+
+  /** A text, or NULL if it is longer. */
+  static String upTo(Sql sql, String column, long bytes) {
+    return "CASE WHEN %s <= %s THEN %s END".formatted(sql.dialect().bytesOf(column), bytes, column);
+  }
+
+  /** What follows FROM to read the unpublished rows by position. */
+  String unpublished(Sql sql) {
+    return sql.dialect().usingIndex(outbox.toString(), outbox.with("unpublished").name())
+        + " WHERE published_at IS NULL";
+  }
+
+  /** A condition for their positions. One range costs the database less than a list. */
+  static String positionsOf(List<Event> events) {
+    List<Long> positions = events.stream().map(Event::position).sorted().distinct().toList();
+    long first = positions.get(0);
+    long last = positions.get(positions.size() - 1);
+    return last - first == positions.size() - 1
+        ? "position BETWEEN %s AND %s".formatted(first, last)
+        : "position IN (" + Sql.numbers(positions) + ")";
+  }
+}

@@ -1,0 +1,144 @@
+package org.outboxconnect.sqlstore.internal;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.outboxconnect.relay.store.Event;
+import org.outboxconnect.relay.store.StoreSession;
+import org.outboxconnect.relay.store.StoreSession.Query;
+import org.outboxconnect.sql.internal.Lanes;
+import org.outboxconnect.sql.internal.Sql;
+import org.outboxconnect.sql.internal.Table;
+
+/**
+ * Reads by the {@link Lanes}. One statement reads a window of positions above the cursor, including
+ * held events. A second one then reads what is not held at or below the cursor: late commits and
+ * replays. It therefore sees every predecessor that the first has not.
+ */
+final class LaneScan implements Scan {
+
+  /** The most by which one read widens or narrows the window. */
+  private static final int MAX_STEP = 8;
+
+  private record Key(Event event, boolean isHeld) {}
+
+  private final Table outbox;
+  private final Lanes lanes;
+  private final EventColumns columns;
+
+  /** Positions per unpublished event of the session's buckets, which sizes the window. */
+  private double spread = 1;
+
+  LaneScan(Table outbox, EventColumns columns) {
+    this.outbox = outbox;
+    this.lanes = new Lanes(outbox);
+    this.columns = columns;
+  }
+
+  @Override
+  public Found next(Sql sql, Query query, int wanted, long cursor) throws SQLException {
+    long top = sql.number("SELECT MAX(position) FROM " + outbox).orElse(0L);
+    long from = Math.min(top, cursor == START ? beforeFirst(sql, top) : cursor);
+    long to = from + (long) Math.min((double) (top - from), wanted * spread);
+    List<Key> window = to == from ? List.of() : window(sql, query, from, to, 2 * wanted);
+    if (window.size() == 2 * wanted) { // cut off, so some aggregates may lack earlier events
+      spread = Math.max(1, spread / MAX_STEP);
+      return new Found(List.of(), List.of(), from, false);
+    } else if (to < top) {
+      spread = Math.min(MAX_STEP * spread, (double) (to - from) / Math.max(1, window.size()));
+    }
+    KnownRanges skipped = new KnownRanges(query.known());
+    int limit = query.known().size() + wanted;
+    List<Key> late = late(sql, query, from, skipped.excluded(), limit - skipped.size());
+    boolean isCut = late.size() == limit - skipped.size();
+    if (!skipped.stillExist(sql, outbox)) {
+      late = late(sql, query, from, "", limit);
+      isCut = late.size() == limit;
+    }
+    return isCut
+        ? choose(late, query, wanted, from, from, false)
+        : choose(
+            Stream.concat(late.stream(), window.stream()).toList(),
+            query,
+            wanted,
+            from,
+            to,
+            to == top);
+  }
+
+  private static Found choose(
+      List<Key> keys, Query query, int wanted, long from, long to, boolean isLast) {
+    Set<Event> known = new HashSet<>(query.known());
+    List<Event> events = new ArrayList<>();
+    List<Event> heldBack = new ArrayList<>();
+    for (Key key : keys.stream().sorted(Comparator.comparing(Key::event, Event.ORDER)).toList()) {
+      if (known.contains(key.event)) {
+        continue;
+      }
+      if (query.holdsBack(key.event)) {
+        if (!key.isHeld) {
+          heldBack.add(key.event);
+        }
+      } else if (events.size() == wanted) {
+        return new Found(events, heldBack, Math.max(from, key.event.position() - 1), false);
+      } else {
+        events.add(key.event);
+      }
+    }
+    return new Found(events, heldBack, to, isLast);
+  }
+
+  private long beforeFirst(Sql sql, long top) throws SQLException {
+    return sql.number(
+            "SELECT position - 1 FROM %s ORDER BY %s %s"
+                .formatted(
+                    columns.unpublished(sql),
+                    sql.dialect().unpublishedOrder(),
+                    sql.dialect().limit(1)))
+        .orElse(top);
+  }
+
+  /** The owner of all buckets reads one range of the other index, in place of 128. */
+  private List<Key> window(Sql sql, Query query, long from, long to, int limit)
+      throws SQLException {
+    String range = "%s AND position > %s AND position <= %s";
+    return keys(
+        sql,
+        range.formatted(
+            query.buckets().size() == StoreSession.BUCKETS
+                ? columns.unpublished(sql)
+                : inLanes(
+                    sql,
+                    query.buckets().stream()
+                        .flatMap(bucket -> Stream.of(bucket, bucket + Lanes.HELD))
+                        .toList()),
+            from,
+            to),
+        limit);
+  }
+
+  /** In the index's order, so that the limit leaves the first events of each lane. */
+  private List<Key> late(Sql sql, Query query, long cursor, String excluded, int limit)
+      throws SQLException {
+    return keys(
+        sql,
+        "%s AND position <= %s%s ORDER BY lane, position"
+            .formatted(inLanes(sql, List.copyOf(query.buckets())), cursor, excluded),
+        limit);
+  }
+
+  private String inLanes(Sql sql, List<Integer> numbers) {
+    return "%s WHERE lane IN (%s)".formatted(lanes.indexed(sql), Sql.numbers(numbers));
+  }
+
+  private List<Key> keys(Sql sql, String rows, int limit) throws SQLException {
+    return sql.query(
+        "SELECT %s, held FROM %s %s"
+            .formatted(columns.identity(sql), rows, sql.dialect().limit(limit)),
+        row -> new Key(EventColumns.event(row), row.getInt(5) != 0));
+  }
+}

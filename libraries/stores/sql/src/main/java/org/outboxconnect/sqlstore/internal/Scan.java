@@ -1,0 +1,31 @@
+package org.outboxconnect.sqlstore.internal;
+
+import java.sql.SQLException;
+import java.util.List;
+import org.outboxconnect.relay.store.Event;
+import org.outboxconnect.relay.store.StoreSession.Query;
+import org.outboxconnect.sql.internal.Sql;
+
+/**
+ * Chooses the next events, without their content.
+ *
+ * <p>A lower position can commit later. But once a statement has seen an event, the earlier events
+ * of its aggregate have committed, so that statement and every later one can see them.
+ */
+interface Scan {
+
+  /** The cursor before the first read. */
+  long START = Long.MIN_VALUE;
+
+  /** Finds up to {@code wanted} events. The cursor is that of the previous result, or lower. */
+  Found next(Sql sql, Query query, int wanted, long cursor) throws SQLException;
+
+  /**
+   * The result of a scan.
+   *
+   * @param events in the order of their positions
+   * @param heldBack excluded events that are not yet held
+   * @param cursor up to this position, the scans have seen all held events
+   */
+  record Found(List<Event> events, List<Event> heldBack, long cursor, boolean isLast) {}
+}
