@@ -4,7 +4,9 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.Collection;
 import java.util.List;
+import java.util.stream.Stream;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.EventRow;
@@ -20,7 +22,10 @@ final class OutboxReader {
   /** The text is made once, and measured here, so that a batch of large payloads ends early. */
   private static final String ROWS =
       """
-      SELECT * FROM (
+      SELECT position, id, aggregate_type, aggregate_id,
+        CASE WHEN bytes <= %5$d THEN event_type END, CASE WHEN bytes <= %5$d THEN payload END,
+        CASE WHEN bytes <= %5$d THEN headers END, created_at, bytes
+      FROM (
         SELECT *, sum(bytes) OVER (ORDER BY position ROWS UNBOUNDED PRECEDING) AS bytes_so_far
         FROM (
           SELECT position, id, aggregate_type, aggregate_id, event_type, payload, headers, created_at,
@@ -28,12 +33,12 @@ final class OutboxReader {
               + octet_length(concat(aggregate_id, event_type, headers)) AS bytes
           FROM (
             SELECT position, id::text, aggregate_type, aggregate_id, event_type, payload::text,
-              headers::text, %s AS created_at
-            FROM %s
-            WHERE published_at IS NULL AND %s
+              headers::text, %1$s AS created_at
+            FROM %2$s
+            WHERE published_at IS NULL AND %3$s
             ORDER BY position
             LIMIT ?) AS next) AS sized) AS measured
-      WHERE bytes_so_far - bytes < %d
+      WHERE bytes_so_far - bytes < %4$d
       ORDER BY position
       """;
 
@@ -62,6 +67,7 @@ final class OutboxReader {
   record Rows(List<EventRow> rows, boolean isLast) {}
 
   private final long maxBytes;
+  private final long maxEventBytes;
   private final Connection connection;
   private final PreparedStatement sendable;
   private final PreparedStatement chosen;
@@ -71,26 +77,33 @@ final class OutboxReader {
       throws SQLException {
     this.connection = connection;
     this.maxBytes = settings.maxBatchBytes();
+    this.maxEventBytes = settings.maxEventBytes();
     String created = settings.readsCreatedAt() ? CREATED_AT : "NULL::text";
     this.sendable =
-        connection.prepareStatement(ROWS.formatted(created, table.name(), SENDABLE, maxBytes));
+        connection.prepareStatement(
+            ROWS.formatted(created, table.name(), SENDABLE, maxBytes, maxEventBytes));
     this.chosen =
-        connection.prepareStatement(ROWS.formatted(created, table.name(), CHOSEN, maxBytes));
+        connection.prepareStatement(
+            ROWS.formatted(created, table.name(), CHOSEN, maxBytes, maxEventBytes));
   }
 
-  /** The next events beyond a position that the query does not exclude. */
-  Rows read(long after, Query query) throws SQLException {
+  /** The next events beyond a position, apart from those that SQL can tell to be excluded. */
+  Rows read(long after, Query query, Collection<Event> skipped) throws SQLException {
     int wanted = Math.min(limit, query.limit());
     sendable.setLong(1, after);
     setEvents(
-        sendable, 2, query.known().stream().filter(event -> event.position() > after).toList());
+        sendable,
+        2,
+        Stream.concat(query.known().stream(), skipped.stream())
+            .filter(event -> event.position() > after)
+            .toList());
     sendable.setArray(4, connection.createArrayOf("text", query.waiting().keySet().toArray()));
     sendable.setArray(5, connection.createArrayOf("bigint", query.waiting().values().toArray()));
     sendable.setArray(6, connection.createArrayOf("text", query.suspendedTypes().toArray()));
     sendable.setArray(7, connection.createArrayOf("integer", query.buckets().toArray()));
     sendable.setInt(8, wanted);
     List<EventRow> rows = rowsOf(sendable);
-    boolean isCut = bytesOf(rows) >= maxBytes;
+    boolean isCut = bytesOf(rows) >= maxBytes || rows.stream().anyMatch(EventRow::isTooLarge);
     limit = isCut ? Math.max(1, rows.size()) : Math.min(query.limit(), 2 * wanted);
     return new Rows(rows, rows.size() < wanted && !isCut);
   }
@@ -120,15 +133,17 @@ final class OutboxReader {
         index + 1, connection.createArrayOf("uuid", events.stream().map(Event::id).toArray()));
   }
 
-  private static List<EventRow> rowsOf(PreparedStatement statement) throws SQLException {
+  private List<EventRow> rowsOf(PreparedStatement statement) throws SQLException {
     try (ResultSet rows = statement.executeQuery()) {
-      return Queries.map(rows, OutboxReader::rowOf);
+      return Queries.map(rows, this::rowOf);
     }
   }
 
-  private static EventRow rowOf(ResultSet row) throws SQLException {
-    return new EventRow(
-        eventOf(row), row.getString(5), row.getString(6), row.getString(7), row.getString(8));
+  private EventRow rowOf(ResultSet row) throws SQLException {
+    return row.getLong(9) > maxEventBytes
+        ? EventRow.tooLarge(eventOf(row))
+        : new EventRow(
+            eventOf(row), row.getString(5), row.getString(6), row.getString(7), row.getString(8));
   }
 
   /** From the first four columns. */

@@ -50,6 +50,9 @@ public final class PostgresSession implements StoreSession {
       COMMIT
       """;
 
+  /** While events are held back, because reading from the first position passes over them all. */
+  private static final int CHECKS_PER_REWIND = 60;
+
   private static final Logger LOG = LoggerFactory.getLogger(PostgresSession.class);
 
   private interface Operation<T> {
@@ -66,6 +69,7 @@ public final class PostgresSession implements StoreSession {
   private final AtomicBoolean notified = new AtomicBoolean();
   private final Renewal renewal;
   private long nextCheckNanos;
+  private long checksWhileHolding;
 
   PostgresSession(PostgresStore store, Connection connection, OutboxTable table)
       throws SQLException {
@@ -125,7 +129,9 @@ public final class PostgresSession implements StoreSession {
         () -> {
           if (System.nanoTime() - nextCheckNanos >= 0) {
             verify();
-            scan.rewind(); // finds rows that were unmarked, or written after an undetected setval
+            if (!scan.excludesEvents(query) || ++checksWhileHolding % CHECKS_PER_REWIND == 0) {
+              scan.rewind(); // finds rows that were unmarked, or written after an undetected setval
+            }
             nextCheckNanos = System.nanoTime() + store.checkInterval.toNanos();
           }
           if (store.settings.listens()) {
@@ -144,6 +150,12 @@ public final class PostgresSession implements StoreSession {
   @Override
   public boolean hasReached(Event event) {
     return scan.hasReached(event.position());
+  }
+
+  /** The statement that follows a read proves that the session, and so its locks, still exist. */
+  @Override
+  public boolean isConfirmed() {
+    return scan.isDurable();
   }
 
   /** A synchronous commit also makes durable what others have committed without waiting. */

@@ -4,18 +4,26 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import org.outboxconnect.contract.internal.Queries;
 
 /**
  * Detects that positions are being reused. A restarted sequence has a new file, so a restart is
  * detected even after the sequence has passed its previous value. {@code setval} keeps the file,
  * and is detected only while the value is lower than before.
+ *
+ * <p>Its query follows every read, so it also asks whether the WAL is flushed.
  */
 final class SequenceWatch {
+
+  /** A synchronous standby may still lack what is flushed here. */
+  private static final String IS_FLUSHED =
+      "pg_current_wal_insert_lsn() <= pg_current_wal_flush_lsn() AND current_setting('synchronous_standby_names') = ''";
 
   private final OutboxTable table;
   private final PreparedStatement query;
   private long file;
   private long last = Long.MIN_VALUE;
+  private boolean isFlushed;
 
   SequenceWatch(Connection connection, OutboxTable table) throws SQLException {
     this.table = table;
@@ -23,10 +31,10 @@ final class SequenceWatch {
         connection.prepareStatement(
             """
             SELECT to_regclass(?)::oid::bigint, pg_relation_filenode(tableoid)::bigint,
-              CASE WHEN is_called THEN last_value ELSE last_value - 1 END
+              CASE WHEN is_called THEN last_value ELSE last_value - 1 END, %s
             FROM %s
             """
-                .formatted(table.sequence()));
+                .formatted(hasWalFunctions(connection) ? IS_FLUSHED : "false", table.sequence()));
     query.setString(1, table.name());
     wasReset();
   }
@@ -45,7 +53,23 @@ final class SequenceWatch {
       boolean reset = row.getLong(2) != file || row.getLong(3) < last;
       file = row.getLong(2);
       last = row.getLong(3);
+      isFlushed = row.getBoolean(4);
       return reset;
+    }
+  }
+
+  /** Whether every commit before the last {@link #wasReset} was durable by then. */
+  boolean isFlushed() {
+    return isFlushed;
+  }
+
+  /** Some managed servers refuse them. A lost connection fails the next statement too. */
+  private static boolean hasWalFunctions(Connection connection) {
+    try {
+      Queries.run(connection, "SELECT " + IS_FLUSHED);
+      return true;
+    } catch (SQLException refused) {
+      return false;
     }
   }
 }

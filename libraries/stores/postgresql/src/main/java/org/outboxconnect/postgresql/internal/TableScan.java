@@ -1,10 +1,16 @@
 package org.outboxconnect.postgresql.internal;
 
+import static java.util.Objects.requireNonNull;
+
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.EventRow;
 import org.outboxconnect.relay.store.StoreSession.Batch;
 import org.outboxconnect.relay.store.StoreSession.Query;
@@ -17,7 +23,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>If an event was committed before another of its aggregate was inserted, it has the smaller
  * position, and each query that sees the later one sees it too. Each query therefore reads all rows
- * that could exist and are not known, in the order of their positions.
+ * that could exist and are not known, in the order of their positions. Held events stay where they
+ * are: the queries begin above them.
  */
 final class TableScan {
 
@@ -32,6 +39,9 @@ final class TableScan {
   private final OutboxReader reader;
   private long nextHorizonNanos = System.nanoTime();
 
+  /** The events of unavailable partitions that are not yet settled. SQL cannot recognize them. */
+  private final List<Event> skipped = new ArrayList<>();
+
   /** All rows up to here have been read, and no further one can appear among them. */
   private long settled = Long.MIN_VALUE;
 
@@ -39,6 +49,7 @@ final class TableScan {
   private long reached = Long.MIN_VALUE;
 
   private long lastRead = Long.MIN_VALUE;
+  private boolean hasSkipped;
 
   TableScan(Connection connection, OutboxTable table, StoreSettings settings) throws SQLException {
     this.table = table;
@@ -49,7 +60,8 @@ final class TableScan {
 
   /** Empty if the sequence was reset. */
   Optional<Batch> read(Query query) throws SQLException {
-    if ((settled < lastRead || settled == Long.MIN_VALUE)
+    // Events that are held back count too, although no query has returned them.
+    if ((settled < lastRead || settled == Long.MIN_VALUE || excludesEvents(query))
         && System.nanoTime() - nextHorizonNanos >= 0) {
       horizon.advance();
       nextHorizonNanos = System.nanoTime() + HORIZON_NANOS;
@@ -69,14 +81,30 @@ final class TableScan {
   }
 
   private OutboxReader.Rows readNewRows(Query query) throws SQLException {
-    OutboxReader.Rows found = reader.read(settled, query);
+    OutboxReader.Rows found = reader.read(settled, query, skipped);
     List<EventRow> rows = found.rows();
     long last = rows.isEmpty() ? Long.MIN_VALUE : rows.get(rows.size() - 1).event().position();
     long covered = found.isLast() ? Long.MAX_VALUE : last;
     lastRead = Math.max(lastRead, last);
     reached = Math.max(reached, covered);
     settled = Math.max(settled, Math.min(horizon.position(), covered));
-    return found;
+    Map<Boolean, List<EventRow>> suspended =
+        rows.stream()
+            .collect(Collectors.partitioningBy(row -> query.isSuspended().test(row.event())));
+    requireNonNull(suspended.get(true)).forEach(row -> skipped.add(row.event()));
+    hasSkipped |= !skipped.isEmpty();
+    skipped.removeIf(event -> event.position() <= settled);
+    return new OutboxReader.Rows(requireNonNull(suspended.get(false)), found.isLast());
+  }
+
+  /** Whether a query from the first position would pass over events that are held back. */
+  boolean excludesEvents(Query query) {
+    return !query.waiting().isEmpty() || !query.suspendedTypes().isEmpty() || hasSkipped;
+  }
+
+  /** Whether the rows of the last read were durable when it ended. */
+  boolean isDurable() {
+    return sequence.isFlushed();
   }
 
   boolean hasReached(long position) {
@@ -92,5 +120,7 @@ final class TableScan {
   void rescan() {
     rewind();
     reached = Long.MIN_VALUE;
+    skipped.clear();
+    hasSkipped = false;
   }
 }
