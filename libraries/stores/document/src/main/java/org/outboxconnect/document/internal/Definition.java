@@ -11,6 +11,11 @@ public interface Definition {
     return exists();
   }
 
+  /** False if an index is missing that only limits the cost of polls. */
+  default boolean canHold() {
+    return true;
+  }
+
   /** Creates what is missing. */
   void create();
 

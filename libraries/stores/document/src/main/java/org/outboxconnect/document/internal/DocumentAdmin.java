@@ -99,6 +99,16 @@ final class DocumentAdmin implements StoreAdmin {
   public List<Finding> inspect() {
     List<Finding> findings = new ArrayList<>();
     for (String name : outboxes()) {
+      if (!call(store -> store.outbox(name).canHold())) {
+        findings.add(
+            new Finding(
+                false,
+                "index-missing",
+                name,
+                "Outbox %s lacks the index that excludes held events".formatted(name),
+                "Each poll reads all events that wait, which is slow while many do",
+                "run outboxctl install --outbox " + name));
+      }
       List<Item> unindexed =
           call(
               store -> {

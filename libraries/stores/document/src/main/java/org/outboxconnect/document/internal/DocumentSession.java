@@ -24,10 +24,9 @@ final class DocumentSession implements StoreSession {
 
   private static final Logger LOG = LoggerFactory.getLogger(DocumentSession.class);
 
-  /** A former owner can publish a parked event without changing its entry. */
-  private static final long RECHECK_PARKED_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private record ParkedView(long version, Set<Integer> buckets, long nanos, List<Parked> events) {}
+  private record ParkedView(long version, Set<Integer> buckets, List<Parked> events) {}
 
   private final DocumentStore store;
   private final DocumentDatabase database;
@@ -38,9 +37,12 @@ final class DocumentSession implements StoreSession {
   private final Map<String, Instant> firstParked = new HashMap<>();
   private final Renewal renewal;
   private final Retention retention;
+  private final Fence fence;
   private @Nullable ParkedView parked;
   private List<Item> parkedItems = List.of();
   private boolean hasFailed;
+  private long nextRecheckNanos = System.nanoTime() + RECHECK_NANOS;
+  private int rechecks;
 
   /** Takes over the client. */
   DocumentSession(DocumentStore store, DocumentDatabase database) {
@@ -54,8 +56,11 @@ final class DocumentSession implements StoreSession {
             store.settings.sessionTimeout(),
             System::nanoTime);
     this.feed = new Feed(outbox);
+    this.fence = new Fence(outbox, lease);
     this.retention = new Retention(outbox, store.address);
     this.reader = new EventReader(outbox, store.settings, feed, database.isMetered());
+    SharedState.read(outbox); // it has the better message if the outbox is missing
+    outbox.rehearse();
     Set<String> abandoned = Set.copyOf(store.abandoned);
     store.abandoned.add(lease.id); // it may join although the answer is lost
     lease.begin(store.instance, abandoned);
@@ -106,7 +111,27 @@ final class DocumentSession implements StoreSession {
 
   @Override
   public Optional<Batch> read(Query query) throws StoreException {
-    return Optional.of(call(() -> reader.read(query)));
+    return call(
+        () -> {
+          Batch batch = reader.read(query);
+          if (query.waiting().isEmpty() && query.suspendedTypes().isEmpty()) {
+            fence.lower(query.buckets());
+          }
+          return Optional.of(batch);
+        });
+  }
+
+  @Override
+  public void hold(List<Event> events) throws StoreException {
+    List<Item> items =
+        reader.itemsOf(events).stream().filter(item -> !item.isHeld()).distinct().toList();
+    if (!items.isEmpty()) {
+      call(
+          () -> {
+            fence.hold(items);
+            return items;
+          });
+    }
   }
 
   @Override
@@ -161,10 +186,7 @@ final class DocumentSession implements StoreSession {
   private List<Parked> loadParked(Set<Integer> buckets) {
     long version = SharedState.read(outbox).entriesVersion;
     ParkedView view = parked;
-    if (view == null
-        || view.version != version
-        || !view.buckets.equals(buckets)
-        || System.nanoTime() - view.nanos > RECHECK_PARKED_NANOS) {
+    if (view == null || view.version != version || !view.buckets.equals(buckets) || isOneGone()) {
       Map<ParkedEntry, Item> loaded =
           ParkedEntry.load(outbox, entry -> buckets.contains(entry.bucket()));
       List<Parked> events = new ArrayList<>();
@@ -175,11 +197,24 @@ final class DocumentSession implements StoreSession {
             events.add(new Parked(item.event(), entry.attempts(), entry.state()));
           });
       parkedItems = List.copyOf(loaded.values());
-      view = new ParkedView(version, Set.copyOf(buckets), System.nanoTime(), events);
+      view = new ParkedView(version, Set.copyOf(buckets), events);
       parked = view;
     }
     parkedItems.forEach(reader::remember);
     return view.events;
+  }
+
+  /**
+   * A former owner can publish a parked event, or an operator delete it, without changing its
+   * entry. The events take turns, so that the cost does not depend on their number.
+   */
+  private boolean isOneGone() {
+    if (parkedItems.isEmpty() || System.nanoTime() - nextRecheckNanos < 0) {
+      return false;
+    }
+    nextRecheckNanos = System.nanoTime() + RECHECK_NANOS;
+    Item item = parkedItems.get(Math.floorMod(rechecks++, parkedItems.size()));
+    return Items.pendingByKey(outbox, List.of(item.key()), false).isEmpty();
   }
 
   @Override
@@ -206,12 +241,12 @@ final class DocumentSession implements StoreSession {
     }
   }
 
-  /** After a failure it does not wait for the store once more. */
   @Override
   public boolean awaitCommit(long maxMillis) {
     throw new IllegalStateException("The store refuses settings that listen");
   }
 
+  /** After a failure it does not wait for the store once more. */
   @Override
   public void close() {
     renewal.close();

@@ -15,16 +15,37 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
 public interface EventCollection extends Definition {
 
   /**
-   * Durable, unpublished events of these buckets, without their content. Each comes after the
-   * earlier unpublished events of its aggregate.
+   * Durable, unpublished events of these buckets. Only short ones may have their content. Each
+   * comes after the earlier unpublished events of its aggregate.
    *
+   * @param includesHeld if false, the cursor may omit held events
    * @param wanted the cursor may omit other events, unless they precede a wanted one
    */
-  Cursor pending(Set<Integer> buckets, Predicate<Item> wanted);
+  Cursor pending(Set<Integer> buckets, boolean includesHeld, Predicate<Item> wanted);
+
+  /**
+   * Marks those that are still unpublished as held. It may leave any of them unchanged.
+   *
+   * @param stateVersion if it {@link #hidesHeld}, it changes nothing once the state has another
+   */
+  void hold(List<Item> items, long stateVersion);
+
+  /** The held events of these buckets. Only asked if it {@link #hidesHeld}. */
+  default Cursor held(Set<Integer> buckets) {
+    return () -> null;
+  }
+
+  /** Whether relays of earlier releases cannot see held events, and so need a {@link Fence}. */
+  default boolean hidesHeld() {
+    return false;
+  }
+
+  /** Fails as {@link #mark} would for a missing privilege, without changing an event. */
+  default void rehearse() {}
 
   /** The unpublished events in any order and possibly outdated, for the status. */
   default Cursor backlog() {
-    return pending(StoredForm.ALL_BUCKETS, item -> true);
+    return pending(StoredForm.ALL_BUCKETS, true, item -> true);
   }
 
   /** All events without their content, in any order. It may omit those that do not match. */

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -20,8 +21,9 @@ import org.outboxconnect.relay.store.StoreSettings;
 
 /**
  * Reads the unpublished events in passes. A pass is one {@link EventCollection#pending} cursor,
- * which can span many reads, so a backlog is listed once. The content of each batch is fetched
- * separately, which also drops what has been published meanwhile.
+ * which can span many reads, so a backlog is listed once. Content that it lacks is fetched for each
+ * batch, which also drops what has been published meanwhile. Only the first complete pass after a
+ * rescan lists held events.
  */
 final class EventReader implements AutoCloseable {
 
@@ -30,6 +32,7 @@ final class EventReader implements AutoCloseable {
 
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long IDLE_WITHOUT_FEED_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final int MAX_HELD_BACK = 2_000;
 
   private final EventCollection outbox;
   private final StoreSettings settings;
@@ -43,10 +46,16 @@ final class EventReader implements AutoCloseable {
   private final Set<Event> reached = new HashSet<>();
 
   private final Deque<Item> page = new ArrayDeque<>();
+  private final Map<Event, Item> heldBack = new HashMap<>();
+
+  /** The pass can list these although they have been published since it began. */
+  private Set<Event> knownAtStart = Set.of();
+
   private Predicate<Item> wanted = item -> true;
   private @Nullable Cursor pass;
   private long passStartNanos = System.nanoTime();
   private boolean expectsEvents = true;
+  private boolean includesHeld = true;
 
   EventReader(EventCollection outbox, StoreSettings settings, Feed feed, boolean isMetered) {
     this.outbox = outbox;
@@ -59,6 +68,7 @@ final class EventReader implements AutoCloseable {
     Set<Event> known = new HashSet<>(query.known());
     items.keySet().retainAll(known);
     reached.retainAll(known);
+    heldBack.clear();
     List<EventRow> retries = content(limited(itemsOf(query.retries())));
     if (System.nanoTime() - passStartNanos > MAX_PASS_NANOS && pass != null) {
       close();
@@ -69,18 +79,25 @@ final class EventReader implements AutoCloseable {
       return new StoreSession.Batch(retries, List.of(), true);
     }
     wanted =
-        item ->
-            !reached.contains(item.event())
-                && (known.contains(item.event()) || !query.holdsBack(item.event()));
+        item -> {
+          boolean waits = !known.contains(item.event()) && query.holdsBack(item.event());
+          if (waits && !item.isHeld() && query.buckets().contains(item.bucket())) {
+            heldBack.put(item.event(), item);
+          }
+          return !waits && !reached.contains(item.event());
+        };
     if (!isContinued) {
       passStartNanos = System.nanoTime();
       expectsEvents = false;
-      pass = outbox.pending(query.buckets(), item -> wanted.test(item));
+      knownAtStart = known;
+      pass = outbox.pending(query.buckets(), includesHeld, item -> wanted.test(item));
     }
     List<Item> batch = take(query.limit(), known);
     expectsEvents |= !batch.isEmpty();
+    heldBack.values().forEach(this::remember);
     // A continued pass has not seen what was committed after its start.
-    return new StoreSession.Batch(retries, content(batch), pass == null && !isContinued);
+    return new StoreSession.Batch(
+        retries, content(batch), pass == null && !isContinued, List.copyOf(heldBack.keySet()));
   }
 
   /** Where reads cost money, an idle relay skips most polls. */
@@ -99,23 +116,24 @@ final class EventReader implements AutoCloseable {
         batch.size() < limit && bytes < settings.maxBatchBytes() && (item = next()) != null; ) {
       if (wanted.test(item) && reached.add(item.event()) && !known.contains(item.event())) {
         remember(item);
-        batch.add(item);
-        bytes += item.size();
+        batch.add(knownAtStart.contains(item.event()) ? item.withoutContent() : item);
+        bytes += isTooLarge(item) ? 0 : item.size();
       }
     }
     return batch;
   }
 
   private @Nullable Item next() {
-    while (page.isEmpty() && pass != null) {
+    while (page.isEmpty() && pass != null && heldBack.size() < MAX_HELD_BACK) {
       List<Item> next = pass.nextPage();
       if (next == null) {
         close();
+        includesHeld = false;
       } else {
         page.addAll(next);
       }
     }
-    return page.poll();
+    return heldBack.size() < MAX_HELD_BACK ? page.poll() : null;
   }
 
   private List<Item> limited(List<Item> all) {
@@ -128,11 +146,19 @@ final class EventReader implements AutoCloseable {
 
   private List<EventRow> content(List<Item> batch) {
     Map<String, Item> found =
-        Items.pendingByKey(outbox, batch.stream().map(Item::key).toList(), true);
+        Items.pendingByKey(
+            outbox,
+            batch.stream()
+                .filter(item -> item.payload() == null && !isTooLarge(item))
+                .map(Item::key)
+                .toList(),
+            true);
     List<EventRow> rows = new ArrayList<>(batch.size());
     for (Item listed : batch) {
-      Item item = found.get(listed.key());
-      if (item != null && item.event().equals(listed.event())) {
+      Item item = listed.payload() == null ? found.get(listed.key()) : listed;
+      if (isTooLarge(listed)) {
+        rows.add(EventRow.tooLarge(listed.event()));
+      } else if (item != null && item.event().equals(listed.event())) {
         rows.add(item.toRow(settings.readsCreatedAt()));
       } else if (item != null) { // replaced meanwhile, so the rest may be out of order
         rescan();
@@ -142,8 +168,12 @@ final class EventReader implements AutoCloseable {
     return rows;
   }
 
+  private boolean isTooLarge(Item item) {
+    return item.size() > settings.maxEventBytes();
+  }
+
   void remember(Item item) {
-    items.put(item.event(), item);
+    items.put(item.event(), item.withoutContent());
   }
 
   /** Thread-safe. */
@@ -155,6 +185,7 @@ final class EventReader implements AutoCloseable {
     close();
     reached.clear();
     expectsEvents = true;
+    includesHeld = true;
   }
 
   boolean hasReached(Event event) {

@@ -41,6 +41,8 @@ final class Feed implements AutoCloseable {
           outbox.watch(this::signal);
         } catch (RuntimeException e) {
           fail(e);
+        } catch (VirtualMachineError e) {
+          isWorking = false;
         }
         TimeUnit.SECONDS.sleep(RETRY_SECONDS);
       }

@@ -20,6 +20,7 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
  *
  * @param key what its collection finds it by
  * @param bucket {@link #NOT_PENDING} unless it waits for the relay
+ * @param isHeld whether only a rescan lists it
  * @param size an estimate of its content's length
  * @param invalidField null if all fields that were read are valid
  */
@@ -27,6 +28,7 @@ public record Item(
     String key,
     Event event,
     int bucket,
+    boolean isHeld,
     long size,
     @Nullable String eventType,
     @Nullable Instant createdAt,
@@ -38,6 +40,10 @@ public record Item(
 
   private static final int NOT_PENDING = -1;
   private static final long UNKNOWN_SIZE = 100_000;
+
+  /** A wrong {@code size} must not get an event parked. */
+  private static final long MAX_CLAIMED_SIZE = 1024 * 1024;
+
   private static final Pattern UUID_TEXT =
       Pattern.compile("[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}");
 
@@ -64,7 +70,11 @@ public record Item(
         key,
         event,
         bucket < StoreSession.BUCKETS ? (int) bucket : NOT_PENDING,
-        whole(fields, StoredForm.SIZE, UNKNOWN_SIZE),
+        Boolean.TRUE.equals(fields.get(StoredForm.HELD)),
+        whole(
+            fields,
+            StoredForm.MEASURED_SIZE,
+            Math.min(MAX_CLAIMED_SIZE, whole(fields, StoredForm.SIZE, UNKNOWN_SIZE))),
         text(fields, StoredForm.EVENT_TYPE),
         time(fields, StoredForm.CREATED_AT),
         time(fields, StoredForm.PUBLISHED_AT),
@@ -135,6 +145,22 @@ public record Item(
   /** The bucket that a replay puts it into. */
   public int homeBucket() {
     return StoredForm.bucketOf(String.valueOf(event.aggregateId()));
+  }
+
+  Item withoutContent() {
+    return new Item(
+        key,
+        event,
+        bucket,
+        isHeld,
+        size,
+        eventType,
+        createdAt,
+        publishedAt,
+        replay,
+        null,
+        null,
+        invalidField);
   }
 
   EventRow toRow(boolean withTime) {

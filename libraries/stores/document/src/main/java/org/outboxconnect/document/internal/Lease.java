@@ -35,6 +35,7 @@ final class Lease {
   private volatile StoreSession.Share share = new StoreSession.Share(0, 1);
   private volatile boolean hasExpired;
   private volatile boolean isBalanced;
+  private volatile Set<Integer> fenced = Set.of();
 
   Lease(String id, EventCollection outbox, Duration timeout, LongSupplier nanoTime) {
     this.id = id;
@@ -77,6 +78,8 @@ final class Lease {
               others.keySet().retainAll(state.members.keySet());
               change.accept(state, own);
             });
+    SharedState.Member fence = stored.members.get(Fence.MEMBER);
+    fenced = fence == null ? Set.of() : Set.copyOf(fence.buckets);
     List<String> balanced =
         stored.members.entrySet().stream()
             .filter(member -> member.getValue().isBalanced)
@@ -135,7 +138,9 @@ final class Lease {
         update(
             (state, own) -> {
               Set<Integer> free = new HashSet<>(wanted);
-              state.members.values().forEach(member -> free.removeAll(member.buckets));
+              state.members.forEach(
+                  (session, member) ->
+                      free.removeAll(session.equals(Fence.MEMBER) ? Set.of() : member.buckets));
               own.buckets.addAll(free);
             });
     Set<Integer> owned = new HashSet<>(requireNonNull(stored.members.get(id)).buckets);
@@ -168,6 +173,11 @@ final class Lease {
 
   void end() {
     SharedState.update(outbox, state -> state.members.remove(id));
+  }
+
+  /** The buckets behind the {@link Fence}, as of the last renewal. */
+  Set<Integer> fenced() {
+    return fenced;
   }
 
   boolean hasExpired() {

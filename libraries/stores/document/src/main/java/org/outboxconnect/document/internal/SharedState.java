@@ -63,7 +63,7 @@ final class SharedState {
   String lastError = "";
   Instant lastErrorAt = Instant.EPOCH;
   String hostMessage = "";
-  private final long version;
+  private long version;
   private final Map<String, String> changedEntries = new HashMap<>();
 
   private SharedState(EventCollection.Versioned stored) {
@@ -142,7 +142,7 @@ final class SharedState {
       String after = state.encode();
       if ((after.equals(before) && state.changedEntries.isEmpty())
           || outbox.swap(
-              new EventCollection.Versioned(state.version + 1, after), state.changedEntries)) {
+              new EventCollection.Versioned(++state.version, after), state.changedEntries)) {
         return state;
       }
       LockSupport.parkNanos(
@@ -150,6 +150,11 @@ final class SharedState {
     }
     throw new Failure.Known(
         Failure.OTHER, "The outbox's state keeps changing", "run fewer relays for this outbox");
+  }
+
+  /** Of the stored record that it was read from or written to. */
+  long version() {
+    return version;
   }
 
   void put(ParkedEntry entry) {

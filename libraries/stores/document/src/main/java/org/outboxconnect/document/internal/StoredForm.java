@@ -39,6 +39,12 @@ public final class StoredForm {
   /** The bucket. Only unpublished events have it, which keeps their index small. */
   public static final String PENDING = "pending";
 
+  /** True once a relay has moved an unpublished event out of the range that it polls. */
+  public static final String HELD = "relay_held";
+
+  /** The size as the server has measured it. It is not stored. */
+  public static final String MEASURED_SIZE = "measured_size";
+
   public static final String PUBLISHED_AT = "published_at";
   public static final String EXPIRES_AT = "expires_at";
   public static final String REPLAY = "replay";
@@ -56,6 +62,7 @@ public final class StoredForm {
           SIZE,
           CREATED_AT,
           PENDING,
+          HELD,
           PUBLISHED_AT,
           REPLAY);
 

@@ -34,11 +34,22 @@ public final class Attributes {
   public static final String CONDITION_FAILED = "ConditionalCheckFailed";
   public static final String CONFLICT = "TransactionConflict";
 
+  /**
+   * Added to {@code pending} of a held event, which moves it to another partition of the index.
+   * Every release reads only the low 64 bits of that number, and so still finds the bucket.
+   */
+  private static final BigDecimal HELD = BigDecimal.valueOf(2).pow(64);
+
   private Attributes() {}
 
   /** A whole number. */
   public static AttributeValue number(long value) {
     return AttributeValue.fromN(Long.toString(value));
+  }
+
+  /** The value of {@code pending} for a held event. */
+  static AttributeValue held(int bucket) {
+    return AttributeValue.fromN(HELD.add(BigDecimal.valueOf(bucket)).toPlainString());
   }
 
   /** An attribute that is known to be a number. */
@@ -111,6 +122,10 @@ public final class Attributes {
             switch (name) {
               case StoredForm.AGGREGATE_TYPE -> parts[0];
               case StoredForm.AGGREGATE_ID -> parts.length == 2 ? parts[1] : null;
+              case StoredForm.HELD ->
+                  valueOf(StoredForm.PENDING, attributes.get(StoredForm.PENDING))
+                          instanceof BigDecimal lane
+                      && lane.compareTo(HELD) >= 0;
               default -> valueOf(name, attributes.get(name));
             });
   }

@@ -44,28 +44,63 @@ final class DynamoDbEvents extends DynamoDbState {
   static final String SUMMARY =
       "#aggregate, #sequence, #id, #event_type, #size, #created_at, #pending, #published_at, #replay";
 
+  /** No aggregate has this key, because it lacks the space. */
+  private static final String REHEARSAL = "rehearsal";
+
   private static final int MAX_CONFLICTS = 5;
   private static final int MAX_KEYS = 100;
 
   private final Supplier<DynamoDbStreamsClient> streams;
   private final String table;
+  private final PendingIndex index;
 
   DynamoDbEvents(DynamoDbClient client, Supplier<DynamoDbStreamsClient> streams, String table) {
     super(client, table);
     this.streams = streams;
     this.table = table;
+    this.index = new PendingIndex(client, table, System::nanoTime);
   }
 
   @Override
-  public Cursor pending(Set<Integer> buckets, Predicate<Item> wanted) {
+  public Cursor pending(Set<Integer> buckets, boolean includesHeld, Predicate<Item> wanted) {
     return new Pass(
-        client, table, backlog(), item -> buckets.contains(item.bucket()) && wanted.test(item));
+        client,
+        table,
+        index.read(buckets, includesHeld),
+        item -> buckets.contains(item.bucket()) && wanted.test(item));
   }
 
-  /** One scan of the sparse index costs less than a query for each bucket. */
   @Override
   public Cursor backlog() {
-    return cursor(ScanRequest.builder().tableName(table).indexName(PENDING_INDEX).limit(500));
+    return index.scan();
+  }
+
+  @Override
+  public void hold(List<Item> items, long stateVersion) {
+    Parallel.map(
+        items,
+        item ->
+            update(
+                item,
+                "SET #pending = :held",
+                " AND #pending = :bucket",
+                Map.of(":held", Attributes.held(item.bucket()), ":bucket", number(item.bucket()))));
+    index.held();
+  }
+
+  /** DynamoDB checks the privilege before the condition, which no item meets. */
+  @Override
+  public void rehearse() {
+    succeeds(
+        () ->
+            client.updateItem(
+                request ->
+                    request
+                        .tableName(table)
+                        .key(Attributes.key(REHEARSAL, Attributes.COUNTER))
+                        .updateExpression("REMOVE #pending")
+                        .conditionExpression("attribute_exists(#pending)")
+                        .expressionAttributeNames(Attributes.names("#pending"))));
   }
 
   @Override
@@ -142,6 +177,7 @@ final class DynamoDbEvents extends DynamoDbState {
         items,
         "SET #published_at = :now, #expires_at = :expires%s REMOVE #pending"
             .formatted(isDiscarded ? ", #replay = :replay" : ""),
+        "",
         item -> values);
   }
 
@@ -150,18 +186,24 @@ final class DynamoDbEvents extends DynamoDbState {
     return update(
         items,
         "SET #pending = :bucket, #replay = :replay REMOVE #published_at, #expires_at",
+        " AND NOT #replay = :replay", // a replay takes it once
         item -> Map.of(":bucket", number(item.homeBucket()), ":replay", fromS(replayHeaders)));
   }
 
   private int update(
-      List<Item> items, String change, Function<Item, Map<String, AttributeValue>> values) {
+      List<Item> items,
+      String change,
+      String also,
+      Function<Item, Map<String, AttributeValue>> values) {
     List<List<Item>> aggregates =
         List.copyOf(
             items.stream().collect(Collectors.groupingBy(Attributes::aggregateOf)).values());
     return Parallel.map(
             aggregates,
             events ->
-                events.stream().filter(item -> update(item, change, values.apply(item))).count())
+                events.stream()
+                    .filter(item -> update(item, change, also, values.apply(item)))
+                    .count())
         .stream()
         .mapToInt(Long::intValue)
         .sum();
@@ -171,13 +213,9 @@ final class DynamoDbEvents extends DynamoDbState {
    * Without the condition, it would recreate an expired item, or change another event with the same
    * key.
    */
-  private boolean update(Item item, String change, Map<String, AttributeValue> given) {
+  private boolean update(Item item, String change, String also, Map<String, AttributeValue> given) {
     boolean hasId = !StoredForm.ID.equals(item.invalidField());
-    String condition =
-        (hasId ? "#id IN (:id, :upper)" : "attribute_exists(#aggregate)")
-            + (given.containsKey(":bucket")
-                ? " AND NOT #replay = :replay"
-                : ""); // a replay takes it once
+    String condition = (hasId ? "#id IN (:id, :upper)" : "attribute_exists(#aggregate)") + also;
     Map<String, AttributeValue> values = new HashMap<>(given);
     if (hasId) {
       values.putAll(
@@ -244,7 +282,10 @@ final class DynamoDbEvents extends DynamoDbState {
             .map(TableDescription::latestStreamArn)
             .orElseThrow(() -> new IllegalStateException("The table has no stream"));
     try (DynamoDbStreamsClient reader = streams.get()) {
-      new Shards(reader, stream).follow(signal);
+      index.setFollowing(true);
+      new Shards(reader, stream, index::inserted).follow(signal);
+    } finally {
+      index.setFollowing(false);
     }
   }
 }

@@ -7,10 +7,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
+import org.outboxconnect.document.internal.StoredForm;
 import software.amazon.awssdk.services.dynamodb.model.DescribeStreamRequest;
 import software.amazon.awssdk.services.dynamodb.model.GetRecordsResponse;
 import software.amazon.awssdk.services.dynamodb.model.OperationType;
+import software.amazon.awssdk.services.dynamodb.model.Record;
 import software.amazon.awssdk.services.dynamodb.model.Shard;
 import software.amazon.awssdk.services.dynamodb.model.ShardIteratorType;
 import software.amazon.awssdk.services.dynamodb.model.StreamDescription;
@@ -32,6 +35,7 @@ final class Shards {
 
   private final DynamoDbStreamsClient client;
   private final String stream;
+  private final IntConsumer onInsert;
   private final Set<String> known = new HashSet<>();
   private final Map<String, String> iterators = new HashMap<>();
 
@@ -40,7 +44,9 @@ final class Shards {
 
   private int rounds;
 
-  Shards(DynamoDbStreamsClient client, String stream) {
+  /** It reports the bucket of each new event, and all buckets after a gap. */
+  Shards(DynamoDbStreamsClient client, String stream, IntConsumer onInsert) {
+    this.onInsert = onInsert;
     this.client = client;
     this.stream = stream;
   }
@@ -66,12 +72,18 @@ final class Shards {
   boolean poll() {
     boolean hasNews =
         (rounds++ % ROUNDS_PER_LISTING == 0 || !childless.isEmpty()) && openNewShards();
+    if (hasNews) {
+      StoredForm.ALL_BUCKETS.forEach(onInsert::accept);
+    }
     for (Map.Entry<String, String> shard : Map.copyOf(iterators).entrySet()) {
       GetRecordsResponse response =
           client.getRecords(request -> request.shardIterator(shard.getValue()));
-      hasNews |=
-          response.records().stream()
-              .anyMatch(change -> change.eventName() == OperationType.INSERT);
+      for (Record change : response.records()) {
+        if (change.eventName() == OperationType.INSERT) {
+          hasNews = true;
+          onInsert.accept(Attributes.item(change.dynamodb().keys()).homeBucket());
+        }
+      }
       if (iterators.compute(shard.getKey(), (same, former) -> response.nextShardIterator())
           == null) {
         childless.add(shard.getKey());

@@ -42,7 +42,7 @@ class Tables implements Definition {
   private static final String OUTBOX_PRIVILEGES =
       """
       # Writers need GetItem and PutItem on %1$s.
-      # Relays need Query, GetItem, BatchGetItem, UpdateItem and DescribeTable on %1$s; Scan on its index; DescribeStream,
+      # Relays need Query, GetItem, BatchGetItem, UpdateItem and DescribeTable on %1$s; Scan and Query on its index; DescribeStream,
       # GetShardIterator and GetRecords on its stream; and GetItem, Query, PutItem and DeleteItem on %1$s_state.
       # outboxctl and the monitor also need ListTables, DescribeTable and DescribeTimeToLive, and outboxctl Scan and DeleteItem on %1$s.
       # install needs CreateTable, UpdateTable, UpdateTimeToLive and Scan, and uninstall DeleteTable, on all tables.

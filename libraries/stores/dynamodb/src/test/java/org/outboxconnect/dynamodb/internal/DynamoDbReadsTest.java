@@ -262,6 +262,7 @@ class DynamoDbReadsTest {
                     .nextShardIterator(ended.contains(id) ? null : id)
                     .records(
                         software.amazon.awssdk.services.dynamodb.model.Record.builder()
+                            .dynamodb(change -> change.keys(Attributes.key(AGGREGATE, 1)))
                             .eventName(
                                 withEvents.remove(id) ? OperationType.INSERT : OperationType.MODIFY)
                             .build())
@@ -276,7 +277,8 @@ class DynamoDbReadsTest {
               @Override
               public void close() {}
             },
-            "stream");
+            "stream",
+            bucket -> {});
     assertThat(List.of(shards.poll(), shards.poll())).containsExactly(true, false);
 
     ended.add("a");

@@ -15,7 +15,8 @@ import org.outboxconnect.document.internal.Failure;
 /** Waits for the asynchronous SDK. */
 public final class Calls {
 
-  private static final int MAX_WRITES = 500;
+  /** Of 500, so that a commit can also check the shared state. */
+  private static final int MAX_WRITES = 499;
 
   private Calls() {}
 

@@ -1,5 +1,7 @@
 package org.outboxconnect.firestore.internal;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.cloud.Timestamp;
 import com.google.cloud.firestore.CollectionReference;
 import com.google.cloud.firestore.DocumentReference;
@@ -9,10 +11,12 @@ import com.google.cloud.firestore.FieldPath;
 import com.google.cloud.firestore.FieldValue;
 import com.google.cloud.firestore.Firestore;
 import com.google.cloud.firestore.ListenerRegistration;
+import com.google.cloud.firestore.Precondition;
 import com.google.cloud.firestore.Query;
 import com.google.cloud.firestore.QuerySnapshot;
 import com.google.cloud.firestore.Transaction;
 import com.google.cloud.firestore.TransactionOptions;
+import com.google.cloud.firestore.WriteBatch;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -37,7 +41,8 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /**
  * An outbox in Firestore. A pass reads each group of buckets at one point in time, in the order of
- * the sequence numbers.
+ * the sequence numbers. A held event has its bucket plus 64 in {@code pending}, because no query
+ * can ask for a missing field.
  */
 final class FirestoreEvents extends FirestoreState {
 
@@ -45,6 +50,7 @@ final class FirestoreEvents extends FirestoreState {
   private static final int MAX_BUCKETS = 30;
 
   private static final int PAGE = 500;
+  private static final int HELD = 64;
   private static final String[] SUMMARY = StoredForm.SUMMARY.toArray(String[]::new);
 
   private final Firestore firestore;
@@ -56,17 +62,64 @@ final class FirestoreEvents extends FirestoreState {
     this.events = firestore.collection(name);
   }
 
-  private Stream<Query> inGroups(Set<Integer> buckets) {
-    return Items.chunks(buckets.stream().sorted().toList(), MAX_BUCKETS).stream()
-        .map(group -> events.whereIn(StoredForm.PENDING, group));
+  /** Each query has all given lanes of its buckets, which keeps their events in order. */
+  private Stream<Query> inGroups(Set<Integer> buckets, List<Integer> lanes) {
+    return Items.chunks(buckets.stream().sorted().toList(), MAX_BUCKETS / lanes.size()).stream()
+        .map(
+            group ->
+                group.stream()
+                    .flatMap(bucket -> lanes.stream().map(lane -> bucket + lane))
+                    .toList())
+        .map(values -> events.whereIn(StoredForm.PENDING, values));
+  }
+
+  @Override
+  public Cursor pending(Set<Integer> buckets, boolean includesHeld, Predicate<Item> wanted) {
+    return inTurns(inGroups(buckets, includesHeld ? List.of(0, HELD) : List.of(0)), PAGE);
+  }
+
+  @Override
+  public Cursor held(Set<Integer> buckets) {
+    return inTurns(inGroups(buckets, List.of(HELD)), 1);
+  }
+
+  @Override
+  public boolean hidesHeld() {
+    return true;
+  }
+
+  /** Preconditions keep it from making a published event pending again. */
+  @Override
+  public void hold(List<Item> items, long stateVersion) {
+    Calls.inParts(
+        items,
+        chunk -> {
+          WriteBatch batch = firestore.batch();
+          for (DocumentSnapshot document :
+              store.await(firestore.getAll(references(chunk), FieldMask.of(SUMMARY)))) {
+            Item item = document.exists() ? item(document) : null;
+            if (item != null && item.isPending() && !item.isHeld()) {
+              batch.update(
+                  document.getReference(),
+                  Map.<String, Object>of(StoredForm.PENDING, item.bucket() + HELD),
+                  Precondition.updatedAt(requireNonNull(document.getUpdateTime())));
+            }
+          }
+          commitIfState(batch, stateVersion, Map.of(VERSION, stateVersion));
+        });
+  }
+
+  private DocumentReference[] references(List<Item> items) {
+    return items.stream()
+        .map(item -> events.document(item.key()))
+        .toArray(DocumentReference[]::new);
   }
 
   /** The groups take turns, so that a backlog in one does not hold up the others. */
-  @Override
-  public Cursor pending(Set<Integer> buckets, Predicate<Item> wanted) {
+  private Cursor inTurns(Stream<Query> queries, int pageSize) {
     Deque<Cursor> groups =
-        inGroups(buckets)
-            .map(query -> new Pages(query.orderBy(StoredForm.SEQUENCE), true))
+        queries
+            .map(query -> new Pages(query.orderBy(StoredForm.SEQUENCE), true, pageSize))
             .collect(Collectors.toCollection(ArrayDeque::new));
     return () -> {
       Cursor group = groups.poll();
@@ -80,7 +133,7 @@ final class FirestoreEvents extends FirestoreState {
 
   @Override
   public Cursor scan(OutboxAdmin.Selection selection) {
-    return new Pages(events.orderBy(FieldPath.documentId()), false);
+    return new Pages(events.orderBy(FieldPath.documentId()), false, PAGE);
   }
 
   /**
@@ -89,11 +142,13 @@ final class FirestoreEvents extends FirestoreState {
    */
   private final class Pages implements Cursor {
     private final boolean isSnapshot;
+    private final int size;
     private @Nullable Query next;
     private @Nullable Timestamp time;
 
-    Pages(Query query, boolean isSnapshot) {
-      this.next = query.select(SUMMARY).limit(PAGE);
+    Pages(Query query, boolean isSnapshot, int size) {
+      this.size = size;
+      this.next = query.select(SUMMARY).limit(size);
       this.isSnapshot = isSnapshot;
     }
 
@@ -115,15 +170,22 @@ final class FirestoreEvents extends FirestoreState {
       if (isSnapshot && time == null) {
         time = page.getReadTime();
       }
-      next = page.size() < PAGE ? null : query.startAfter(page.getDocuments().get(PAGE - 1));
+      next = page.size() < size ? null : query.startAfter(page.getDocuments().get(size - 1));
       return page.getDocuments().stream().map(FirestoreEvents::item).toList();
     }
   }
 
   private static Item item(DocumentSnapshot document) {
+    long lane = document.get(StoredForm.PENDING) instanceof Long number ? number : 0;
+    boolean isHeld = lane >= HELD;
     return Item.of(
         document.getId(),
         name -> {
+          if (name.equals(StoredForm.HELD)) {
+            return isHeld;
+          } else if (isHeld && name.equals(StoredForm.PENDING)) {
+            return lane - HELD;
+          }
           Object value = name.equals(StoredForm.ID) ? document.getId() : document.get(name);
           return value instanceof Timestamp time
               ? Instant.ofEpochSecond(time.getSeconds(), time.getNanos())
@@ -193,10 +255,7 @@ final class FirestoreEvents extends FirestoreState {
     Calls.inParts(
         items,
         chunk -> {
-          DocumentReference[] documents =
-              chunk.stream()
-                  .map(item -> events.document(item.key()))
-                  .toArray(DocumentReference[]::new);
+          DocumentReference[] documents = references(chunk);
           changed.addAndGet(
               store.await(
                   firestore.runTransaction(
@@ -221,7 +280,7 @@ final class FirestoreEvents extends FirestoreState {
   public void watch(Runnable signal) throws InterruptedException {
     BlockingQueue<RuntimeException> failures = new LinkedBlockingQueue<>();
     List<ListenerRegistration> listeners =
-        inGroups(StoredForm.ALL_BUCKETS)
+        inGroups(StoredForm.ALL_BUCKETS, List.of(0))
             .map(
                 group ->
                     group

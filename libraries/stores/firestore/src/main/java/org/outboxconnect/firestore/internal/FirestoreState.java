@@ -46,18 +46,9 @@ abstract class FirestoreState extends FirestoreCollections implements EventColle
         .toList();
   }
 
-  /** A precondition instead of a transaction, whose lock a frozen relay would keep. */
   @Override
   public boolean swap(Versioned next, Map<String, String> entries) {
-    DocumentSnapshot current = store.await(marker.get());
-    if (versioned(current).filter(state -> state.version() == next.version() - 1).isEmpty()) {
-      return false;
-    }
     WriteBatch batch = store.firestore().batch();
-    batch.update(
-        marker,
-        Map.<String, Object>of(VERSION, next.version(), TEXT, next.text()),
-        Precondition.updatedAt(requireNonNull(current.getUpdateTime())));
     entries.forEach(
         (name, text) -> {
           if (text.isEmpty()) {
@@ -66,6 +57,20 @@ abstract class FirestoreState extends FirestoreCollections implements EventColle
             batch.set(marker.getParent().document(name), Map.<String, Object>of(TEXT, text));
           }
         });
+    return commitIfState(
+        batch, next.version() - 1, Map.of(VERSION, next.version(), TEXT, next.text()));
+  }
+
+  /**
+   * Commits the batch with a change of the state, unless that has another version. It uses a
+   * precondition instead of a transaction, whose lock a frozen relay would keep.
+   */
+  final boolean commitIfState(WriteBatch batch, long version, Map<String, Object> change) {
+    DocumentSnapshot current = store.await(marker.get());
+    if (versioned(current).filter(state -> state.version() == version).isEmpty()) {
+      return false;
+    }
+    batch.update(marker, change, Precondition.updatedAt(requireNonNull(current.getUpdateTime())));
     try {
       store.await(batch.commit());
       return true;

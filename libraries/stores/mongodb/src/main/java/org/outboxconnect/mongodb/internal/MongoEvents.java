@@ -4,6 +4,7 @@ import static com.mongodb.client.model.Filters.and;
 import static com.mongodb.client.model.Filters.eq;
 import static com.mongodb.client.model.Filters.in;
 
+import com.mongodb.MongoServerException;
 import com.mongodb.ReadConcern;
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.FindIterable;
@@ -16,6 +17,7 @@ import com.mongodb.client.model.Projections;
 import com.mongodb.client.model.ReplaceOptions;
 import com.mongodb.client.model.Sorts;
 import com.mongodb.client.model.UpdateOneModel;
+import com.mongodb.client.model.UpdateOptions;
 import com.mongodb.client.model.Updates;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -24,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.bson.Document;
@@ -33,6 +36,7 @@ import org.bson.json.JsonWriterSettings;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.document.internal.Cursor;
 import org.outboxconnect.document.internal.EventCollection;
+import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.document.internal.Item;
 import org.outboxconnect.document.internal.Items;
 import org.outboxconnect.document.internal.Parallel;
@@ -53,12 +57,27 @@ public final class MongoEvents extends MongoOutboxCollections implements EventCo
    */
   private static final int BACKLOG = 500;
 
-  private static final Bson SUMMARY = Projections.include(StoredForm.SUMMARY);
-  private static final Bson IS_PENDING = Filters.gte(StoredForm.PENDING, 0);
+  private static final Document SIZE = new Document("$bsonSize", "$$ROOT");
+  private static final Bson SUMMARY =
+      Projections.fields(
+          Projections.include(StoredForm.SUMMARY),
+          Projections.computed(StoredForm.MEASURED_SIZE, SIZE));
+
+  /** Spares a second query for short events that are not held. A page then has at most 4 MiB. */
+  private static final Bson WITH_SHORT_CONTENT =
+      Projections.fields(SUMMARY, ifShort(StoredForm.PAYLOAD), ifShort(StoredForm.HEADERS));
+
+  /** The error for a hint whose index does not exist. */
+  private static final int BAD_VALUE = 2;
+
+  private static final long INDEX_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private static final UpdateOptions BY_ID = new UpdateOptions().hintString("_id_");
   private static final JsonWriterSettings EXACT =
       JsonWriterSettings.builder().outputMode(JsonMode.EXTENDED).build();
 
   private final MongoClient client;
+  private volatile long nextIndexAttemptNanos = System.nanoTime();
 
   /** It does not own the client. */
   public MongoEvents(MongoClient client, MongoDatabase database, String name) {
@@ -66,14 +85,78 @@ public final class MongoEvents extends MongoOutboxCollections implements EventCo
     this.client = client;
   }
 
+  /** Until {@code install} has added the other indexes, every pass includes the held events. */
   @Override
-  public Cursor pending(Set<Integer> buckets, Predicate<Item> wanted) {
+  public Cursor pending(Set<Integer> buckets, boolean includesHeld, Predicate<Item> wanted) {
+    Bson inBuckets = and(IS_PENDING, in(StoredForm.PENDING, buckets));
+    if (System.nanoTime() - nextIndexAttemptNanos >= 0) {
+      try {
+        if (!includesHeld) {
+          return inOrder(and(eq(StoredForm.HELD, null), inBuckets), POLL, WITH_SHORT_CONTENT);
+        }
+        // Earlier releases leave the flag on what they publish, where it would hide a replay.
+        events.updateMany(
+            and(IS_HELD, eq(StoredForm.PENDING, null)),
+            Updates.unset(StoredForm.HELD),
+            new UpdateOptions().hint(HELD.keys()));
+      } catch (MongoServerException e) {
+        if (e.getCode() != BAD_VALUE) {
+          throw e;
+        }
+        nextIndexAttemptNanos = System.nanoTime() + INDEX_RETRY_NANOS;
+      }
+    }
+    return byPendingIndex(inBuckets, WITH_SHORT_CONTENT);
+  }
+
+  private Cursor byPendingIndex(Bson filter, Bson projection) {
+    try {
+      return inOrder(filter, PENDING, projection);
+    } catch (MongoServerException e) {
+      if (e.getCode() != BAD_VALUE) {
+        throw e;
+      }
+      throw new Failure.Known(Failure.MISSING, "The outbox lacks its index " + PENDING.name());
+    }
+  }
+
+  private Cursor inOrder(Bson filter, Index index, Bson projection) {
     return cursor(
         events
             .withReadConcern(ReadConcern.SNAPSHOT)
-            .find(and(IS_PENDING, in(StoredForm.PENDING, buckets)))
-            .hintString(PENDING_INDEX)
-            .sort(Sorts.ascending(StoredForm.SEQUENCE)));
+            .find(filter)
+            .hint(index.keys())
+            .sort(Sorts.ascending(StoredForm.SEQUENCE))
+            .projection(projection));
+  }
+
+  private static Bson ifShort(String field) {
+    Document isShort =
+        new Document(
+            "$and",
+            List.of(
+                new Document("$lte", List.of(SIZE, 2_048)),
+                new Document("$not", "$" + StoredForm.HELD)));
+    return Projections.computed(
+        field, new Document("$cond", List.of(isShort, "$" + field, "$$REMOVE")));
+  }
+
+  @Override
+  public Cursor backlog() {
+    return byPendingIndex(IS_PENDING, Projections.include(StoredForm.SUMMARY));
+  }
+
+  @Override
+  public void hold(List<Item> items, long stateVersion) {
+    events.updateMany(
+        and(withKeys(items.stream().map(Item::key)), IS_PENDING),
+        Updates.set(StoredForm.HELD, true),
+        BY_ID);
+  }
+
+  @Override
+  public void rehearse() {
+    hold(List.of(), 0);
   }
 
   @Override
@@ -83,11 +166,11 @@ public final class MongoEvents extends MongoOutboxCollections implements EventCo
         .ifPresent(type -> filter.put(StoredForm.AGGREGATE_TYPE, type));
     Optional.ofNullable(selection.aggregateId())
         .ifPresent(id -> filter.put(StoredForm.AGGREGATE_ID, id));
-    return cursor(events.find(filter));
+    return cursor(events.find(filter).projection(SUMMARY));
   }
 
   private static Cursor cursor(FindIterable<Document> query) {
-    MongoCursor<Document> documents = query.projection(SUMMARY).batchSize(PAGE).cursor();
+    MongoCursor<Document> documents = query.batchSize(PAGE).cursor();
     return new Cursor() {
       @Override
       public @Nullable List<Item> nextPage() {
@@ -147,7 +230,11 @@ public final class MongoEvents extends MongoOutboxCollections implements EventCo
     if (isDiscarded) {
       values.append(StoredForm.REPLAY, ReplayHeaders.DISCARDED);
     }
-    Bson update = Updates.combine(new Document("$set", values), Updates.unset(StoredForm.PENDING));
+    Bson update =
+        Updates.combine(
+            new Document("$set", values),
+            Updates.unset(StoredForm.PENDING),
+            Updates.unset(StoredForm.HELD));
     if (items.size() < BACKLOG) {
       events.updateMany(withKeys(items.stream().map(Item::key)), update);
       return;
@@ -176,6 +263,7 @@ public final class MongoEvents extends MongoOutboxCollections implements EventCo
                             Updates.combine(
                                 Updates.set(StoredForm.PENDING, item.homeBucket()),
                                 Updates.set(StoredForm.REPLAY, replayHeaders),
+                                Updates.unset(StoredForm.HELD),
                                 Updates.unset(StoredForm.PUBLISHED_AT),
                                 Updates.unset(StoredForm.EXPIRES_AT))))
                 .toList())

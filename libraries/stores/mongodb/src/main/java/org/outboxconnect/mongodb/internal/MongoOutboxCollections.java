@@ -7,11 +7,13 @@ import com.mongodb.client.model.IndexOptions;
 import com.mongodb.client.model.Indexes;
 import com.mongodb.client.model.UpdateOptions;
 import com.mongodb.client.model.Updates;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.bson.Document;
+import org.bson.conversions.Bson;
 import org.outboxconnect.document.internal.Definition;
 import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.document.internal.Failure;
@@ -20,7 +22,25 @@ import org.outboxconnect.document.internal.StoredForm;
 /** The three collections of an outbox. */
 class MongoOutboxCollections implements Definition {
 
-  static final String PENDING_INDEX = "outbox_connect_pending";
+  /** An index of the events. Queries name it by its keys, so it may be renamed. */
+  record Index(String name, Bson keys, Bson filter) {}
+
+  static final Bson IS_PENDING = Filters.gte(StoredForm.PENDING, 0);
+  static final Bson IS_HELD = Filters.eq(StoredForm.HELD, true);
+  static final Index PENDING =
+      new Index(
+          "outbox_connect_pending",
+          Indexes.ascending(StoredForm.SEQUENCE, StoredForm.PENDING),
+          IS_PENDING);
+  static final Index POLL =
+      new Index(
+          "outbox_connect_poll",
+          Indexes.ascending(StoredForm.HELD, StoredForm.SEQUENCE, StoredForm.PENDING),
+          IS_PENDING);
+  static final Index HELD =
+      new Index(
+          "outbox_connect_held", Indexes.ascending(StoredForm.HELD, StoredForm.PENDING), IS_HELD);
+
   static final String VERSION = "version";
   static final String TEXT = "text";
   private static final String EXPIRY_INDEX = "outbox_connect_expiry";
@@ -49,13 +69,30 @@ class MongoOutboxCollections implements Definition {
 
   @Override
   public boolean exists() {
-    return state().isPresent() || MongoStore.indexesOf(events).contains(PENDING_INDEX);
+    return state().isPresent() || MongoStore.indexesOf(events).contains(PENDING.name());
   }
 
   @Override
   public boolean isComplete() {
     return state().isPresent()
-        && MongoStore.indexesOf(events).containsAll(Set.of(PENDING_INDEX, EXPIRY_INDEX));
+        && missing(PENDING).isEmpty()
+        && MongoStore.indexesOf(events).contains(EXPIRY_INDEX);
+  }
+
+  @Override
+  public boolean canHold() {
+    return missing(POLL, HELD).isEmpty();
+  }
+
+  private List<Index> missing(Index... indexes) {
+    List<List<String>> existing =
+        events
+            .listIndexes()
+            .map(index -> List.copyOf(index.get("key", Document.class).keySet()))
+            .into(new ArrayList<>());
+    return Stream.of(indexes)
+        .filter(index -> !existing.contains(List.copyOf(index.keys.toBsonDocument().keySet())))
+        .toList();
   }
 
   @Override
@@ -67,11 +104,10 @@ class MongoOutboxCollections implements Definition {
         throw Failure.foreign(collection.getNamespace().getCollectionName());
       }
     }
-    events.createIndex(
-        Indexes.ascending(StoredForm.SEQUENCE, StoredForm.PENDING),
-        new IndexOptions()
-            .name(PENDING_INDEX)
-            .partialFilterExpression(Filters.gte(StoredForm.PENDING, 0)));
+    for (Index index : missing(PENDING, POLL, HELD)) {
+      events.createIndex(
+          index.keys, new IndexOptions().name(index.name).partialFilterExpression(index.filter));
+    }
     events.createIndex(
         Indexes.ascending(StoredForm.EXPIRES_AT),
         new IndexOptions().name(EXPIRY_INDEX).sparse(true).expireAfter(0L, TimeUnit.SECONDS));
@@ -102,10 +138,12 @@ class MongoOutboxCollections implements Definition {
         // outboxctl and the monitor also need listIndexes on %1$s and inbox, and cleanup needs remove on %1$s.
         // install needs createCollection and createIndex, and uninstall dropCollection, on all collections.
         db["%1$s"].createIndex({sequence: 1, pending: 1}, {name: "%2$s", partialFilterExpression: {pending: {$gte: 0}}});
+        db["%1$s"].createIndex({relay_held: 1, sequence: 1, pending: 1}, {name: "%4$s", partialFilterExpression: {pending: {$gte: 0}}});
+        db["%1$s"].createIndex({relay_held: 1, pending: 1}, {name: "%5$s", partialFilterExpression: {relay_held: true}});
         db["%1$s"].createIndex({expires_at: 1}, {name: "%3$s", sparse: true, expireAfterSeconds: 0});
         db.createCollection("%1$s_counters");
         db["%1$s_state"].updateOne({_id: "state"}, {$setOnInsert: {version: 0, text: ""}}, {upsert: true});
         """
-        .formatted(name, PENDING_INDEX, EXPIRY_INDEX);
+        .formatted(name, PENDING.name, EXPIRY_INDEX, POLL.name, HELD.name);
   }
 }

@@ -1,0 +1,76 @@
+package org.outboxconnect.document.internal;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Keeps relays of earlier releases away from buckets whose held events they cannot see, because
+ * they would send the later events first. To them, the fence is a member that owns those buckets
+ * and never expires.
+ */
+final class Fence {
+
+  /** Its session ID among the members. */
+  static final String MEMBER = "held-events";
+
+  /** Ten years, which is also too long ago for a status to list it as running. */
+  private static final long TIMEOUT_MILLIS = TimeUnit.DAYS.toMillis(3_650);
+
+  private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private final EventCollection outbox;
+  private final Lease lease;
+  private long nextCheckNanos = System.nanoTime();
+
+  Fence(EventCollection outbox, Lease lease) {
+    this.outbox = outbox;
+    this.lease = lease;
+  }
+
+  /** Fences the events' buckets if necessary, and holds the events while that fence stands. */
+  void hold(List<Item> items) {
+    if (!outbox.hidesHeld()) {
+      outbox.hold(items, 0);
+      return;
+    }
+    Set<Integer> buckets = items.stream().map(Item::bucket).collect(Collectors.toSet());
+    synchronized (lease) { // its own renewal would change the state's version
+      SharedState stored =
+          lease.update(
+              (state, own) ->
+                  state
+                      .members
+                      .computeIfAbsent(MEMBER, name -> new SharedState.Member(name, TIMEOUT_MILLIS))
+                      .buckets
+                      .addAll(buckets));
+      outbox.hold(items, stored.version());
+    }
+  }
+
+  /** Removes the fence from owned buckets once none of them has a held event. */
+  void lower(Set<Integer> owned) {
+    if (!outbox.hidesHeld() || System.nanoTime() - nextCheckNanos < 0) {
+      return;
+    }
+    nextCheckNanos = System.nanoTime() + CHECK_NANOS;
+    Set<Integer> fenced = new HashSet<>(lease.fenced());
+    fenced.retainAll(owned);
+    try (Stream<Item> held = outbox.held(fenced).stream()) {
+      if (fenced.isEmpty() || held.findAny().isPresent()) {
+        return;
+      }
+    }
+    lease.update(
+        (state, own) ->
+            state.members.computeIfPresent(
+                MEMBER,
+                (name, fence) -> {
+                  fence.buckets.removeAll(fenced);
+                  return fence.buckets.isEmpty() ? null : fence;
+                }));
+  }
+}

@@ -1,0 +1,150 @@
+package org.outboxconnect.dynamodb.internal;
+
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.outboxconnect.document.internal.Cursor;
+import org.outboxconnect.document.internal.Item;
+import org.outboxconnect.document.internal.Parallel;
+import org.outboxconnect.document.internal.StoredForm;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
+import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
+import software.amazon.awssdk.services.dynamodb.model.DynamoDbException;
+import software.amazon.awssdk.services.dynamodb.model.QueryResponse;
+import software.amazon.awssdk.services.dynamodb.model.ScanResponse;
+
+/**
+ * Reads the sparse index of unpublished events. While none is held, one scan costs less than a
+ * query for each bucket. Otherwise it queries the buckets that the stream has named, and all of
+ * them every few seconds.
+ */
+final class PendingIndex {
+
+  private static final Logger LOG = LoggerFactory.getLogger(PendingIndex.class);
+  private static final int PAGE = 500;
+  private static final long COMPLETE_NANOS = TimeUnit.SECONDS.toNanos(9);
+
+  /** How long a change may take to reach the index. A later one waits for a complete read. */
+  private static final long LAG_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  private final DynamoDbClient client;
+  private final String table;
+  private final LongSupplier nanoTime;
+
+  /** The time of the last new event, by bucket. */
+  private final Map<Integer, Long> changed = new ConcurrentHashMap<>();
+
+  private volatile boolean isFollowing;
+  private boolean hasHeld;
+  private long nextCompleteNanos;
+  private long holdsVisibleNanos;
+  private boolean repeatsScan;
+  private boolean isQueryDenied;
+
+  PendingIndex(DynamoDbClient client, String table, LongSupplier nanoTime) {
+    this.client = client;
+    this.table = table;
+    this.nanoTime = nanoTime;
+    this.holdsVisibleNanos = nanoTime.getAsLong();
+  }
+
+  /** Thread-safe. */
+  void inserted(int bucket) {
+    changed.put(bucket, nanoTime.getAsLong());
+  }
+
+  /** Whether the stream reports every new event. Thread-safe. */
+  void setFollowing(boolean follows) {
+    isFollowing = follows;
+  }
+
+  void held() {
+    hasHeld = true;
+    holdsVisibleNanos = nanoTime.getAsLong() + LAG_NANOS;
+  }
+
+  /** An event that is being held can be missing from the index, so such a scan is repeated. */
+  Cursor read(Set<Integer> buckets, boolean includesHeld) {
+    long now = nanoTime.getAsLong();
+    boolean isSettled = now - holdsVisibleNanos >= 0;
+    if (includesHeld || !hasHeld || isQueryDenied || (repeatsScan && isSettled)) {
+      repeatsScan = !isSettled;
+      hasHeld = false;
+      Cursor all = scan();
+      return () -> {
+        List<Item> page = all.nextPage();
+        hasHeld |= page != null && page.stream().anyMatch(Item::isHeld);
+        return page;
+      };
+    }
+    boolean isComplete = !isFollowing || now - nextCompleteNanos >= 0;
+    nextCompleteNanos = isComplete ? now + COMPLETE_NANOS : nextCompleteNanos;
+    List<Integer> chosen =
+        buckets.stream().filter(bucket -> isComplete || changed.containsKey(bucket)).toList();
+    changed.values().removeIf(time -> now - time > LAG_NANOS);
+    return query(chosen);
+  }
+
+  /** All events, including held ones. */
+  Cursor scan() {
+    Iterator<ScanResponse> pages =
+        client
+            .scanPaginator(
+                scan -> scan.tableName(table).indexName(Tables.PENDING_INDEX).limit(PAGE))
+            .iterator();
+    return () -> pages.hasNext() ? items(pages.next().items()) : null;
+  }
+
+  /** Each page of the cursor has the next page of every bucket. */
+  private Cursor query(List<Integer> buckets) {
+    int limit = Math.max(PAGE / 10, PAGE / Math.max(1, buckets.size()));
+    List<Iterator<QueryResponse>> queries =
+        buckets.stream()
+            .map(
+                bucket ->
+                    client
+                        .queryPaginator(
+                            query ->
+                                query
+                                    .tableName(table)
+                                    .indexName(Tables.PENDING_INDEX)
+                                    .limit(limit)
+                                    .keyConditionExpression("#pending = :bucket")
+                                    .expressionAttributeNames(
+                                        Attributes.names("#" + StoredForm.PENDING))
+                                    .expressionAttributeValues(
+                                        Map.of(":bucket", Attributes.number(bucket))))
+                        .iterator())
+            .toList();
+    return () -> {
+      List<Iterator<QueryResponse>> open = queries.stream().filter(Iterator::hasNext).toList();
+      try {
+        return open.isEmpty()
+            ? null
+            : Parallel.map(open, pages -> items(pages.next().items())).stream()
+                .flatMap(List::stream)
+                .toList();
+      } catch (DynamoDbException e) {
+        if (e.awsErrorDetails() == null
+            || !"AccessDeniedException".equals(e.awsErrorDetails().errorCode())) {
+          throw e;
+        }
+        LOG.warn(
+            "The relay may not query the index of table [{}], so each poll scans all events that wait. [Hint: allow dynamodb:Query on the index, and restart the relay]",
+            table);
+        isQueryDenied = true;
+        return null;
+      }
+    };
+  }
+
+  private static List<Item> items(List<Map<String, AttributeValue>> page) {
+    return page.stream().map(Attributes::item).toList();
+  }
+}
