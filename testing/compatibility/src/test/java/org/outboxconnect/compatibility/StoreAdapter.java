@@ -36,11 +36,11 @@ public final class StoreAdapter implements Store {
   private static final TransactWriteItemsRequest NOTHING =
       TransactWriteItemsRequest.builder().build();
 
-  /** Runs a relay that parks oversized events. The arguments are the store's URL and Kafka. */
+  /** Runs a relay. The arguments are the store's URL, Kafka and the payload limit. */
   public static void main(String[] arguments) throws InterruptedException {
     relay(arguments[0], arguments[1])
         .instanceName("released")
-        .setting("payload.max.bytes", String.valueOf(Event.PAYLOAD_LIMIT))
+        .setting("payload.max.bytes", arguments[2])
         .setting("session.timeout.ms", "3000")
         .start();
     Thread.currentThread().join(); // until it is killed

@@ -10,12 +10,14 @@ import com.mongodb.client.MongoClients;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
@@ -159,6 +161,7 @@ class StoreUpgradeIT {
     List<Event> parked = List.of(event("parked").oversized(), event("parked"));
     List<Event> waiting = List.of(event("a"), event("a"));
     List<Event> later = List.of(event("a"), event("parked"));
+    List<Event> concurrent;
     released.install(url);
     released.write(client, List.of(published, event("poison").withPayload(Client.POISON)));
     released.write(client, parked);
@@ -172,15 +175,17 @@ class StoreUpgradeIT {
         consumeWithRelease(new Database(database), published.topic());
       }
 
-      current.install(url);
+      concurrent = installBesideReleasedWriter(url, client);
       current.write(client, later);
-      assertThat(outbox.status().waiting()).isEqualTo(6);
+      assertThat(outbox.status().waiting()).isEqualTo(6 + concurrent.size());
       deliver(url, outbox, parked);
+      leaveHeldEventsToReleasedRelay(url, client, outbox);
     }
 
     List<Event> aggregate = List.of(published, waiting.get(0), waiting.get(1), later.get(0));
     topics.awaitDelivery(List.of(later.get(1)));
     topics.awaitDelivery(aggregate);
+    assertInOrder(concurrent);
     assertThat(aggregate.stream().map(topics::offset).toList()).isSorted();
     assertThat(aggregate.stream().map(topics::bytes)).containsOnly(topics.bytes(published));
     assertThat(Stream.of(parked.get(0), parked.get(1), later.get(1)).map(topics::offset).toList())
@@ -189,21 +194,94 @@ class StoreUpgradeIT {
     assertThat(current.receive(client, UUID.randomUUID())).isEqualTo("FIRST_TIME");
   }
 
+  private List<Event> installBesideReleasedWriter(String url, Object client) throws Exception {
+    CompletableFuture<Void> upgrade = CompletableFuture.runAsync(() -> current.install(url));
+    List<Event> written = new ArrayList<>();
+    do {
+      List<Event> next = List.of(event("concurrent"));
+      try {
+        released.write(client, next);
+        written.addAll(next);
+      } catch (SQLException e) { // H2 refuses new connections while it alters a table
+        assertThat(e).hasMessageContaining("exclusive mode");
+      }
+    } while (!upgrade.isDone());
+    upgrade.get();
+    return written;
+  }
+
+  /** On Firestore, the released relay cannot see held events, and must not take their bucket. */
+  private void leaveHeldEventsToReleasedRelay(String url, Object client, OutboxAdmin outbox)
+      throws Exception {
+    List<Event> held = List.of(event("held").oversized(), event("held"), event("held"));
+    current.write(client, held.subList(0, 1));
+    try (OutboxRelay relay =
+        currentRelay(url).setting("payload.max.bytes", "" + Event.PAYLOAD_LIMIT).start()) {
+      await().atMost(UpgradeIT.TIMEOUT).untilAsserted(() -> assertStatus(outbox, "current", 1, 1));
+      Event healthy = event("a");
+      current.write(client, List.of(held.get(1), healthy));
+      topics.awaitDelivery(List.of(healthy));
+    }
+    released.write(client, held.subList(2, 3));
+    outbox.parked().release(List.of(held.get(0).id().toString()));
+
+    try (ChildProcess relay = startReleasedRelay(url, 900_000)) {
+      if (client instanceof Firestore firestore) {
+        await()
+            .atMost(UpgradeIT.TIMEOUT)
+            .untilAsserted(
+                () ->
+                    assertThat(outbox.status().instances())
+                        .containsExactly(new OutboxAdmin.Instance("released", 63)));
+        assertThat(topics.undelivered(held)).isEqualTo(held);
+        relay.kill();
+        try (OutboxRelay successor = currentRelay(url).start()) {
+          topics.awaitDelivery(held);
+          await("the fence to be removed")
+              .atMost(UpgradeIT.TIMEOUT)
+              .until(
+                  () ->
+                      !firestore
+                          .document("outbox_state/state")
+                          .get()
+                          .get()
+                          .getString("text")
+                          .contains("held-events"));
+        }
+      }
+      assertInOrder(held);
+    }
+  }
+
+  private void assertInOrder(List<Event> events) {
+    topics.awaitDelivery(events);
+    assertThat(events.stream().map(topics::offset).toList()).isSorted();
+  }
+
   private void runAndKillReleasedRelay(String url, OutboxAdmin outbox) throws IOException {
-    Map<String, String> environment = new HashMap<>(MotoServer.ENVIRONMENT);
-    environment.putAll(FirestoreEmulator.ENVIRONMENT);
-    List<String> command =
-        JavaCommand.of(releasedClassPath(), StoreAdapter.class.getName())
-            .arguments(url, broker.bootstrapServers());
-    try (ChildProcess relay =
-        ChildProcess.start(
-            "relay", command, environment, folder.path(), folder.log(aggregateType))) {
+    try (ChildProcess relay = startReleasedRelay(url, Event.PAYLOAD_LIMIT)) {
       await()
           .atMost(UpgradeIT.TIMEOUT)
           .failFast(() -> assertThat(relay.isAlive()).as(relay.logTail(20)).isTrue())
           .untilAsserted(() -> assertStatus(outbox, "released", 2, 1));
       relay.kill(); // so that its lease stays
     }
+  }
+
+  private ChildProcess startReleasedRelay(String url, int payloadLimit) throws IOException {
+    Map<String, String> environment = new HashMap<>(MotoServer.ENVIRONMENT);
+    environment.putAll(FirestoreEmulator.ENVIRONMENT);
+    List<String> command =
+        JavaCommand.of(releasedClassPath(), StoreAdapter.class.getName())
+            .arguments(url, broker.bootstrapServers(), "" + payloadLimit);
+    return ChildProcess.start(
+        "relay", command, environment, folder.path(), folder.log(aggregateType));
+  }
+
+  private static OutboxRelay.Builder currentRelay(String url) {
+    return StoreAdapter.relay(url, broker.bootstrapServers())
+        .instanceName("current")
+        .setting("session.timeout.ms", "5000");
   }
 
   /** The release's jars, the libraries and this module's classes. */
@@ -229,11 +307,7 @@ class StoreUpgradeIT {
   }
 
   private void deliver(String url, OutboxAdmin outbox, List<Event> parked) {
-    try (OutboxRelay relay =
-        StoreAdapter.relay(url, broker.bootstrapServers())
-            .instanceName("current")
-            .setting("session.timeout.ms", "5000")
-            .start()) {
+    try (OutboxRelay relay = currentRelay(url).start()) {
       await().atMost(UpgradeIT.TIMEOUT).untilAsserted(() -> assertStatus(outbox, "current", 3, 1));
       assertThat(topics.undelivered(parked)).isEqualTo(parked);
 

@@ -1,7 +1,9 @@
 package org.outboxconnect.storecontract;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.UUID;
 
 /** A new, empty outbox for one test, and what its writers, relays and operators can do to it. */
@@ -10,6 +12,24 @@ public interface OutboxUnderTest extends AutoCloseable {
 
   /** Begins a transaction as an application would. Several threads call it. */
   Transaction begin() throws Exception;
+
+  /** Commits events in this order, in any number of transactions. */
+  default void writeAll(List<TestEvent> events) throws Exception {
+    for (TestEvent event : events) {
+      try (Transaction transaction = begin()) {
+        transaction.append(event);
+        transaction.commit();
+      }
+    }
+  }
+
+  /**
+   * How much the relays have read so far, in any unit, such as rows examined or bytes received.
+   * Without it, the contract does not check what polls cost.
+   */
+  default OptionalLong reads() throws Exception {
+    return OptionalLong.empty();
+  }
 
   /**
    * Starts a relay that sends to the contract's broker.

@@ -11,16 +11,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -42,10 +35,11 @@ public abstract class StoreContract {
   private static final int BUCKETS = 64;
 
   private final String type = "contract-" + UUID.randomUUID();
-  private final Map<String, List<UUID>> committed = new ConcurrentHashMap<>();
+
   private final Deque<AutoCloseable> resources = new ArrayDeque<>();
   private OutboxUnderTest outbox;
   private Topic topic;
+  private Writers writers;
 
   /** For subclasses. */
   @SuppressWarnings("NullAway.Init")
@@ -60,6 +54,7 @@ public abstract class StoreContract {
   @BeforeEach
   final void createOutboxAndTopic() throws Exception {
     outbox = closedAfterTest(newOutbox());
+    writers = new Writers(outbox, type);
     topic = closedAfterTest(new Topic(bootstrapServers(), type + ".events"));
   }
 
@@ -73,17 +68,17 @@ public abstract class StoreContract {
   @Test
   final void should_publish_a_late_commit_and_never_a_rollback() throws Exception {
     startRelay();
-    TestEvent late = json("late", "1");
+    TestEvent late = writers.json("late", "1");
     try (Transaction open = outbox.begin();
         Transaction rolledBack = outbox.begin()) {
       open.append(late);
-      rolledBack.append(json("rolled-back", "2"));
-      write(json("prompt", "3"));
+      rolledBack.append(writers.json("rolled-back", "2"));
+      writers.write(writers.json("prompt", "3"));
       assertDelivered();
       open.commit();
-      note(late);
+      writers.note(late);
     }
-    write(json("prompt", "4"));
+    writers.write(writers.json("prompt", "4"));
 
     assertDelivered();
     assertThat(topic.read()).hasSize(3);
@@ -93,7 +88,7 @@ public abstract class StoreContract {
   final void should_keep_order_under_concurrent_writers_while_relays_come_and_go()
       throws Exception {
     Relay first = startRelay();
-    whileWriting(
+    writers.whileWriting(
         () -> {
           startRelay();
           await("two owners", () -> outbox.status().owners() >= 2);
@@ -107,7 +102,7 @@ public abstract class StoreContract {
 
   @Test
   final void should_send_again_what_was_sent_and_not_marked() throws Exception {
-    UUID id = write(json("a", "1"));
+    UUID id = writers.write(writers.json("a", "1"));
     try (AutoCloseable blocked = outbox.blockMarking()) {
       startRelay();
       await("the first delivery", () -> !topic.read().isEmpty());
@@ -123,7 +118,7 @@ public abstract class StoreContract {
   @Test
   final void should_keep_order_when_ownership_is_lost_under_load() throws Exception {
     startRelay();
-    whileWriting(
+    writers.whileWriting(
         () -> {
           for (int loss = 0; loss < 2; loss++) {
             awaitMoreRecords();
@@ -137,7 +132,7 @@ public abstract class StoreContract {
   @Test
   final void should_replace_a_frozen_owner_and_keep_order_when_it_resumes() throws Exception {
     Relay frozen = startRelay("session.timeout.ms", "3000");
-    whileWriting(
+    writers.whileWriting(
         () -> {
           await("all buckets to be owned", () -> outbox.status().ownedBuckets() == BUCKETS);
           awaitMoreRecords();
@@ -155,10 +150,10 @@ public abstract class StoreContract {
   final void should_park_what_kafka_refuses_and_continue_in_order_once_it_is_released()
       throws Exception {
     topic.limitTo(200_000);
-    UUID before = write(json("a", "1"));
-    write(json("a", '"' + "x".repeat(300_000) + '"'));
-    write(json("a", "3"));
-    UUID other = write(json("b", "4"));
+    UUID before = writers.write(writers.json("a", "1"));
+    writers.write(writers.json("a", '"' + "x".repeat(300_000) + '"'));
+    writers.write(writers.json("a", "3"));
+    UUID other = writers.write(writers.json("b", "4"));
     startRelay("park.attempts", "2");
 
     await(
@@ -178,13 +173,13 @@ public abstract class StoreContract {
   @Test
   final void should_hold_an_aggregate_behind_an_invalid_event_until_that_is_discarded()
       throws Exception {
-    UUID invalid = write(json("a", '"' + "x".repeat(5_000) + '"'));
-    UUID later = write(json("a", "2"));
+    UUID invalid = writers.write(writers.json("a", '"' + "x".repeat(5_000) + '"'));
+    UUID later = writers.write(writers.json("a", "2"));
     Relay first = startRelay("payload.max.bytes", "4096");
     await("a parked event", () -> outbox.status().parked() == 1);
     first.close();
     startRelay();
-    write(json("b", "3"));
+    writers.write(writers.json("b", "3"));
     await("the other aggregate", () -> !topic.ids("b").isEmpty());
     assertThat(topic.ids("a")).isEmpty();
 
@@ -192,6 +187,59 @@ public abstract class StoreContract {
 
     await("the later event", () -> !topic.ids("a").isEmpty());
     assertThat(topic.ids("a")).containsOnly(later);
+  }
+
+  @Test
+  final void
+      should_poll_at_the_same_cost_with_100_times_as_many_held_events_and_release_them_in_order()
+          throws Exception {
+    writers.writeOversized("held");
+    writers.writeMany("held", 4);
+    Relay first = startRelay("payload.max.bytes", "4096");
+    await("a parked event", () -> outbox.status().parked() == 1);
+    costOfPolls(); // includes the start
+    long few = costOfPolls();
+
+    writers.writeMany("held", 396);
+    await("polls that cost at most twice as much", () -> costOfPolls() <= 2 * few);
+    assertThat(topic.ids("held")).isEmpty();
+
+    first.close();
+    startRelay();
+    outbox.releaseParked();
+    assertDelivered();
+  }
+
+  /** Of three healthy events and an idle second. */
+  private long costOfPolls() throws Exception {
+    long before = outbox.reads().orElse(0);
+    for (int event = 0; event < 3; event++) {
+      UUID id = writers.write(writers.json("healthy", "{}"));
+      await("a healthy event", () -> topic.ids("healthy").contains(id));
+    }
+    TimeUnit.SECONDS.sleep(1);
+    return outbox.reads().orElse(0) - before;
+  }
+
+  @Test
+  final void should_keep_order_when_ownership_is_lost_while_events_are_held_and_released()
+      throws Exception {
+    writers.writeOversized("held");
+    writers.writeMany("held", 100);
+    Relay first =
+        closedAfterTest(outbox.startRelay(Map.of("payload.max.bytes", "4096", "batch.size", "5")));
+    await("a parked event", () -> outbox.status().parked() == 1);
+    await("an owner to lose its buckets", () -> outbox.revokeOwnership() > 0);
+    writers.writeMany("held", 20);
+    first.close();
+
+    startRelay("batch.size", "5");
+    outbox.releaseParked();
+    await("the first released events", () -> topic.ids("held").size() > 1);
+    await("an owner to lose its buckets", () -> outbox.revokeOwnership() > 0);
+    writers.writeMany("held", 20);
+
+    assertDelivered();
   }
 
   @Test
@@ -219,7 +267,7 @@ public abstract class StoreContract {
     startRelay();
     await("the relay to register", () -> outbox.status().owners() > 0);
     for (TestEvent event : events) {
-      write(event);
+      writers.write(event);
     }
 
     assertDelivered();
@@ -249,8 +297,8 @@ public abstract class StoreContract {
   @Test
   final void should_replay_and_clean_up_only_what_is_published_and_report_what_waits()
       throws Exception {
-    UUID first = write(json("a", "1"));
-    UUID second = write(json("a", "2"));
+    UUID first = writers.write(writers.json("a", "1"));
+    UUID second = writers.write(writers.json("a", "2"));
     Relay relay = startRelay();
     assertDelivered();
 
@@ -260,7 +308,7 @@ public abstract class StoreContract {
 
     relay.close();
     await("the buckets to be free", () -> outbox.status().owners() == 0);
-    write(json("a", "3"));
+    writers.write(writers.json("a", "3"));
     await("a growing delay", () -> outbox.status().delay().compareTo(Duration.ofSeconds(1)) > 0);
     assertThat(outbox.cleanUp()).isGreaterThanOrEqualTo(2);
     assertThat(outbox.status().unpublished()).isOne();
@@ -282,67 +330,6 @@ public abstract class StoreContract {
     return resource;
   }
 
-  private TestEvent json(String aggregateId, String text) {
-    return new TestEvent(
-        UUID.randomUUID(),
-        type,
-        aggregateId,
-        text.getBytes(StandardCharsets.UTF_8),
-        true,
-        Map.of());
-  }
-
-  /** The writers of an aggregate take turns, as they do on its row lock. */
-  private UUID write(TestEvent event) throws Exception {
-    synchronized (committedOf(event)) {
-      try (Transaction transaction = outbox.begin()) {
-        transaction.append(event);
-        transaction.commit();
-      }
-      note(event);
-    }
-    return event.id();
-  }
-
-  private void note(TestEvent event) {
-    committedOf(event).add(event.id());
-  }
-
-  private List<UUID> committedOf(TestEvent event) {
-    return committed.computeIfAbsent(event.aggregateId(), id -> new CopyOnWriteArrayList<>());
-  }
-
-  private interface Steps {
-    void run() throws Exception;
-  }
-
-  /** Three writers share 40 aggregates, each at up to 100 events a second. */
-  private void whileWriting(Steps steps) throws Exception {
-    CountDownLatch done = new CountDownLatch(1);
-    ExecutorService threads = Executors.newCachedThreadPool();
-    List<Future<?>> writers = new ArrayList<>();
-    for (int seed = 0; seed < 3; seed++) {
-      Random random = new Random(seed);
-      writers.add(
-          threads.submit(
-              () -> {
-                while (!done.await(10, TimeUnit.MILLISECONDS)) {
-                  write(json("aggregate-" + random.nextInt(40), "{}"));
-                }
-                return null;
-              }));
-    }
-    try {
-      steps.run();
-    } finally {
-      done.countDown();
-      threads.shutdown();
-      for (Future<?> writer : writers) {
-        writer.get();
-      }
-    }
-  }
-
   private void awaitMoreRecords() {
     int before = topic.read().size();
     await("more records", () -> topic.read().size() >= before + 50);
@@ -360,7 +347,7 @@ public abstract class StoreContract {
             .add(Topic.idOf(record));
       }
     }
-    assertThat(firstDeliveries).isEqualTo(committed);
+    assertThat(firstDeliveries).isEqualTo(writers.committed);
   }
 
   static void await(String what, Callable<Boolean> condition) {

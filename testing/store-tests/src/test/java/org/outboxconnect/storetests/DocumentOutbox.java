@@ -3,10 +3,13 @@ package org.outboxconnect.storetests;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.UUID;
+import org.outboxconnect.document.internal.Items;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.net.TcpProxy;
 import org.outboxconnect.stack.process.Wait;
@@ -21,6 +24,7 @@ final class DocumentOutbox implements OutboxUnderTest {
 
   private final TestStore store;
   private final OutboxAdmin admin;
+  private final List<TcpProxy> proxies = new ArrayList<>();
 
   DocumentOutbox(TestStore store) {
     this.store = store;
@@ -53,8 +57,20 @@ final class DocumentOutbox implements OutboxUnderTest {
   }
 
   @Override
+  public void writeAll(List<TestEvent> events) {
+    Items.chunks(events.stream().map(TestEvent::toOutboxEvent).toList(), 90).forEach(store::write);
+  }
+
+  @Override
+  public OptionalLong reads() {
+    return OptionalLong.of(
+        store.examined().orElse(proxies.stream().mapToLong(TcpProxy::carriedBytes).sum()));
+  }
+
+  @Override
   public Relay startRelay(Map<String, String> settings) throws IOException {
     TcpProxy proxy = TcpProxy.to("127.0.0.1", store.port());
+    proxies.add(proxy);
     OutboxRelay.Builder builder =
         TestStore.relay(store.url(proxy.port())).setting("session.timeout.ms", "10000");
     settings.forEach(builder::setting);

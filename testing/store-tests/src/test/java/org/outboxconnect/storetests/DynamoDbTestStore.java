@@ -99,7 +99,7 @@ final class DynamoDbTestStore extends TestStore {
 
   @Override
   AutoCloseable blockMarking() {
-    return SERVER.deny("UpdateItem");
+    return SERVER.deny("UpdateItem", "published_at");
   }
 
   @Override

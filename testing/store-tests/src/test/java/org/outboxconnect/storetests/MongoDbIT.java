@@ -7,6 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.mongodb.TransactionOptions;
 import com.mongodb.WriteConcern;
 import com.mongodb.client.ClientSession;
+import com.mongodb.client.MongoCollection;
+import com.mongodb.client.model.Filters;
+import com.mongodb.client.model.IndexOptions;
+import com.mongodb.client.model.Indexes;
+import com.mongodb.client.model.Updates;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -127,5 +132,53 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
                 event.getDate("published_at").toInstant(), event.getDate("expires_at").toInstant()))
         .isCloseTo(Duration.ofDays(30), Duration.ofMinutes(1));
     assertThat(store.outbox().parked().list(null, 9)).isEmpty();
+  }
+
+  @Test
+  @SuppressWarnings("try")
+  void should_relay_without_the_index_for_held_events_and_park_by_the_measured_size() {
+    store.install();
+    store.database.getCollection("outbox").dropIndex("outbox_connect_poll");
+    store.write(List.of(received.event("a")));
+    store
+        .database
+        .getCollection("outbox")
+        .updateMany(new Document(), Updates.set("padding", "x".repeat(4_000_000)));
+
+    try (OutboxRelay relay = relay().start()) {
+      Wait.require(
+          "a parked event", TestStore.PATIENCE, () -> store.outbox().status().parked() == 1);
+      store.write(List.of(received.event("a"), received.event("b")));
+      assertThat(received.await(1)).containsOnlyKeys("b");
+    }
+    assertThat(store.outbox().parked().list(null, 1).get(0).reason()).isEqualTo("record-size");
+    assertThat(rules(store.admin().inspect())).containsExactly("index-missing");
+    store.writer.install();
+    assertThat(store.admin().inspect()).isEmpty();
+  }
+
+  @Test
+  @SuppressWarnings("try")
+  void should_use_a_renamed_index_and_send_a_replay_of_an_event_that_kept_its_flag() {
+    store.install();
+    MongoCollection<Document> events = store.database.getCollection("outbox");
+    events.dropIndex("outbox_connect_pending");
+    assertThatThrownBy(() -> store.outbox().status())
+        .hasMessageContaining("lacks its index outbox_connect_pending");
+    events.createIndex(
+        Indexes.ascending("sequence", "pending"),
+        new IndexOptions().name("renamed").partialFilterExpression(Filters.gte("pending", 0)));
+    assertThat(store.outbox().installation()).isEmpty();
+    store.write(List.of(received.event("a"), received.event("b")));
+    events.updateOne(
+        Filters.eq("aggregate_id", "a"),
+        Updates.combine(Updates.set("relay_held", true), Updates.unset("pending")));
+
+    try (OutboxRelay relay = relay().start()) {
+      awaitNoBacklog();
+      events.updateOne(Filters.eq("aggregate_id", "a"), Updates.set("pending", 3));
+
+      assertThat(received.await(2)).containsOnlyKeys("a", "b");
+    }
   }
 }

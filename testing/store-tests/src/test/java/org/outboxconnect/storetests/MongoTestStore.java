@@ -9,6 +9,7 @@ import com.mongodb.client.model.Updates;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import org.bson.Document;
@@ -116,6 +117,15 @@ final class MongoTestStore extends TestStore {
         new Document("collMod", "outbox").append("validator", Filters.exists("pending")));
     return () ->
         database.runCommand(new Document("collMod", "outbox").append("validator", new Document()));
+  }
+
+  @Override
+  OptionalLong examined() {
+    Document counts =
+        database
+            .runCommand(new Document("serverStatus", 1))
+            .getEmbedded(List.of("metrics", "queryExecutor"), Document.class);
+    return OptionalLong.of(counts.getLong("scanned") + counts.getLong("scannedObjects"));
   }
 
   @Override

@@ -3,6 +3,7 @@ package org.outboxconnect.storetests;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -72,6 +73,11 @@ abstract class TestStore implements OperatedStore {
   abstract Set<String> fieldsOf(OutboxEvent event);
 
   abstract AutoCloseable blockMarking() throws Exception;
+
+  /** The index keys and documents that the server has examined, if it counts them. */
+  OptionalLong examined() {
+    return OptionalLong.empty();
+  }
 
   abstract void clearLeases();
 

@@ -14,7 +14,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -53,7 +52,7 @@ public final class MotoServer implements AutoCloseable {
           .proxy(HttpClient.Builder.NO_PROXY)
           .build();
   private final ExecutorService thread = Executors.newSingleThreadExecutor();
-  private final Set<String> denied = ConcurrentHashMap.newKeySet();
+  private final Map<String, String> denied = new ConcurrentHashMap<>();
 
   private MotoServer() throws IOException {
     Path program =
@@ -94,16 +93,17 @@ public final class MotoServer implements AutoCloseable {
 
   private void forward(HttpExchange exchange) throws IOException {
     try (exchange) {
+      byte[] body = exchange.getRequestBody().readAllBytes();
       HttpRequest.Builder request =
           HttpRequest.newBuilder(endpoint(emulatorPort))
-              .POST(
-                  HttpRequest.BodyPublishers.ofByteArray(exchange.getRequestBody().readAllBytes()));
+              .POST(HttpRequest.BodyPublishers.ofByteArray(body));
       for (String name : List.of("Authorization", "Content-Type", "X-Amz-Target")) {
         request.header(name, exchange.getRequestHeaders().getFirst(name));
       }
       String operation =
           exchange.getRequestHeaders().getFirst("X-Amz-Target").replaceFirst(".*\\.", "");
-      if (denied.contains(operation)) {
+      String deniedText = denied.get(operation);
+      if (deniedText != null && new String(body, StandardCharsets.UTF_8).contains(deniedText)) {
         answer(
             exchange,
             400,
@@ -127,7 +127,12 @@ public final class MotoServer implements AutoCloseable {
 
   /** Denies an operation such as {@code UpdateItem}, until the result is closed. */
   public AutoCloseable deny(String operation) {
-    denied.add(operation);
+    return deny(operation, "");
+  }
+
+  /** The same for only those requests that contain a text. */
+  public AutoCloseable deny(String operation, String text) {
+    denied.put(operation, text);
     return () -> denied.remove(operation);
   }
 

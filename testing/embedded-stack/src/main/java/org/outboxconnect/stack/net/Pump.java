@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Carries bytes of one direction. Reading and writing are two threads with a bounded queue between
@@ -88,6 +89,7 @@ final class Pump {
       Chunk chunk = inFlight.take();
       while (chunk.bytes().hasRemaining()) {
         traffic.awaitPassage(chunk.readAtNanos());
+        TimeUnit.NANOSECONDS.sleep(traffic.carry(chunk.bytes().remaining()));
         out.write(chunk.bytes().array());
         chunk = inFlight.take();
       }

@@ -26,7 +26,7 @@ public final class TcpProxy implements AutoCloseable {
   private static final Duration END_TIMEOUT = Duration.ofSeconds(10);
 
   private final String targetHost;
-  private final int targetPort;
+  private volatile int targetPort;
   private final ServerSocket listener;
   private final Thread acceptor;
   private final Traffic traffic = new Traffic();
@@ -113,7 +113,22 @@ public final class TcpProxy implements AutoCloseable {
     traffic.delay(delay);
   }
 
-  /** Ends cut, stall and delay; connections that were cut stay so. */
+  /** Limits all connections and both directions together. */
+  public void throttle(int bytesPerSecond) {
+    traffic.throttle(bytesPerSecond);
+  }
+
+  /** Returns how many bytes have passed in both directions. */
+  public long carriedBytes() {
+    return traffic.carriedBytes();
+  }
+
+  /** Sends new connections to another port, as after a switchover. The open ones stay. */
+  public void moveTo(int port) {
+    targetPort = port;
+  }
+
+  /** Ends cut, stall, delay and throttling; connections that were cut stay so. */
   public void restore() {
     traffic.restore();
   }

@@ -14,6 +14,9 @@ final class Traffic {
 
   private Mode mode = Mode.FLOWING;
   private long delayNanos;
+  private long nanosPerByte;
+  private long busyUntilNanos = System.nanoTime();
+  private long carriedBytes;
 
   synchronized void cut() {
     change(Mode.CUT);
@@ -25,12 +28,30 @@ final class Traffic {
 
   synchronized void restore() {
     delayNanos = 0;
+    nanosPerByte = 0;
     change(Mode.FLOWING);
   }
 
   synchronized void delay(Duration delay) {
     delayNanos = delay.toNanos();
     notifyAll();
+  }
+
+  synchronized void throttle(int bytesPerSecond) {
+    nanosPerByte = 1_000_000_000L / bytesPerSecond;
+  }
+
+  synchronized long carriedBytes() {
+    return carriedBytes;
+  }
+
+  /** Counts bytes, and returns how long the shared link needs until it has carried them. */
+  synchronized long carry(int bytes) {
+    long now = System.nanoTime();
+    carriedBytes += bytes;
+    busyUntilNanos =
+        now + (nanosPerByte == 0 ? 0 : Math.max(0, busyUntilNanos - now) + bytes * nanosPerByte);
+    return busyUntilNanos - now;
   }
 
   synchronized boolean isCut() {

@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -127,6 +128,15 @@ public final class PostgresOutbox implements OutboxUnderTest {
         connection.close();
       }
     };
+  }
+
+  /** A session reports its counts once a second. */
+  @Override
+  public OptionalLong reads() throws SQLException {
+    return OptionalLong.of(
+        query(
+            "SELECT seq_tup_read + (SELECT sum(idx_tup_read) FROM pg_stat_user_indexes WHERE relname = 'outbox') FROM pg_stat_user_tables WHERE relname = 'outbox'",
+            row -> row.getLong(1)));
   }
 
   @Override

@@ -20,10 +20,12 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
@@ -55,6 +57,7 @@ import org.outboxconnect.sql.SqlMigrator;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.sql.SqlProduct;
+import org.outboxconnect.storeadmin.Finding;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ParkedEvents;
 
@@ -63,6 +66,9 @@ import org.outboxconnect.storeadmin.ParkedEvents;
 @DisplayNameGeneration(ReplaceUnderscores.class)
 @SuppressWarnings({"try", "UnusedVariable"}) // relays and consumers work in the background
 abstract class AnySqlDatabaseIT {
+
+  static final Set<Integer> ALL_BUCKETS =
+      IntStream.range(0, 64).boxed().collect(Collectors.toSet());
 
   @AutoClose final TestDatabase database;
 
@@ -171,6 +177,7 @@ abstract class AnySqlDatabaseIT {
     OutboxEvent stored = event("a", "1");
     database.write(stored);
     String downgrade = "UPDATE outbox_schema_version SET version = 1";
+    database.removeLanes();
     database.run("DROP TABLE outbox_replays", downgrade);
     assertThat(SqlMigrator.migrateOutbox(database.pool, "outbox")).isOne();
     database.run(downgrade); // as after an interruption between the DDL and the new version
@@ -288,6 +295,123 @@ abstract class AnySqlDatabaseIT {
   }
 
   @Test
+  void should_park_an_oversized_row_without_loading_it_and_load_long_ones_separately()
+      throws Exception {
+    List<String> payloads =
+        List.of("1", '"' + "x".repeat(5_000) + '"', '"' + "x".repeat(20_000) + '"', "2");
+    database.write(
+        payloads.stream().map(payload -> event("a", payload)).toArray(OutboxEvent[]::new));
+    OutboxStore store =
+        Stores.forDataSource(
+            database.pool,
+            "reader",
+            new StoreSettings("outbox", Duration.ofSeconds(25), false, false, 8_000, 10_000));
+
+    try (StoreSession session = store.open()) {
+      assertThat(
+              session
+                  .read(
+                      new StoreSession.Query(
+                          ALL_BUCKETS, List.of(), 9, List.of(), Map.of(), List.of()))
+                  .orElseThrow()
+                  .rows())
+          .extracting(row -> row.isTooLarge() ? "too large" : row.payload())
+          .containsExactly("1", payloads.get(1), "too large", "2");
+    }
+  }
+
+  @Test
+  void should_report_and_recreate_a_missing_index() throws Exception {
+    database.run(
+        "DROP INDEX outbox_unpublished"
+            + (database.server.product() == SqlProduct.SQLITE ? "" : " ON outbox"));
+
+    database.write(event("a", "1"));
+
+    try (OutboxRelay relay = database.relay().start();
+        TopicReader reader = reader()) {
+      assertThat(relay.health().problem())
+          .containsPattern("(?i)outbox_unpublished.*outboxctl install");
+      assertThat(database.admin.inspect())
+          .extracting(Finding::rule)
+          .containsExactly("statement-rejected");
+
+      database.admin.outbox("outbox").installation().orElseThrow().action().run();
+      assertThat(reader.await(1)).hasSize(1);
+    }
+  }
+
+  @Test
+  void should_send_a_replay_of_an_event_that_an_earlier_release_has_published_while_it_was_held()
+      throws Exception {
+    database.write(event("a", "1"), event("b", "2"));
+    database.run("UPDATE outbox SET held = 1, published_at = 1 WHERE aggregate_id = 'a'");
+
+    try (OutboxRelay relay = database.relay().start();
+        TopicReader reader = reader()) {
+      reader.awaitKey("b");
+      database.run("UPDATE outbox SET published_at = NULL WHERE aggregate_id = 'a'");
+
+      assertThat(reader.awaitKey("a")).hasSize(2);
+    }
+  }
+
+  @Test
+  void should_relay_an_outbox_of_version_2_and_upgrade_it_beside_a_writer_and_held_events()
+      throws Exception {
+    database.removeLanes();
+    database.write(event("held", '"' + "x".repeat(5_000) + '"'), event("held", "0"));
+    assertThat(database.admin.inspect()).extracting(Finding::rule).containsExactly("index-missing");
+    AtomicBoolean isUpgraded = new AtomicBoolean();
+    ParkedEvents parked = database.admin.outbox("outbox").parked();
+
+    try (OutboxRelay relay = database.relay().setting("payload.max.bytes", "4096").start();
+        TopicReader reader = reader()) {
+      Future<Integer> written =
+          threads.submit(
+              () -> {
+                int count = 0;
+                while (!isUpgraded.get()) {
+                  count++;
+                  database.write(event("held", "" + count), event("a", "" + count));
+                  TimeUnit.MILLISECONDS.sleep(20);
+                }
+                return count;
+              });
+      reader.awaitKey("a");
+      assertThat(SqlMigrator.migrateOutbox(database.pool, "outbox")).isEqualTo(2);
+      Wait.require(
+          "held events",
+          TestDatabase.PATIENCE,
+          () ->
+              written.isDone()
+                  || !database.texts("SELECT id FROM outbox WHERE held = 1").isEmpty());
+      isUpgraded.set(true);
+      int count = written.get();
+      parked.discard(List.of(parked.list(null, 1).get(0).id()));
+
+      Map<String, List<Integer>> expected =
+          Map.of(
+              "a",
+              IntStream.rangeClosed(1, count).boxed().toList(),
+              "held",
+              IntStream.rangeClosed(0, count).boxed().toList());
+      assertThat(firstDeliveries(reader.awaitFirsts(expected))).isEqualTo(expected);
+    }
+  }
+
+  static Map<String, List<Integer>> firstDeliveries(List<ConsumerRecord<byte[], byte[]>> records) {
+    return records.stream()
+        .map(
+            record ->
+                Map.entry(TopicReader.key(record), Integer.valueOf(TopicReader.value(record))))
+        .distinct()
+        .collect(
+            Collectors.groupingBy(
+                Map.Entry::getKey, Collectors.mapping(Map.Entry::getValue, Collectors.toList())));
+  }
+
+  @Test
   void should_relay_other_aggregates_from_behind_thousands_of_waiting_events() throws Exception {
     database.run(
         "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, headers) VALUES ('%s', '%s', 'a', 'A', '0', 'no JSON')"
@@ -330,13 +454,15 @@ abstract class AnySqlDatabaseIT {
             database.pool,
             "reader",
             new StoreSettings("outbox", Duration.ofSeconds(25), false, false, 1_000_000));
-    Set<Integer> buckets = IntStream.range(0, 64).boxed().collect(Collectors.toSet());
+
     try (StoreSession session = store.open()) {
       List<Event> known = new ArrayList<>();
       Callable<List<Event>> read =
           () ->
               session
-                  .read(new StoreSession.Query(buckets, List.of(), 500, known, Map.of(), List.of()))
+                  .read(
+                      new StoreSession.Query(
+                          ALL_BUCKETS, List.of(), 500, known, Map.of(), List.of()))
                   .orElseThrow()
                   .rows()
                   .stream()

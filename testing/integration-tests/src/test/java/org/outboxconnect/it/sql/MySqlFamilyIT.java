@@ -299,6 +299,7 @@ abstract class MySqlFamilyIT extends AnySqlDatabaseIT {
   @Test
   void should_refuse_an_outbox_without_transactions_and_report_other_such_tables()
       throws Exception {
+    database.removeLanes(); // MyISAM cannot index a computed column
     database.run("ALTER TABLE outbox ENGINE=MyISAM", "ALTER TABLE effect ENGINE=MyISAM");
     assertThatThrownBy(() -> database.write(event("a", "1")))
         .isInstanceOf(OutboxException.class)

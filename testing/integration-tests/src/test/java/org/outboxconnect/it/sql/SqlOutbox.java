@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -42,11 +43,13 @@ final class SqlOutbox implements OutboxUnderTest {
   private final OutboxAdmin admin;
   private final OutboxWriter writer = OutboxWriter.builder().build();
   private final boolean isSqlite;
+  private final SpyingPool spy;
 
   /** Without Connect, its relays are embedded. */
   SqlOutbox(SqlProduct product, ConnectRest connect) {
     this.database = new TestDatabase(product).installed();
     this.connect = connect;
+    this.spy = new SpyingPool(database.pool);
     this.admin = database.admin.outbox("outbox");
     this.isSqlite = product == SqlProduct.SQLITE;
   }
@@ -55,7 +58,6 @@ final class SqlOutbox implements OutboxUnderTest {
   @Override
   public Transaction begin() throws SQLException {
     Connection connection = database.pool.getConnection();
-    connection.setAutoCommit(false);
     List<OutboxEvent> pending = new ArrayList<>();
     return new Transaction() {
       @Override
@@ -67,7 +69,10 @@ final class SqlOutbox implements OutboxUnderTest {
       }
 
       private void flush() throws SQLException {
-        writer.appendAll(connection, pending);
+        if (!pending.isEmpty()) {
+          connection.setAutoCommit(false);
+          writer.appendAll(connection, pending);
+        }
         pending.clear();
       }
 
@@ -86,6 +91,20 @@ final class SqlOutbox implements OutboxUnderTest {
   }
 
   @Override
+  public void writeAll(List<TestEvent> events) throws SQLException {
+    database.write(events.stream().map(TestEvent::toOutboxEvent).toArray(OutboxEvent[]::new));
+  }
+
+  /** H2 and SQLite do not count the rows that they examine. */
+  @Override
+  public OptionalLong reads() {
+    return OptionalLong.of(
+        isSqlite || database.server.product() == SqlProduct.H2
+            ? spy.rows.get()
+            : database.rowsExamined());
+  }
+
+  @Override
   public Relay startRelay(Map<String, String> settings) throws Exception {
     return connect == null ? startEmbedded(settings) : startConnector(settings);
   }
@@ -99,7 +118,7 @@ final class SqlOutbox implements OutboxUnderTest {
           public Connection getConnection() throws SQLException {
             frozen.readLock().lock();
             try {
-              return database.pool.getConnection();
+              return spy.getConnection();
             } finally {
               frozen.readLock().unlock();
             }

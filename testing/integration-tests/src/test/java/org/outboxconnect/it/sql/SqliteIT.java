@@ -1,9 +1,58 @@
 package org.outboxconnect.it.sql;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.sql.Connection;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.outboxconnect.it.cdc.TopicReader;
+import org.outboxconnect.relay.OutboxRelay;
+import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.stack.sql.SqlProduct;
 
 class SqliteIT extends AnySqlDatabaseIT {
   SqliteIT() {
     super(SqlProduct.SQLITE);
+  }
+
+  @Test
+  @SuppressWarnings({"try", "UnusedVariable"})
+  void should_commit_transactions_that_read_first_beside_a_relay() throws Exception {
+    try (OutboxRelay relay = database.relay().start()) {
+      for (int number = 0; number < 200; number++) {
+        try (Connection connection = database.pool.getConnection()) {
+          connection.setAutoCommit(false);
+          TestDatabase.run(connection, "SELECT count(*) FROM effect");
+          TimeUnit.MILLISECONDS.sleep(5);
+          writer.append(connection, event("a", "" + number));
+          connection.commit();
+        }
+      }
+      try (TopicReader reader = reader()) {
+        assertThat(reader.await(200)).hasSize(200);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"IMMEDIATE, 0", "DEFERRED, 1"})
+  void should_warn_of_transactions_that_begin_without_the_write_lock(String mode, int warnings)
+      throws Exception {
+
+    try (HikariDataSource pool = new HikariDataSource()) {
+      pool.setJdbcUrl(database.url().replace("&transaction_mode=IMMEDIATE", ""));
+      pool.addDataSourceProperty("transaction_mode", mode);
+      pool.setMaximumPoolSize(1);
+      try (Connection connection = pool.getConnection()) {
+        connection.setAutoCommit(false);
+
+        assertThat(Sql.of(connection).orElseThrow().dialect().check(connection, List.of()))
+            .hasSize(warnings);
+      }
+    }
   }
 }

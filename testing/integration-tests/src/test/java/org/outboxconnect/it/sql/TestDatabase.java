@@ -34,7 +34,7 @@ final class TestDatabase implements AutoCloseable {
   private static KafkaBroker broker;
 
   final SqlDatabaseServer server;
-  final String name = "test_" + NUMBER.incrementAndGet();
+  final String name;
   final HikariDataSource pool = new HikariDataSource();
   final StoreAdmin admin;
 
@@ -43,6 +43,11 @@ final class TestDatabase implements AutoCloseable {
   }
 
   TestDatabase(SqlDatabaseServer server) {
+    this(server, "test_" + NUMBER.incrementAndGet());
+  }
+
+  TestDatabase(SqlDatabaseServer server, String name) {
+    this.name = name;
     this.server = server;
     try {
       server.createDatabase(name);
@@ -131,6 +136,27 @@ final class TestDatabase implements AutoCloseable {
     } catch (SQLException e) {
       throw new AssertionError(e);
     }
+  }
+
+  /** The index entries that a MySQL or MariaDB server has passed over since its start. */
+  long rowsExamined() {
+    try (Connection connection = pool.getConnection()) {
+      return Sql.of(connection)
+          .orElseThrow()
+          .query("SHOW GLOBAL STATUS LIKE 'Handler_read_next'", row -> row.getLong(2))
+          .get(0);
+    } catch (SQLException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  /** Makes it an outbox as version 2 has it. */
+  void removeLanes() {
+    run(
+        "DROP INDEX outbox_lane" + (server.product() == SqlProduct.SQLITE ? "" : " ON outbox"),
+        "ALTER TABLE outbox DROP COLUMN lane",
+        "ALTER TABLE outbox DROP COLUMN held",
+        "UPDATE outbox_schema_version SET version = 2 WHERE kind = 'outbox'");
   }
 
   static void effect(Connection connection, String what) throws SQLException {

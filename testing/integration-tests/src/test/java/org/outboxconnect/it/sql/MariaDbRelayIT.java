@@ -1,0 +1,13 @@
+package org.outboxconnect.it.sql;
+
+import org.junit.jupiter.api.Tag;
+import org.outboxconnect.stack.sql.SqlProduct;
+import org.outboxconnect.testing.RequiredTool;
+
+@Tag("ci")
+@RequiredTool("mariadbd")
+class MariaDbRelayIT extends MySqlFamilyRelayIT {
+  MariaDbRelayIT() {
+    super(SqlProduct.MARIADB);
+  }
+}
