@@ -168,6 +168,11 @@ public interface StoreSession extends AutoCloseable {
     /** Returns how many events it has marked. */
     int mark(List<Event> events) throws StoreException;
 
+    /** Whether it uses several connections. Otherwise the session marks some of the events. */
+    default boolean isParallel() {
+      return false;
+    }
+
     @Override
     void close();
   }

@@ -101,7 +101,9 @@ public final class Marker implements AutoCloseable {
       return;
     }
     List<Event> all = take();
-    List<Event> own = all.subList(0, all.size() / SESSION_SHARE);
+    Marks marks = second;
+    List<Event> own =
+        all.subList(0, marks == null || marks.isParallel() ? 0 : all.size() / SESSION_SHARE);
     List<Event> events = all.subList(own.size(), all.size());
     inBackground = events;
     lastStartNanos = time.nanos();

@@ -1,7 +1,8 @@
 package org.outboxconnect.relay.internal.engine;
 
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /** The keys that Kafka assigns to partition {@code index} of {@code count}. */
@@ -10,12 +11,33 @@ public record Partition(int index, int count) {
   /** All keys of a topic. */
   public static final Partition ALL = new Partition(0, 1);
 
+  private static final int SEED = 0x9747b28c;
+  private static final int MULTIPLIER = 0x5bd1e995;
+
   /** The partition of a key, as the producer's default partitioner chooses it. */
   public static Partition of(@Nullable String key, int count) {
     return key == null || count == 1
         ? new Partition(0, count)
         : new Partition(
-            Utils.toPositive(Utils.murmur2(key.getBytes(StandardCharsets.UTF_8))) % count, count);
+            (murmur2(key.getBytes(StandardCharsets.UTF_8)) & Integer.MAX_VALUE) % count, count);
+  }
+
+  /** MurmurHash2 with Kafka's seed. The client has no public API for it. */
+  private static int murmur2(byte[] key) {
+    ByteBuffer rest = ByteBuffer.wrap(key).order(ByteOrder.LITTLE_ENDIAN);
+    int hash = SEED ^ key.length;
+    while (rest.remaining() >= Integer.BYTES) {
+      int word = rest.getInt() * MULTIPLIER;
+      hash = (hash * MULTIPLIER) ^ ((word ^ (word >>> 24)) * MULTIPLIER);
+    }
+    if (rest.hasRemaining()) {
+      for (int shift = 0; rest.hasRemaining(); shift += Byte.SIZE) {
+        hash ^= Byte.toUnsignedInt(rest.get()) << shift;
+      }
+      hash *= MULTIPLIER;
+    }
+    hash = (hash ^ (hash >>> 13)) * MULTIPLIER;
+    return hash ^ (hash >>> 15);
   }
 
   /** Whether the key belongs to it. */

@@ -8,9 +8,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -25,7 +23,6 @@ import org.outboxconnect.contract.internal.Causes;
 import org.outboxconnect.relay.RelayListener;
 import org.outboxconnect.relay.internal.engine.Message;
 import org.outboxconnect.relay.internal.engine.Outcomes.Receipt;
-import org.outboxconnect.relay.internal.engine.Partition;
 import org.outboxconnect.relay.internal.engine.Refusal;
 import org.outboxconnect.relay.internal.engine.Sender;
 import org.outboxconnect.relay.store.Event;
@@ -44,22 +41,13 @@ public final class KafkaSender implements Sender, AutoCloseable {
   /** Clients up to 4.1 split and retry a batch without end if it exceeds the topic's limit. */
   private static final int MAX_SPLITS_PER_CHECK = 20;
 
-  /** The events of one type that a topic, or one of its partitions, does not accept. */
-  private record Outage(@Nullable String type, String topic, Partition partition) {
-
-    boolean concerns(Receipt receipt) {
-      return Objects.equals(type, receipt.event().aggregateType())
-          && partition.contains(receipt.event().aggregateId());
-    }
-  }
-
   private final ProducerSettings settings;
   private final Function<String, NewTopic> newTopic;
   private final Consumer<String> errors;
   private final RelayListener listener;
 
   private final Set<String> existingTopics = ConcurrentHashMap.newKeySet();
-  private final Map<Outage, String> outages = new ConcurrentHashMap<>();
+  private final FailingTopics failing = new FailingTopics();
   private final Deque<Message> queue = new ArrayDeque<>();
   private final Cluster cluster;
   private boolean hasConnected;
@@ -119,7 +107,7 @@ public final class KafkaSender implements Sender, AutoCloseable {
   public void disconnect() {
     hasConnected = false;
     closeProducer();
-    outages.clear();
+    failing.clear();
     existingTopics.clear();
   }
 
@@ -239,7 +227,10 @@ public final class KafkaSender implements Sender, AutoCloseable {
           createIfMissing(message.topic());
           partitions.put(message.topic(), current.partitionsOf(message.topic()));
         }
-        current.send(message, requireNonNull(partitions.get(message.topic())), isProbe(message));
+        current.send(
+            message,
+            requireNonNull(partitions.get(message.topic())),
+            failing.contains(message.receipt()));
         sent++;
       } catch (ExecutionException | KafkaException | IllegalStateException e) {
         current.fail(
@@ -253,34 +244,24 @@ public final class KafkaSender implements Sender, AutoCloseable {
     }
   }
 
-  private boolean isProbe(Message message) {
-    return !outages.isEmpty()
-        && outages.keySet().stream().anyMatch(outage -> outage.concerns(message.receipt()));
-  }
-
   /** A send would let the broker create it with its defaults. */
   private void createIfMissing(String topic) throws ExecutionException, InterruptedException {
     if (!existingTopics.contains(topic)) {
       try {
         cluster.admin().createIfMissing(newTopic.apply(topic));
       } catch (KafkaException e) { // a plain one would count as a cancellation
-        throw new ExecutionException(new ExecutionException(e));
+        throw new IllegalStateException(e);
       }
       existingTopics.add(topic);
     }
   }
 
   private void onOutcome(Receipt receipt, @Nullable Refusal refusal) {
-    if (!outages.isEmpty() && (refusal == null || refusal.isOutage())) {
-      outages.keySet().removeIf(outage -> outage.concerns(receipt));
-    }
+    failing.note(receipt, refusal);
     if (refusal == null) {
       cluster.answered();
     } else if (refusal.isOutage()) {
       existingTopics.remove(receipt.topic()); // it may have been deleted
-      outages.put(
-          new Outage(receipt.event().aggregateType(), receipt.topic(), refusal.partition()),
-          refusal.cause());
       hasRefused = true;
     }
   }
@@ -297,19 +278,7 @@ public final class KafkaSender implements Sender, AutoCloseable {
 
   /** Why Kafka does not take events; null if nothing is known. Thread-safe. */
   public @Nullable String problem() {
-    Map<String, String> causes = new TreeMap<>();
-    outages.forEach(
-        (outage, cause) ->
-            causes.put(
-                outage.topic
-                    + (outage.partition.count() == 1
-                        ? ""
-                        : " partition " + outage.partition.index()),
-                cause));
-    return causes.isEmpty()
-        ? clientProblem
-        : "Cannot send to the topics %s. [Hint: check the brokers, and the producer's credentials and ACLs]"
-            .formatted(causes);
+    return failing.describe().orElse(clientProblem);
   }
 
   @Override

@@ -2,9 +2,12 @@ package org.outboxconnect.relay.internal.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.Random;
 import java.util.UUID;
 import org.apache.kafka.clients.producer.MockProducer;
+import org.apache.kafka.clients.producer.internals.BuiltInPartitioner;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
@@ -13,6 +16,7 @@ import org.outboxconnect.relay.internal.embedded.EmbeddedSettings;
 import org.outboxconnect.relay.internal.engine.Message;
 import org.outboxconnect.relay.internal.engine.Messages;
 import org.outboxconnect.relay.internal.engine.Outcomes;
+import org.outboxconnect.relay.internal.engine.Partition;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.EventRow;
 
@@ -47,6 +51,18 @@ class OrderedProducerTest {
     assertThat(kafka.history())
         .extracting(record -> record.value().key())
         .containsExactly("a", "b", "b", "a");
+  }
+
+  @Test
+  void should_know_the_partition_that_kafka_chooses() {
+    Random random = new Random(1);
+    for (int length = 0; length < 200; length++) {
+      String key = new String(random.ints(length % 20, 1, 0x800).toArray(), 0, length % 20);
+
+      assertThat(Partition.of(key, 1_009).index())
+          .isEqualTo(
+              BuiltInPartitioner.partitionForKey(key.getBytes(StandardCharsets.UTF_8), 1_009));
+    }
   }
 
   private void send(String... aggregateIds) {

@@ -174,6 +174,11 @@ final class DocumentSession implements StoreSession {
           }
 
           @Override
+          public boolean isParallel() {
+            return true;
+          }
+
+          @Override
           public void close() {}
         });
   }

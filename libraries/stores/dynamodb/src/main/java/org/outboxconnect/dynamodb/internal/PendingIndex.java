@@ -11,8 +11,6 @@ import org.outboxconnect.document.internal.Cursor;
 import org.outboxconnect.document.internal.Item;
 import org.outboxconnect.document.internal.Parallel;
 import org.outboxconnect.document.internal.StoredForm;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
 import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 import software.amazon.awssdk.services.dynamodb.model.DynamoDbException;
@@ -26,7 +24,7 @@ import software.amazon.awssdk.services.dynamodb.model.ScanResponse;
  */
 final class PendingIndex {
 
-  private static final Logger LOG = LoggerFactory.getLogger(PendingIndex.class);
+  private static final System.Logger LOG = System.getLogger(PendingIndex.class.getName());
   private static final int PAGE = 500;
   private static final long COMPLETE_NANOS = TimeUnit.SECONDS.toNanos(9);
 
@@ -135,8 +133,9 @@ final class PendingIndex {
             || !"AccessDeniedException".equals(e.awsErrorDetails().errorCode())) {
           throw e;
         }
-        LOG.warn(
-            "The relay may not query the index of table [{}], so each poll scans all events that wait. [Hint: allow dynamodb:Query on the index, and restart the relay]",
+        LOG.log(
+            System.Logger.Level.WARNING,
+            "The relay may not query the index of table [{0}], so each poll scans all events that wait. [Hint: allow dynamodb:Query on the index, and restart the relay]",
             table);
         isQueryDenied = true;
         return null;

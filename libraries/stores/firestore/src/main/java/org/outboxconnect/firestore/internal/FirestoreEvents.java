@@ -13,9 +13,7 @@ import com.google.cloud.firestore.Firestore;
 import com.google.cloud.firestore.ListenerRegistration;
 import com.google.cloud.firestore.Precondition;
 import com.google.cloud.firestore.Query;
-import com.google.cloud.firestore.QuerySnapshot;
 import com.google.cloud.firestore.Transaction;
-import com.google.cloud.firestore.TransactionOptions;
 import com.google.cloud.firestore.WriteBatch;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -31,7 +29,6 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.outboxconnect.document.internal.Cursor;
 import org.outboxconnect.document.internal.Item;
 import org.outboxconnect.document.internal.Items;
@@ -119,7 +116,7 @@ final class FirestoreEvents extends FirestoreState {
   private Cursor inTurns(Stream<Query> queries, int pageSize) {
     Deque<Cursor> groups =
         queries
-            .map(query -> new Pages(query.orderBy(StoredForm.SEQUENCE), true, pageSize))
+            .map(query -> new Pages(store, query.orderBy(StoredForm.SEQUENCE), true, pageSize))
             .collect(Collectors.toCollection(ArrayDeque::new));
     return () -> {
       Cursor group = groups.poll();
@@ -133,49 +130,10 @@ final class FirestoreEvents extends FirestoreState {
 
   @Override
   public Cursor scan(OutboxAdmin.Selection selection) {
-    return new Pages(events.orderBy(FieldPath.documentId()), false, PAGE);
+    return new Pages(store, events.orderBy(FieldPath.documentId()), false, PAGE);
   }
 
-  /**
-   * Without a fixed time, an event could commit behind the cursor, and its successor appear on the
-   * next page.
-   */
-  private final class Pages implements Cursor {
-    private final boolean isSnapshot;
-    private final int size;
-    private @Nullable Query next;
-    private @Nullable Timestamp time;
-
-    Pages(Query query, boolean isSnapshot, int size) {
-      this.size = size;
-      this.next = query.select(SUMMARY).limit(size);
-      this.isSnapshot = isSnapshot;
-    }
-
-    @Override
-    public @Nullable List<Item> nextPage() {
-      Query query = next;
-      if (query == null) {
-        return null;
-      }
-      QuerySnapshot page =
-          store.await(
-              time == null
-                  ? query.get()
-                  : firestore.runAsyncTransaction(
-                      at -> at.get(query),
-                      TransactionOptions.createReadOnlyOptionsBuilder()
-                          .setReadTime(time.toProto())
-                          .build()));
-      if (isSnapshot && time == null) {
-        time = page.getReadTime();
-      }
-      next = page.size() < size ? null : query.startAfter(page.getDocuments().get(size - 1));
-      return page.getDocuments().stream().map(FirestoreEvents::item).toList();
-    }
-  }
-
-  private static Item item(DocumentSnapshot document) {
+  static Item item(DocumentSnapshot document) {
     long lane = document.get(StoredForm.PENDING) instanceof Long number ? number : 0;
     boolean isHeld = lane >= HELD;
     return Item.of(

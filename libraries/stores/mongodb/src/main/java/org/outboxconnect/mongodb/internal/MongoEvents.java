@@ -14,7 +14,6 @@ import com.mongodb.client.MongoDatabase;
 import com.mongodb.client.model.Aggregates;
 import com.mongodb.client.model.Filters;
 import com.mongodb.client.model.Projections;
-import com.mongodb.client.model.ReplaceOptions;
 import com.mongodb.client.model.Sorts;
 import com.mongodb.client.model.UpdateOneModel;
 import com.mongodb.client.model.UpdateOptions;
@@ -23,7 +22,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -35,7 +33,6 @@ import org.bson.json.JsonMode;
 import org.bson.json.JsonWriterSettings;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.document.internal.Cursor;
-import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.document.internal.Item;
 import org.outboxconnect.document.internal.Items;
@@ -48,7 +45,7 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
  * An outbox in MongoDB. A pass reads one majority-committed snapshot in the order of the sequence
  * numbers.
  */
-public final class MongoEvents extends MongoOutboxCollections implements EventCollection {
+public final class MongoEvents extends MongoState {
 
   private static final int PAGE = 2_000;
 
@@ -76,13 +73,11 @@ public final class MongoEvents extends MongoOutboxCollections implements EventCo
   private static final JsonWriterSettings EXACT =
       JsonWriterSettings.builder().outputMode(JsonMode.EXTENDED).build();
 
-  private final MongoClient client;
   private volatile long nextIndexAttemptNanos = System.nanoTime();
 
   /** It does not own the client. */
   public MongoEvents(MongoClient client, MongoDatabase database, String name) {
-    super(database, name);
-    this.client = client;
+    super(client, database, name);
   }
 
   /** Until {@code install} has added the other indexes, every pass includes the held events. */
@@ -276,44 +271,6 @@ public final class MongoEvents extends MongoOutboxCollections implements EventCo
         events
             .deleteMany(and(withKeys(items.stream().map(Item::key)), Filters.not(IS_PENDING)))
             .getDeletedCount();
-  }
-
-  @Override
-  public List<String> entries() {
-    return state
-        .find(Filters.ne("_id", StoredForm.STATE_KEY))
-        .map(entry -> entry.getString(TEXT))
-        .into(new ArrayList<>());
-  }
-
-  @Override
-  public boolean swap(Versioned next, Map<String, String> entries) {
-    Bson unchanged = and(eq(StoredForm.STATE_KEY), eq(VERSION, next.version() - 1));
-    Document replacement = new Document(VERSION, next.version()).append(TEXT, next.text());
-    if (entries.isEmpty()) {
-      return state.replaceOne(unchanged, replacement).getMatchedCount() > 0;
-    }
-    try (ClientSession session = client.startSession()) {
-      return session.withTransaction(
-          () -> {
-            if (state.replaceOne(session, unchanged, replacement).getMatchedCount() == 0) {
-              return false;
-            }
-            entries.forEach(
-                (name, text) -> {
-                  if (text.isEmpty()) {
-                    state.deleteOne(session, eq(name));
-                  } else {
-                    state.replaceOne(
-                        session,
-                        eq(name),
-                        new Document(TEXT, text),
-                        new ReplaceOptions().upsert(true));
-                  }
-                });
-            return true;
-          });
-    }
   }
 
   /**

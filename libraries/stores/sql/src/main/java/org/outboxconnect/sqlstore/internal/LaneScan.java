@@ -102,23 +102,23 @@ final class LaneScan implements Scan {
         .orElse(top);
   }
 
-  /** The owner of all buckets reads one range of the other index, in place of 128. */
+  /** The owner of all buckets reads one range in place of 128, and a dense one from the table. */
   private List<Key> window(Sql sql, Query query, long from, long to, int limit)
       throws SQLException {
-    String range = "%s AND position > %s AND position <= %s";
-    return keys(
-        sql,
-        range.formatted(
-            query.buckets().size() == StoreSession.BUCKETS
-                ? columns.unpublished(sql)
-                : inLanes(
-                    sql,
-                    query.buckets().stream()
-                        .flatMap(bucket -> Stream.of(bucket, bucket + Lanes.HELD))
-                        .toList()),
-            from,
-            to),
-        limit);
+    String rows;
+    if (query.buckets().size() < StoreSession.BUCKETS) {
+      rows =
+          inLanes(
+              sql,
+              query.buckets().stream()
+                  .flatMap(bucket -> Stream.of(bucket, bucket + Lanes.HELD))
+                  .toList());
+    } else if (spread < 2) {
+      rows = sql.dialect().usingIndex(outbox.toString(), null) + " WHERE published_at + 0 IS NULL";
+    } else {
+      rows = columns.unpublished(sql);
+    }
+    return keys(sql, "%s AND position > %s AND position <= %s".formatted(rows, from, to), limit);
   }
 
   /** In the index's order, so that the limit leaves the first events of each lane. */

@@ -203,6 +203,11 @@ final class SqlSession implements StoreSession {
           }
 
           @Override
+          public boolean isParallel() {
+            return true;
+          }
+
+          @Override
           public void close() {
             helper.shutdown();
           }

@@ -1,0 +1,65 @@
+package org.outboxconnect.relay.internal.kafka;
+
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.relay.internal.engine.Outcomes.Receipt;
+import org.outboxconnect.relay.internal.engine.Partition;
+import org.outboxconnect.relay.internal.engine.Refusal;
+
+/** The topics and partitions whose last outcome was an outage. Thread-safe. */
+final class FailingTopics {
+
+  /** The events of one type that a topic, or one of its partitions, does not accept. */
+  private record Outage(@Nullable String type, String topic, Partition partition) {
+
+    boolean concerns(Receipt receipt) {
+      return Objects.equals(type, receipt.event().aggregateType())
+          && partition.contains(receipt.event().aggregateId());
+    }
+  }
+
+  private final Map<Outage, String> causes = new ConcurrentHashMap<>();
+
+  /** The refusal is null for an acknowledgement. */
+  void note(Receipt receipt, @Nullable Refusal refusal) {
+    if (!causes.isEmpty() && (refusal == null || refusal.isOutage())) {
+      causes.keySet().removeIf(outage -> outage.concerns(receipt));
+    }
+    if (refusal != null && refusal.isOutage()) {
+      causes.put(
+          new Outage(receipt.event().aggregateType(), receipt.topic(), refusal.partition()),
+          refusal.cause());
+    }
+  }
+
+  /** Whether the message goes to one of them, and so is a probe. */
+  boolean contains(Receipt receipt) {
+    return !causes.isEmpty()
+        && causes.keySet().stream().anyMatch(outage -> outage.concerns(receipt));
+  }
+
+  void clear() {
+    causes.clear();
+  }
+
+  Optional<String> describe() {
+    Map<String, String> byName = new TreeMap<>();
+    causes.forEach(
+        (outage, cause) ->
+            byName.put(
+                outage.topic
+                    + (outage.partition.count() == 1
+                        ? ""
+                        : " partition " + outage.partition.index()),
+                cause));
+    return byName.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "Cannot send to the topics %s. [Hint: check the brokers, and the producer's credentials and ACLs]"
+                .formatted(byName));
+  }
+}

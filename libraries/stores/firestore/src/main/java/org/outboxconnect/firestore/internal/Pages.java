@@ -1,0 +1,54 @@
+package org.outboxconnect.firestore.internal;
+
+import com.google.cloud.Timestamp;
+import com.google.cloud.firestore.Query;
+import com.google.cloud.firestore.QuerySnapshot;
+import com.google.cloud.firestore.TransactionOptions;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.document.internal.Cursor;
+import org.outboxconnect.document.internal.Item;
+import org.outboxconnect.document.internal.StoredForm;
+
+/**
+ * The pages of a query. Without a fixed time, an event could commit behind the cursor, and its
+ * successor appear on the next page.
+ */
+final class Pages implements Cursor {
+  private final FirestoreStore store;
+  private final boolean isSnapshot;
+  private final int size;
+  private @Nullable Query next;
+  private @Nullable Timestamp time;
+
+  Pages(FirestoreStore store, Query query, boolean isSnapshot, int size) {
+    this.store = store;
+    this.size = size;
+    this.next = query.select(StoredForm.SUMMARY.toArray(String[]::new)).limit(size);
+    this.isSnapshot = isSnapshot;
+  }
+
+  @Override
+  public @Nullable List<Item> nextPage() {
+    Query query = next;
+    if (query == null) {
+      return null;
+    }
+    QuerySnapshot page =
+        store.await(
+            time == null
+                ? query.get()
+                : store
+                    .firestore()
+                    .runAsyncTransaction(
+                        at -> at.get(query),
+                        TransactionOptions.createReadOnlyOptionsBuilder()
+                            .setReadTime(time.toProto())
+                            .build()));
+    if (isSnapshot && time == null) {
+      time = page.getReadTime();
+    }
+    next = page.size() < size ? null : query.startAfter(page.getDocuments().get(size - 1));
+    return page.getDocuments().stream().map(FirestoreEvents::item).toList();
+  }
+}
