@@ -203,7 +203,7 @@ class StoreUpgradeIT {
         released.write(client, next);
         written.addAll(next);
       } catch (SQLException e) { // H2 refuses new connections while it alters a table
-        assertThat(e).hasMessageContaining("exclusive mode");
+        assertThat(e.getMessage()).contains("exclusive mode");
       }
     } while (!upgrade.isDone());
     upgrade.get();

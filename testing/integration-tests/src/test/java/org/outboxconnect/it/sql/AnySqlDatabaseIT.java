@@ -19,6 +19,7 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
@@ -47,6 +48,7 @@ import org.outboxconnect.client.consumer.InboxSource;
 import org.outboxconnect.client.consumer.RedriveResult;
 import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.relay.OutboxRelay;
+import org.outboxconnect.relay.RelayListener;
 import org.outboxconnect.relay.internal.engine.Stores;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.EventRow;
@@ -365,7 +367,17 @@ abstract class AnySqlDatabaseIT {
     AtomicBoolean isUpgraded = new AtomicBoolean();
     ParkedEvents parked = database.admin.outbox("outbox").parked();
 
-    try (OutboxRelay relay = database.relay().setting("payload.max.bytes", "4096").start();
+    Semaphore published = new Semaphore(0);
+    RelayListener listener =
+        new RelayListener() {
+          @Override
+          public void onPublished() {
+            published.release();
+          }
+        };
+
+    try (OutboxRelay relay =
+            database.relay().listener(listener).setting("payload.max.bytes", "4096").start();
         TopicReader reader = reader()) {
       Future<Integer> written =
           threads.submit(
@@ -374,7 +386,7 @@ abstract class AnySqlDatabaseIT {
                 while (!isUpgraded.get()) {
                   count++;
                   database.write(event("held", "" + count), event("a", "" + count));
-                  TimeUnit.MILLISECONDS.sleep(20);
+                  published.acquire();
                 }
                 return count;
               });

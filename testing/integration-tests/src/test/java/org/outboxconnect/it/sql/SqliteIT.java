@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.zaxxer.hikari.HikariDataSource;
 import java.sql.Connection;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -15,6 +14,10 @@ import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.stack.sql.SqlProduct;
 
 class SqliteIT extends AnySqlDatabaseIT {
+  /** It takes a few milliseconds, in which the relay may want to mark an event. */
+  private static final String SLOW_READ =
+      "WITH RECURSIVE n (i) AS (SELECT count(*) FROM effect UNION ALL SELECT i + 1 FROM n WHERE i < 30000) SELECT count(*) FROM n";
+
   SqliteIT() {
     super(SqlProduct.SQLITE);
   }
@@ -26,8 +29,7 @@ class SqliteIT extends AnySqlDatabaseIT {
       for (int number = 0; number < 200; number++) {
         try (Connection connection = database.pool.getConnection()) {
           connection.setAutoCommit(false);
-          TestDatabase.run(connection, "SELECT count(*) FROM effect");
-          TimeUnit.MILLISECONDS.sleep(5);
+          TestDatabase.run(connection, SLOW_READ);
           writer.append(connection, event("a", "" + number));
           connection.commit();
         }
