@@ -35,14 +35,17 @@ public record Lanes(Table outbox) {
         "SELECT position FROM %s WHERE lane = %s %s"
             .formatted(indexed(sql), STALE, sql.dialect().limit(Sql.MAX_LIST));
     int cleared = 0;
-    for (List<Long> positions; !(positions = sql.query(stale, row -> row.getLong(1))).isEmpty(); ) {
+    while (true) {
+      List<Long> positions = sql.query(stale, row -> row.getLong(1));
+      if (positions.isEmpty()) {
+        return cleared;
+      }
       cleared +=
           sql.update(
               "UPDATE %s SET held = NULL WHERE position IN (%s)"
                   .formatted(
                       sql.dialect().usingIndex(outbox.toString(), null), Sql.numbers(positions)));
     }
-    return cleared;
   }
 
   /** The statements that add what is missing; none if the dialect has no lanes. */
