@@ -203,7 +203,7 @@ public final class SqlDatabaseServer implements AutoCloseable {
           "jdbc:h2:tcp://%s:%d/%s;DB_CLOSE_DELAY=-1;WRITE_DELAY=0"
               .formatted(HOST, through, database);
       case SQLITE ->
-          "jdbc:sqlite:%s?journal_mode=WAL&busy_timeout=30000&transaction_mode=IMMEDIATE"
+          "jdbc:sqlite:%s?journal_mode=WAL&busy_timeout=30000"
               .formatted(data.resolve(database + ".db"));
     };
   }

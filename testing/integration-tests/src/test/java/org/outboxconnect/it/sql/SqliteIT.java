@@ -27,8 +27,7 @@ class SqliteIT extends AnySqlDatabaseIT {
   void should_commit_transactions_that_read_first_beside_a_relay() throws Exception {
     try (OutboxRelay relay = database.relay().start()) {
       for (int number = 0; number < 200; number++) {
-        try (Connection connection = database.pool.getConnection()) {
-          connection.setAutoCommit(false);
+        try (Connection connection = database.begin("&transaction_mode=IMMEDIATE")) {
           TestDatabase.run(connection, SLOW_READ);
           writer.append(connection, event("a", "" + number));
           connection.commit();
@@ -46,7 +45,7 @@ class SqliteIT extends AnySqlDatabaseIT {
       throws Exception {
 
     try (HikariDataSource pool = new HikariDataSource()) {
-      pool.setJdbcUrl(database.url().replace("&transaction_mode=IMMEDIATE", ""));
+      pool.setJdbcUrl(database.url());
       pool.addDataSourceProperty("transaction_mode", mode);
       pool.setMaximumPoolSize(1);
       try (Connection connection = pool.getConnection()) {
