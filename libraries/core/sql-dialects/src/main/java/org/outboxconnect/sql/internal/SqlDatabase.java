@@ -3,6 +3,7 @@ package org.outboxconnect.sql.internal;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.Deque;
 import java.util.Optional;
@@ -96,9 +97,10 @@ public final class SqlDatabase implements AutoCloseable {
 
   /** After a switchover, a pool would lend connections to the former primary until they expire. */
   private static void evict(Connection connection) {
-    try {
+    try (connection;
+        Statement statement = connection.createStatement()) {
       connection.abort(Runnable::run);
-      connection.createStatement().close(); // its failure tells the pool
+      statement.execute("SELECT 1"); // its failure tells the pool
     } catch (SQLException expected) {
       // The caller reports the original failure.
     }
