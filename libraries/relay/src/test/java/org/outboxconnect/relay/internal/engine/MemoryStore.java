@@ -24,7 +24,7 @@ final class MemoryStore {
   final Map<Event, Parked> parked = new TreeMap<>(Event.ORDER);
   final Set<Event> held = new HashSet<>();
 
-  /** Holds that are on their way. They can take effect at any time, even after a crash. */
+  /** Holds that are in flight. They can take effect at any time, even after a crash. */
   final Deque<Event> pendingHolds = new ArrayDeque<>();
 
   int rescans;
