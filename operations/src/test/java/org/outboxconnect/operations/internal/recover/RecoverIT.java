@@ -1,5 +1,6 @@
 package org.outboxconnect.operations.internal.recover;
 
+import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -234,11 +235,21 @@ class RecoverIT {
     shop.start(shop.connector("outbox-cdc.json"));
     write(1, 1);
     delivered(1);
-    shop.run(
-        "TRUNCATE "
-            + shop.texts(
-                    "SELECT string_agg(tablename, ', ') FROM pg_tables WHERE schemaname = 'public'")
-                .get(0));
+    String truncate =
+        "TRUNCATE " + shop.texts("SELECT string_agg(tablename, ', ') FROM pg_tables WHERE schemaname = 'public'").get(0);
+    // The connector's heartbeat locks these tables in another order. Give way instead of deadlocking.
+    Wait.require(
+        "the truncation",
+        Duration.ofSeconds(60),
+        () -> {
+          try {
+            shop.run("BEGIN; SET LOCAL lock_timeout = '100ms'; " + truncate + "; COMMIT");
+            return true;
+          } catch (SQLException e) {
+            assertThat(e.getSQLState()).isEqualTo("55P03");
+            return false;
+          }
+        });
     write(2, 2);
 
     shop.ctl().run(command, "--yes").exits(0);
