@@ -197,7 +197,7 @@ BEGIN
     SELECT oid::regprocedure, is_of_table
     FROM pg_proc, LATERAL (
       SELECT pronamespace = outbox_schema AND starts_with(prosrc, '-- Made by outbox_create')
-             AND coalesce(outbox_name::text = substring(proname FROM '^(.*)_(?:write|append|emit)(?:_bytes|_tombstone)?$'), false)
+             AND coalesce(outbox_name::text = substring(proname FROM '^(.*)_(?:write|append|emit)(?:_bytes|_tombstone)?(?:_to)?$'), false)
     ) AS kind (is_of_table)
     WHERE proowner IN (former_owner, owner)
       AND (is_of_table OR pronamespace = ANY (homes) AND coalesce(proname = ANY (shared_names), starts_with(proname, 'outbox_'))

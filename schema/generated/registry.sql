@@ -35,6 +35,15 @@ COMMENT ON COLUMN outbox_registry.binary_payloads IS 'A relay, or outbox_allow_b
 COMMENT ON COLUMN outbox_registry.text_only_relays IS 'The relays that have declared that they cannot carry them: slot names, and "polling relay". Only current relays count.';
 GRANT SELECT ON outbox_registry TO outbox_housekeeper, outbox_monitor, outbox_poller, outbox_relay;
 
+CREATE TABLE outbox_relay_topics (
+  outbox_table regclass NOT NULL,
+  relay_name text NOT NULL,
+  topics text[] NOT NULL,
+  declared_at timestamp with time zone NOT NULL DEFAULT clock_timestamp()
+);
+ALTER TABLE outbox_relay_topics OWNER TO outbox_owner;
+COMMENT ON TABLE outbox_relay_topics IS 'Private: the explicit.topics that each relay has declared.';
+
 CREATE OR REPLACE FUNCTION public.outbox_align_owners()
  RETURNS regrole
  LANGUAGE plpgsql
@@ -89,6 +98,25 @@ END
 $function$;
 ALTER ROUTINE outbox_align_owners() OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_align_owners() IS 'Private: gives the tables of the migrations to the owner of their functions. If they belong to an installation with its own roles, it returns that owner instead.';
+
+CREATE OR REPLACE FUNCTION public.outbox_allow_topics(topics text[], outbox regclass DEFAULT 'outbox'::regclass)
+ RETURNS void
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+BEGIN
+  IF topics IS NULL OR EXISTS (SELECT FROM unnest(topics) AS listed WHERE (listed COLLATE "C" ~ '^([a-zA-Z0-9._-]|[.][*])+$') IS NOT TRUE) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = 'outbox_allow_topics: expected topic names or patterns.',
+      HINT = 'Pass an array such as ''{orders, orders-.*}''.';
+  END IF;
+  PERFORM public.outbox_allow_binary(outbox);
+  PERFORM public.outbox_note_topics(outbox, 'no relay'::text, topics);
+END
+$function$;
+ALTER ROUTINE outbox_allow_topics(text[],regclass) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_allow_topics(text[],regclass) IS 'Accepts these explicit topics, and binary payloads, until a relay has started and declared its own explicit.topics. Give the relay the same list.';
 
 CREATE OR REPLACE FUNCTION public.outbox_alter_each(alter_one regprocedure)
  RETURNS void
@@ -357,7 +385,7 @@ AS $function$
   FROM own, home, pg_proc AS routine, aclexplode(coalesce(routine.proacl, acldefault('f', routine.proowner))) AS privilege
   WHERE privilege.grantee <> routine.proowner AND routine.proowner IN (own.owner, home.owner)
     AND CASE WHEN starts_with(routine.prosrc, '-- Made by outbox_create')
-      THEN routine.pronamespace = own.schema AND own.name::text = substring(routine.proname FROM '^(.*)_(?:write|append|emit)(?:_bytes|_tombstone)?$')
+      THEN routine.pronamespace = own.schema AND own.name::text = substring(routine.proname FROM '^(.*)_(?:write|append|emit)(?:_bytes|_tombstone)?(?:_to)?$')
       ELSE routine.pronamespace = home.schema AND routine.proname = ANY (public.outbox_object_names()) END
     -- The owner of a partitioned adopted table needs its trigger function to create partitions.
     AND NOT (starts_with(routine.proname, 'outbox_forward_')
@@ -398,11 +426,45 @@ $function$;
 ALTER ROUTINE outbox_is_owned(regclass) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_is_owned(regclass) IS 'Private: whether the current role has the privileges of the table''s owner.';
 
+CREATE OR REPLACE FUNCTION public.outbox_note_topics(outbox regclass, relay text, listed text[])
+ RETURNS void
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+DECLARE
+  -- Polling relays with different lists run side by side during a rolling deployment. Each renews its own, and writers may use all.
+  expired CONSTANT timestamptz := CASE relay WHEN 'polling relay' THEN now() - interval '1 minute' ELSE 'infinity' END;
+  earlier text;
+BEGIN
+  IF (SELECT bool_or(topics = listed) AND bool_and(topics = listed OR declared_at > expired)
+      FROM public.outbox_relay_topics WHERE outbox_table = outbox AND relay_name = relay) THEN
+    UPDATE public.outbox_relay_topics SET declared_at = clock_timestamp()
+    WHERE ctid IN (
+      SELECT ctid FROM public.outbox_relay_topics
+      WHERE outbox_table = outbox AND relay_name = relay AND topics = listed
+        AND relay = 'polling relay' AND listed <> '{}' AND declared_at < now() - interval '20 seconds'
+      FOR UPDATE SKIP LOCKED);
+    RETURN;
+  END IF;
+
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  earlier := public.outbox_topic_condition(outbox);
+  DELETE FROM public.outbox_relay_topics
+  WHERE outbox_table = outbox AND relay_name = relay AND (topics = listed OR declared_at <= expired);
+  INSERT INTO public.outbox_relay_topics VALUES (outbox, relay, listed);
+  IF public.outbox_topic_condition(outbox) <> earlier THEN
+    PERFORM public.outbox_regenerate(outbox);
+  END IF;
+END
+$function$;
+ALTER ROUTINE outbox_note_topics(regclass,text,text[]) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_note_topics(regclass,text,text[]) IS 'Private: records the explicit.topics of a relay.';
+
 CREATE OR REPLACE FUNCTION public.outbox_object_names()
  RETURNS name[]
  LANGUAGE sql
  STABLE
-AS $function$SELECT '{outbox_accepts_binary,outbox_adopt,outbox_adopt_must_be_called_outside_a_transaction_block,outbox_adoption_attempt,outbox_adoption_bypass,outbox_adoption_columns,outbox_adoption_condition,outbox_adoption_fault,outbox_adoption_findings,outbox_adoption_flags,outbox_adoption_forward,outbox_adoption_hand_back,outbox_adoption_has_marker,outbox_adoption_has_triggers,outbox_adoption_held,outbox_adoption_id_problem,outbox_adoption_is_schedule,outbox_adoption_mentions,outbox_adoption_named,outbox_adoption_of,outbox_adoption_order,outbox_adoption_order_columns,outbox_adoption_other_columns,outbox_adoption_problem,outbox_adoption_queue,outbox_adoption_rows,outbox_adoption_state_columns,outbox_adoption_step,outbox_adoption_tables,outbox_adoption_trial,outbox_adoption_trial_rows,outbox_adoption_unique_keys,outbox_adoption_unmarked,outbox_adoption_waiting_index,outbox_adoption_warn_order,outbox_adoptions,outbox_age,outbox_align_owners,outbox_allow_binary,outbox_allow_untyped,outbox_alter_each,outbox_await_slot,outbox_await_transactions,outbox_await_writers,outbox_baseline,outbox_beat,outbox_begin_repair,outbox_begin_retirement,outbox_cdc_check,outbox_cdc_confirm,outbox_cdc_confirm_reads,outbox_cdc_delivered,outbox_cdc_fallback,outbox_cdc_messages_until,outbox_cdc_probe,outbox_cdc_probe_lost,outbox_cdc_register,outbox_cdc_undecodable,outbox_cdc_watch,outbox_change_obstacle,outbox_change_shards,outbox_check_adoptions,outbox_check_arguments,outbox_check_names,outbox_cleanup,outbox_cleanup_adopted,outbox_clear_gap,outbox_clear_quarantine,outbox_cluster,outbox_column_type,outbox_confirmed,outbox_count_unsent,outbox_create,outbox_create_aliases,outbox_create_function,outbox_create_overload,outbox_create_partitioned,outbox_create_partitions,outbox_create_polling,outbox_create_replay_trigger,outbox_create_table,outbox_create_wrapper,outbox_describe_adoption,outbox_discard,outbox_discard_stale_marks,outbox_discarded,outbox_drain_queue,outbox_drop_partition,outbox_drop_partitions,outbox_end_adoption,outbox_end_repair,outbox_end_retirement,outbox_entry,outbox_event_id,outbox_expired_partitions,outbox_fallback,outbox_filter_obstacle,outbox_find_problem,outbox_flag_fallback,outbox_forget_slots,outbox_function_name,outbox_gap_starts,outbox_generate_functions,outbox_generate_writers,outbox_grants,outbox_heartbeat,outbox_highest_position,outbox_is_forwarded,outbox_is_outbox,outbox_is_owned,outbox_is_plain_name,outbox_is_published,outbox_is_replaying,outbox_is_replaying_day,outbox_last_position,outbox_list_adopted,outbox_map_adoption,outbox_map_columns,outbox_map_headers,outbox_mark_published,outbox_mark_rows,outbox_marker_obstacle,outbox_marks,outbox_marks_await_read,outbox_merge_headers,outbox_missed_rows,outbox_need_parked_table,outbox_note_gap,outbox_note_partition_ends,outbox_note_payloads,outbox_note_slot_skip,outbox_note_undecodable,outbox_note_unmarked,outbox_notify,outbox_notify_relay,outbox_object_names,outbox_parked_table,outbox_partition_ends,outbox_partition_kept_because,outbox_partition_open_because,outbox_partition_undelivered,outbox_partitions,outbox_pause_writers,outbox_plan_adoption,outbox_plan_backlog,outbox_polled_until,outbox_polling_register,outbox_properties,outbox_prove_slot,outbox_prune_flags,outbox_publication_entry,outbox_quarantine_resolved,outbox_queue_backlog,outbox_queue_held,outbox_queue_rows,outbox_read_integer,outbox_read_slot,outbox_read_status,outbox_read_string,outbox_read_until,outbox_reads,outbox_recovery_deadline,outbox_recovery_slots,outbox_refuse,outbox_refuse_adoption,outbox_refuse_null,outbox_refuse_trigger,outbox_regenerate,outbox_registry,outbox_relax_constraints,outbox_relay_obstacle,outbox_relay_problem,outbox_relay_report,outbox_release,outbox_replay_as_copies,outbox_replay_cancel,outbox_replay_check,outbox_replay_check_payloads,outbox_replay_events,outbox_replay_fits,outbox_replay_obstacle,outbox_replay_queue,outbox_replay_start,outbox_replay_step,outbox_replay_through_slot,outbox_replay_unmarked,outbox_replays,outbox_report_adoption,outbox_report_grants,outbox_require_sequence_ahead,outbox_resend,outbox_resend_rows,outbox_restore_event,outbox_restore_events,outbox_role,outbox_save_adoption,outbox_secure_objects,outbox_set_relay,outbox_shard_filter,outbox_shard_name,outbox_shard_obstacle,outbox_shards,outbox_slot_behind_because,outbox_slot_check,outbox_slot_gone,outbox_slot_made,outbox_slot_skip,outbox_slots,outbox_start_marks,outbox_status,outbox_take_slot,outbox_takeover_problem,outbox_template_append,outbox_template_backlog,outbox_template_backlog_order,outbox_template_call,outbox_template_emit,outbox_template_emit_refusal,outbox_template_events,outbox_template_fallback,outbox_template_fingerprint,outbox_template_forwarder,outbox_template_mapping,outbox_template_marker,outbox_template_order,outbox_template_relay,outbox_template_unsent,outbox_template_waiting,outbox_template_write,outbox_try_adoption,outbox_unadopted_tables,outbox_unmarked,outbox_uuidv7,outbox_wal_end}'::pg_catalog.name[]$function$;
+AS $function$SELECT '{outbox_accepts_binary,outbox_adopt,outbox_adopt_must_be_called_outside_a_transaction_block,outbox_adoption_attempt,outbox_adoption_bypass,outbox_adoption_columns,outbox_adoption_condition,outbox_adoption_fault,outbox_adoption_findings,outbox_adoption_flags,outbox_adoption_forward,outbox_adoption_hand_back,outbox_adoption_has_marker,outbox_adoption_has_triggers,outbox_adoption_held,outbox_adoption_id_problem,outbox_adoption_is_schedule,outbox_adoption_mentions,outbox_adoption_named,outbox_adoption_of,outbox_adoption_order,outbox_adoption_order_columns,outbox_adoption_other_columns,outbox_adoption_problem,outbox_adoption_queue,outbox_adoption_rows,outbox_adoption_state_columns,outbox_adoption_step,outbox_adoption_tables,outbox_adoption_trial,outbox_adoption_trial_rows,outbox_adoption_unique_keys,outbox_adoption_unmarked,outbox_adoption_waiting_index,outbox_adoption_warn_order,outbox_adoptions,outbox_age,outbox_align_owners,outbox_allow_binary,outbox_allow_topics,outbox_allow_untyped,outbox_alter_each,outbox_await_slot,outbox_await_transactions,outbox_await_writers,outbox_baseline,outbox_beat,outbox_begin_repair,outbox_begin_retirement,outbox_cdc_check,outbox_cdc_confirm,outbox_cdc_confirm_reads,outbox_cdc_delivered,outbox_cdc_fallback,outbox_cdc_messages_until,outbox_cdc_probe,outbox_cdc_probe_lost,outbox_cdc_register,outbox_cdc_undecodable,outbox_cdc_watch,outbox_change_obstacle,outbox_change_shards,outbox_check_adoptions,outbox_check_arguments,outbox_check_names,outbox_cleanup,outbox_cleanup_adopted,outbox_clear_gap,outbox_clear_quarantine,outbox_cluster,outbox_column_type,outbox_confirmed,outbox_count_unsent,outbox_create,outbox_create_aliases,outbox_create_function,outbox_create_overload,outbox_create_partitioned,outbox_create_partitions,outbox_create_polling,outbox_create_replay_trigger,outbox_create_table,outbox_create_wrapper,outbox_describe_adoption,outbox_discard,outbox_discard_stale_marks,outbox_discarded,outbox_drain_queue,outbox_drop_partition,outbox_drop_partitions,outbox_end_adoption,outbox_end_repair,outbox_end_retirement,outbox_entry,outbox_event_id,outbox_expired_partitions,outbox_fallback,outbox_filter_obstacle,outbox_find_problem,outbox_flag_fallback,outbox_forget_slots,outbox_function_name,outbox_gap_starts,outbox_generate_functions,outbox_generate_writers,outbox_grants,outbox_heartbeat,outbox_highest_position,outbox_is_forwarded,outbox_is_outbox,outbox_is_owned,outbox_is_plain_name,outbox_is_published,outbox_is_replaying,outbox_is_replaying_day,outbox_last_position,outbox_list_adopted,outbox_map_adoption,outbox_map_columns,outbox_map_headers,outbox_mark_published,outbox_mark_rows,outbox_marker_obstacle,outbox_marks,outbox_marks_await_read,outbox_merge_headers,outbox_missed_rows,outbox_need_parked_table,outbox_note_gap,outbox_note_partition_ends,outbox_note_payloads,outbox_note_slot_skip,outbox_note_topics,outbox_note_undecodable,outbox_note_unmarked,outbox_notify,outbox_notify_relay,outbox_object_names,outbox_parked_table,outbox_partition_ends,outbox_partition_kept_because,outbox_partition_open_because,outbox_partition_undelivered,outbox_partitions,outbox_pause_writers,outbox_plan_adoption,outbox_plan_backlog,outbox_polled_until,outbox_polling_register,outbox_properties,outbox_prove_slot,outbox_prune_flags,outbox_publication_entry,outbox_quarantine_resolved,outbox_queue_backlog,outbox_queue_held,outbox_queue_rows,outbox_read_integer,outbox_read_slot,outbox_read_status,outbox_read_string,outbox_read_until,outbox_reads,outbox_recovery_deadline,outbox_recovery_slots,outbox_refuse,outbox_refuse_adoption,outbox_refuse_null,outbox_refuse_trigger,outbox_regenerate,outbox_registry,outbox_relax_constraints,outbox_relay_obstacle,outbox_relay_problem,outbox_relay_report,outbox_relay_topics,outbox_release,outbox_replay_as_copies,outbox_replay_cancel,outbox_replay_check,outbox_replay_check_payloads,outbox_replay_events,outbox_replay_fits,outbox_replay_obstacle,outbox_replay_queue,outbox_replay_start,outbox_replay_step,outbox_replay_through_slot,outbox_replay_unmarked,outbox_replays,outbox_report_adoption,outbox_report_grants,outbox_require_sequence_ahead,outbox_resend,outbox_resend_rows,outbox_restore_event,outbox_restore_events,outbox_role,outbox_save_adoption,outbox_secure_objects,outbox_set_relay,outbox_shard_filter,outbox_shard_name,outbox_shard_obstacle,outbox_shards,outbox_slot_behind_because,outbox_slot_check,outbox_slot_gone,outbox_slot_made,outbox_slot_skip,outbox_slots,outbox_start_marks,outbox_status,outbox_take_slot,outbox_takeover_problem,outbox_template_append,outbox_template_backlog,outbox_template_backlog_order,outbox_template_call,outbox_template_emit,outbox_template_emit_refusal,outbox_template_events,outbox_template_fallback,outbox_template_fingerprint,outbox_template_forwarder,outbox_template_mapping,outbox_template_marker,outbox_template_order,outbox_template_relay,outbox_template_topics,outbox_template_unsent,outbox_template_waiting,outbox_template_write,outbox_topic_condition,outbox_try_adoption,outbox_unadopted_tables,outbox_unmarked,outbox_uuidv7,outbox_wal_end}'::pg_catalog.name[]$function$;
 ALTER ROUTINE outbox_object_names() OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_object_names() IS 'Private: the tables, views and routines that the migrations created for all outboxes.';
 
@@ -529,3 +591,27 @@ END
 $function$;
 ALTER ROUTINE outbox_set_relay(text,boolean,regclass) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_set_relay(text,boolean,regclass) IS 'Declares the relay of an outbox and regenerates its write functions. With `polling` or `switching`, every event stays in the table. `messages => true` declares that the relay reads logical decoding messages. The connectors of this project register themselves, but only this call ends `switching`.';
+
+CREATE OR REPLACE FUNCTION public.outbox_topic_condition(outbox regclass)
+ RETURNS text
+ LANGUAGE sql
+ STABLE
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+  WITH declared AS (
+    SELECT known.*,
+           CASE known.relay_name WHEN 'polling relay' THEN (public.outbox_entry(outbox)).relay IN ('polling', 'switching')
+           ELSE known.relay_name IN (
+             SELECT slot_name FROM public.outbox_shards WHERE outbox_table = outbox AND relay IN ('cdc', 'switching')) END AS is_current
+    FROM public.outbox_relay_topics AS known WHERE known.outbox_table = outbox),
+  -- Until a new relay or shard has started, the last declaration stays in force, so that writes continue.
+  relays AS (
+    SELECT DISTINCT relay_name FROM declared
+    WHERE is_current OR NOT EXISTS (SELECT FROM declared WHERE is_current) AND declared_at = (SELECT max(declared_at) FROM declared))
+  SELECT coalesce(string_agg(DISTINCT format('topic LIKE ANY (%L::text[])', ARRAY(
+    SELECT DISTINCT replace(replace(listed, '_', chr(92) || '_'), '.*', '%') FROM declared, unnest(topics) AS listed
+    WHERE declared.relay_name = relays.relay_name ORDER BY 1)), ' AND '), $sql$topic LIKE ANY ('{}'::text[])$sql$)
+  FROM relays
+$function$;
+ALTER ROUTINE outbox_topic_condition(regclass) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_topic_condition(regclass) IS 'Private: an SQL condition on `topic` that holds if every current relay publishes it.';

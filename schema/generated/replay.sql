@@ -187,6 +187,7 @@ CREATE OR REPLACE FUNCTION public.outbox_replay_check_payloads(outbox regclass, 
 AS $function$
 DECLARE
   binary_event uuid;
+  unlisted text;
 BEGIN
   IF NOT public.outbox_accepts_binary(public.outbox_entry(outbox)) THEN
     EXECUTE format('SELECT id FROM %s WHERE id = ANY ($1) AND headers ? ''__connect.outbox.payload''', outbox) INTO binary_event USING ids;
@@ -196,6 +197,16 @@ BEGIN
       ERRCODE = 'feature_not_supported',
       MESSAGE = format('Cannot replay event %s: it is binary or a tombstone, and the relay of %s would stop at it.', binary_event, outbox),
       HINT = 'Give the connector value.converter=org.outboxconnect.connect.OutboxConverter, or leave such events out.';
+  END IF;
+  EXECUTE format(
+    'SELECT topic FROM (SELECT payload ->> ''topic'' AS topic FROM %s WHERE id = ANY ($1) AND headers ? ''__connect.outbox.payload'') AS event
+     WHERE topic IS NOT NULL AND NOT (%s)', outbox, public.outbox_topic_condition(outbox))
+  INTO unlisted USING ids;
+  IF unlisted IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'feature_not_supported',
+      MESSAGE = format('Cannot replay events for topic "%s": the relay of %s does not list it.', left(unlisted, 250), outbox),
+      HINT = 'Add it to the relay''s explicit.topics, or leave such events out.';
   END IF;
 END
 $function$;

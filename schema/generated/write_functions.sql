@@ -51,6 +51,26 @@ BEGIN
     END; END IF;
   END IF;
 
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+    members jsonb;
+    topic text;
+  BEGIN
+    FOR i IN array_lower(headers, 1) .. array_upper(headers, 1) LOOP
+      members := headers[i]::jsonb;
+      topic := members ->> '__connect.outbox.topic';
+      CONTINUE WHEN topic IS NULL;
+      IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
+        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+          MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
+          HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
+      END IF;
+      IF octet_length(payloads[i]) > 900300 AND payloads[i]::jsonb ? 'json' THEN
+        RAISE EXCEPTION USING ERRCODE = 'check_violation', CONSTRAINT = 'outbox_payload_size', MESSAGE = 'The payload exceeds 900000 bytes.';
+      END IF;
+      headers[i] := (members - '__connect.outbox.topic')::text;
+    END LOOP;
+  END; END IF;
+
   IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
       RAISE EXCEPTION USING ERRCODE = 'feature_not_supported', MESSAGE = 'public.outbox does not accept binary payloads or tombstones, because its relay has not declared that it carries them.', HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
@@ -179,6 +199,26 @@ BEGIN
 
   END IF;
 
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+    members jsonb;
+    topic text;
+  BEGIN
+    FOR i IN array_lower(headers, 1) .. array_upper(headers, 1) LOOP
+      members := headers[i]::jsonb;
+      topic := members ->> '__connect.outbox.topic';
+      CONTINUE WHEN topic IS NULL;
+      IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
+        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+          MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
+          HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
+      END IF;
+      IF octet_length(payloads[i]) > 900300 AND payloads[i]::jsonb ? 'json' THEN
+        RAISE EXCEPTION USING ERRCODE = 'check_violation', CONSTRAINT = 'outbox_payload_size', MESSAGE = 'The payload exceeds 900000 bytes.';
+      END IF;
+      headers[i] := (members - '__connect.outbox.topic')::text;
+    END LOOP;
+  END; END IF;
+
   IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
       RAISE EXCEPTION USING ERRCODE = 'feature_not_supported', MESSAGE = 'public.outbox does not accept binary payloads or tombstones, because its relay has not declared that it carries them.', HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
@@ -263,6 +303,26 @@ BEGIN
     ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
 
   END IF;
+
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+    members jsonb;
+    topic text;
+  BEGIN
+    FOR i IN array_lower(headers, 1) .. array_upper(headers, 1) LOOP
+      members := headers[i]::jsonb;
+      topic := members ->> '__connect.outbox.topic';
+      CONTINUE WHEN topic IS NULL;
+      IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
+        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+          MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
+          HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
+      END IF;
+      IF octet_length(payloads[i]) > 900300 AND payloads[i]::jsonb ? 'json' THEN
+        RAISE EXCEPTION USING ERRCODE = 'check_violation', CONSTRAINT = 'outbox_payload_size', MESSAGE = 'The payload exceeds 900000 bytes.';
+      END IF;
+      headers[i] := (members - '__connect.outbox.topic')::text;
+    END LOOP;
+  END; END IF;
 
   IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
@@ -384,6 +444,26 @@ BEGIN
     END; END IF;
   END IF;
 
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+    members jsonb;
+    topic text;
+  BEGIN
+    FOR i IN array_lower(headers, 1) .. array_upper(headers, 1) LOOP
+      members := headers[i]::jsonb;
+      topic := members ->> '__connect.outbox.topic';
+      CONTINUE WHEN topic IS NULL;
+      IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
+        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+          MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
+          HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
+      END IF;
+      IF octet_length(payloads[i]) > 900300 AND payloads[i]::jsonb ? 'json' THEN
+        RAISE EXCEPTION USING ERRCODE = 'check_violation', CONSTRAINT = 'outbox_payload_size', MESSAGE = 'The payload exceeds 900000 bytes.';
+      END IF;
+      headers[i] := (members - '__connect.outbox.topic')::text;
+    END LOOP;
+  END; END IF;
+
   IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
       RAISE EXCEPTION USING ERRCODE = 'feature_not_supported', MESSAGE = 'public.outbox does not accept binary payloads or tombstones, because its relay has not declared that it carries them.', HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
@@ -486,6 +566,26 @@ BEGIN
     END; END IF;
   END IF;
 
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+    members jsonb;
+    topic text;
+  BEGIN
+    FOR i IN array_lower(headers, 1) .. array_upper(headers, 1) LOOP
+      members := headers[i]::jsonb;
+      topic := members ->> '__connect.outbox.topic';
+      CONTINUE WHEN topic IS NULL;
+      IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
+        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+          MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
+          HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
+      END IF;
+      IF octet_length(payloads[i]) > 900300 AND payloads[i]::jsonb ? 'json' THEN
+        RAISE EXCEPTION USING ERRCODE = 'check_violation', CONSTRAINT = 'outbox_payload_size', MESSAGE = 'The payload exceeds 900000 bytes.';
+      END IF;
+      headers[i] := (members - '__connect.outbox.topic')::text;
+    END LOOP;
+  END; END IF;
+
   IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
       RAISE EXCEPTION USING ERRCODE = 'feature_not_supported', MESSAGE = 'public.outbox does not accept binary payloads or tombstones, because its relay has not declared that it carries them.', HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
@@ -574,6 +674,26 @@ BEGIN
 
   END IF;
 
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+    members jsonb;
+    topic text;
+  BEGIN
+    FOR i IN array_lower(headers, 1) .. array_upper(headers, 1) LOOP
+      members := headers[i]::jsonb;
+      topic := members ->> '__connect.outbox.topic';
+      CONTINUE WHEN topic IS NULL;
+      IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
+        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+          MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
+          HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
+      END IF;
+      IF octet_length(payloads[i]) > 900300 AND payloads[i]::jsonb ? 'json' THEN
+        RAISE EXCEPTION USING ERRCODE = 'check_violation', CONSTRAINT = 'outbox_payload_size', MESSAGE = 'The payload exceeds 900000 bytes.';
+      END IF;
+      headers[i] := (members - '__connect.outbox.topic')::text;
+    END LOOP;
+  END; END IF;
+
   IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
       RAISE EXCEPTION USING ERRCODE = 'feature_not_supported', MESSAGE = 'public.outbox does not accept binary payloads or tombstones, because its relay has not declared that it carries them.', HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
@@ -621,6 +741,26 @@ BEGIN
 
   END IF;
 
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+    members jsonb;
+    topic text;
+  BEGIN
+    FOR i IN array_lower(headers, 1) .. array_upper(headers, 1) LOOP
+      members := headers[i]::jsonb;
+      topic := members ->> '__connect.outbox.topic';
+      CONTINUE WHEN topic IS NULL;
+      IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
+        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+          MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
+          HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
+      END IF;
+      IF octet_length(payloads[i]) > 900300 AND payloads[i]::jsonb ? 'json' THEN
+        RAISE EXCEPTION USING ERRCODE = 'check_violation', CONSTRAINT = 'outbox_payload_size', MESSAGE = 'The payload exceeds 900000 bytes.';
+      END IF;
+      headers[i] := (members - '__connect.outbox.topic')::text;
+    END LOOP;
+  END; END IF;
+
   IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
       RAISE EXCEPTION USING ERRCODE = 'feature_not_supported', MESSAGE = 'public.outbox does not accept binary payloads or tombstones, because its relay has not declared that it carries them.', HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
@@ -665,6 +805,26 @@ BEGIN
     ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
 
   END IF;
+
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+    members jsonb;
+    topic text;
+  BEGIN
+    FOR i IN array_lower(headers, 1) .. array_upper(headers, 1) LOOP
+      members := headers[i]::jsonb;
+      topic := members ->> '__connect.outbox.topic';
+      CONTINUE WHEN topic IS NULL;
+      IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
+        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+          MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
+          HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
+      END IF;
+      IF octet_length(payloads[i]) > 900300 AND payloads[i]::jsonb ? 'json' THEN
+        RAISE EXCEPTION USING ERRCODE = 'check_violation', CONSTRAINT = 'outbox_payload_size', MESSAGE = 'The payload exceeds 900000 bytes.';
+      END IF;
+      headers[i] := (members - '__connect.outbox.topic')::text;
+    END LOOP;
+  END; END IF;
 
   IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN

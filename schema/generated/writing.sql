@@ -191,6 +191,26 @@ BEGIN
 
   END IF;
 
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+    members jsonb;
+    topic text;
+  BEGIN
+    FOR i IN array_lower(headers, 1) .. array_upper(headers, 1) LOOP
+      members := headers[i]::jsonb;
+      topic := members ->> '__connect.outbox.topic';
+      CONTINUE WHEN topic IS NULL;
+      IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
+        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+          MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
+          HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
+      END IF;
+      IF octet_length(payloads[i]) > 900300 AND payloads[i]::jsonb ? 'json' THEN
+        RAISE EXCEPTION USING ERRCODE = 'check_violation', CONSTRAINT = 'outbox_payload_size', MESSAGE = 'The payload exceeds 900000 bytes.';
+      END IF;
+      headers[i] := (members - '__connect.outbox.topic')::text;
+    END LOOP;
+  END; END IF;
+
   IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
       RAISE EXCEPTION USING ERRCODE = 'feature_not_supported', MESSAGE = 'public.outbox does not accept binary payloads or tombstones, because its relay has not declared that it carries them.', HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
@@ -239,6 +259,35 @@ ALTER ROUTINE outbox_append_bytes(text,text,text,bytea,jsonb,uuid,text) OWNER TO
 COMMENT ON ROUTINE outbox_append_bytes(text,text,text,bytea,jsonb,uuid,text) IS 'Writes one event whose record value is exactly these bytes, with the header content-type: the argument, else the member of headers, else application/octet-stream. Otherwise it is the same as outbox_append.';
 GRANT EXECUTE ON ROUTINE outbox_append_bytes(text,text,text,bytea,jsonb,uuid,text) TO outbox_writer;
 
+CREATE OR REPLACE FUNCTION public.outbox_append_bytes_to(aggregate_type text, aggregate_id text, event_type text, payload bytea, topic text, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid, content_type text DEFAULT NULL::text)
+ RETURNS bigint
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_append(aggregate_type, aggregate_id, event_type,
+    CASE WHEN payload IS NOT NULL THEN jsonb_build_object('topic', topic, 'value', replace(encode(payload, 'base64'), chr(10), '')) END,
+    '{"content-type": "application/octet-stream"}' || coalesce(headers, '{}') || jsonb_build_object('__connect.outbox.payload', 'bytes', '__connect.outbox.topic', coalesce(topic, '')) || jsonb_strip_nulls(jsonb_build_object('content-type', content_type)), id);
+END
+$function$;
+ALTER ROUTINE outbox_append_bytes_to(text,text,text,bytea,text,jsonb,uuid,text) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_append_bytes_to(text,text,text,bytea,text,jsonb,uuid,text) IS 'Writes one event with exact bytes for a topic in the relay''s explicit.topics. Otherwise it is the same as outbox_append.';
+GRANT EXECUTE ON ROUTINE outbox_append_bytes_to(text,text,text,bytea,text,jsonb,uuid,text) TO outbox_writer;
+
+CREATE OR REPLACE FUNCTION public.outbox_append_to(aggregate_type text, aggregate_id text, event_type text, payload jsonb, topic text, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS bigint
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_append(aggregate_type, aggregate_id, event_type,
+    CASE WHEN payload IS NOT NULL THEN jsonb_build_object('topic', topic, 'json', payload) END, coalesce(headers, '{}') || jsonb_build_object('__connect.outbox.payload', 'bytes', '__connect.outbox.topic', coalesce(topic, '')), id);
+END
+$function$;
+ALTER ROUTINE outbox_append_to(text,text,text,jsonb,text,jsonb,uuid) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_append_to(text,text,text,jsonb,text,jsonb,uuid) IS 'Writes one event for a topic in the relay''s explicit.topics. Otherwise it is the same as outbox_append.';
+GRANT EXECUTE ON ROUTINE outbox_append_to(text,text,text,jsonb,text,jsonb,uuid) TO outbox_writer;
+
 CREATE OR REPLACE FUNCTION public.outbox_append_tombstone(aggregate_type text, aggregate_id text, event_type text, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
  RETURNS bigint
  LANGUAGE plpgsql
@@ -252,6 +301,20 @@ $function$;
 ALTER ROUTINE outbox_append_tombstone(text,text,text,jsonb,uuid) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_append_tombstone(text,text,text,jsonb,uuid) IS 'Writes one event whose record value is null. Otherwise it is the same as outbox_append.';
 GRANT EXECUTE ON ROUTINE outbox_append_tombstone(text,text,text,jsonb,uuid) TO outbox_writer;
+
+CREATE OR REPLACE FUNCTION public.outbox_append_tombstone_to(aggregate_type text, aggregate_id text, event_type text, topic text, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS bigint
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_append(aggregate_type, aggregate_id, event_type,
+    jsonb_build_object('topic', topic, 'value', NULL), coalesce(headers, '{}') || jsonb_build_object('__connect.outbox.payload', 'bytes', '__connect.outbox.topic', coalesce(topic, '')), id);
+END
+$function$;
+ALTER ROUTINE outbox_append_tombstone_to(text,text,text,text,jsonb,uuid) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_append_tombstone_to(text,text,text,text,jsonb,uuid) IS 'Writes one event with a null value for a topic in the relay''s explicit.topics. Otherwise it is the same as outbox_append.';
+GRANT EXECUTE ON ROUTINE outbox_append_tombstone_to(text,text,text,text,jsonb,uuid) TO outbox_writer;
 
 CREATE OR REPLACE FUNCTION public.outbox_create_function(outbox regclass, suffix text, element_type regtype, settings text, relay_known text, relay_look text, body text, new_id regprocedure, purpose text)
  RETURNS void
@@ -535,6 +598,26 @@ BEGIN
 
   END IF;
 
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+    members jsonb;
+    topic text;
+  BEGIN
+    FOR i IN array_lower(headers, 1) .. array_upper(headers, 1) LOOP
+      members := headers[i]::jsonb;
+      topic := members ->> '__connect.outbox.topic';
+      CONTINUE WHEN topic IS NULL;
+      IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
+        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+          MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
+          HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
+      END IF;
+      IF octet_length(payloads[i]) > 900300 AND payloads[i]::jsonb ? 'json' THEN
+        RAISE EXCEPTION USING ERRCODE = 'check_violation', CONSTRAINT = 'outbox_payload_size', MESSAGE = 'The payload exceeds 900000 bytes.';
+      END IF;
+      headers[i] := (members - '__connect.outbox.topic')::text;
+    END LOOP;
+  END; END IF;
+
   IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
       RAISE EXCEPTION USING ERRCODE = 'feature_not_supported', MESSAGE = 'public.outbox does not accept binary payloads or tombstones, because its relay has not declared that it carries them.', HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
@@ -563,6 +646,35 @@ ALTER ROUTINE outbox_emit_bytes(text,text,text,bytea,jsonb,uuid,text) OWNER TO o
 COMMENT ON ROUTINE outbox_emit_bytes(text,text,text,bytea,jsonb,uuid,text) IS 'Writes one event whose record value is exactly these bytes, with the header content-type: the argument, else the member of headers, else application/octet-stream. Otherwise it is the same as outbox_emit.';
 GRANT EXECUTE ON ROUTINE outbox_emit_bytes(text,text,text,bytea,jsonb,uuid,text) TO outbox_writer;
 
+CREATE OR REPLACE FUNCTION public.outbox_emit_bytes_to(aggregate_type text, aggregate_id text, event_type text, payload bytea, topic text, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid, content_type text DEFAULT NULL::text)
+ RETURNS uuid
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_emit(aggregate_type, aggregate_id, event_type,
+    CASE WHEN payload IS NOT NULL THEN jsonb_build_object('topic', topic, 'value', replace(encode(payload, 'base64'), chr(10), '')) END,
+    '{"content-type": "application/octet-stream"}' || coalesce(headers, '{}') || jsonb_build_object('__connect.outbox.payload', 'bytes', '__connect.outbox.topic', coalesce(topic, '')) || jsonb_strip_nulls(jsonb_build_object('content-type', content_type)), id);
+END
+$function$;
+ALTER ROUTINE outbox_emit_bytes_to(text,text,text,bytea,text,jsonb,uuid,text) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_emit_bytes_to(text,text,text,bytea,text,jsonb,uuid,text) IS 'Writes one event with exact bytes for a topic in the relay''s explicit.topics. Otherwise it is the same as outbox_emit.';
+GRANT EXECUTE ON ROUTINE outbox_emit_bytes_to(text,text,text,bytea,text,jsonb,uuid,text) TO outbox_writer;
+
+CREATE OR REPLACE FUNCTION public.outbox_emit_to(aggregate_type text, aggregate_id text, event_type text, payload jsonb, topic text, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS uuid
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_emit(aggregate_type, aggregate_id, event_type,
+    CASE WHEN payload IS NOT NULL THEN jsonb_build_object('topic', topic, 'json', payload) END, coalesce(headers, '{}') || jsonb_build_object('__connect.outbox.payload', 'bytes', '__connect.outbox.topic', coalesce(topic, '')), id);
+END
+$function$;
+ALTER ROUTINE outbox_emit_to(text,text,text,jsonb,text,jsonb,uuid) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_emit_to(text,text,text,jsonb,text,jsonb,uuid) IS 'Writes one event for a topic in the relay''s explicit.topics. Otherwise it is the same as outbox_emit.';
+GRANT EXECUTE ON ROUTINE outbox_emit_to(text,text,text,jsonb,text,jsonb,uuid) TO outbox_writer;
+
 CREATE OR REPLACE FUNCTION public.outbox_emit_tombstone(aggregate_type text, aggregate_id text, event_type text, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
  RETURNS uuid
  LANGUAGE plpgsql
@@ -577,6 +689,20 @@ ALTER ROUTINE outbox_emit_tombstone(text,text,text,jsonb,uuid) OWNER TO outbox_o
 COMMENT ON ROUTINE outbox_emit_tombstone(text,text,text,jsonb,uuid) IS 'Writes one event whose record value is null. Otherwise it is the same as outbox_emit.';
 GRANT EXECUTE ON ROUTINE outbox_emit_tombstone(text,text,text,jsonb,uuid) TO outbox_writer;
 
+CREATE OR REPLACE FUNCTION public.outbox_emit_tombstone_to(aggregate_type text, aggregate_id text, event_type text, topic text, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS uuid
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_emit(aggregate_type, aggregate_id, event_type,
+    jsonb_build_object('topic', topic, 'value', NULL), coalesce(headers, '{}') || jsonb_build_object('__connect.outbox.payload', 'bytes', '__connect.outbox.topic', coalesce(topic, '')), id);
+END
+$function$;
+ALTER ROUTINE outbox_emit_tombstone_to(text,text,text,text,jsonb,uuid) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_emit_tombstone_to(text,text,text,text,jsonb,uuid) IS 'Writes one event with a null value for a topic in the relay''s explicit.topics. Otherwise it is the same as outbox_emit.';
+GRANT EXECUTE ON ROUTINE outbox_emit_tombstone_to(text,text,text,text,jsonb,uuid) TO outbox_writer;
+
 CREATE OR REPLACE FUNCTION public.outbox_generate_functions(entry outbox_registry)
  RETURNS void
  LANGUAGE plpgsql
@@ -585,6 +711,8 @@ AS $function$
 DECLARE
   mode text;
   id_type text;
+  routed CONSTANT text :=
+    $sql$coalesce(headers, '{}') || jsonb_build_object('__connect.outbox.payload', 'bytes', '__connect.outbox.topic', coalesce(topic, ''))$sql$;
 BEGIN
   -- First, because <table>_emit copies the constraints.
   PERFORM public.outbox_relax_constraints(entry.outbox_table);
@@ -603,6 +731,22 @@ BEGIN
       $sql$headers jsonb DEFAULT '{}', id uuid DEFAULT NULL$sql$::text,
       $sql$'null'::jsonb, coalesce(headers, '{}') || '{"__connect.outbox.payload": "tombstone"}'$sql$::text,
       'Writes one event whose record value is null.'::text);
+    PERFORM public.outbox_create_wrapper(
+      entry.outbox_table, mode, '_to'::text,
+      $sql$payload jsonb, topic text, headers jsonb DEFAULT '{}', id uuid DEFAULT NULL$sql$::text,
+      $sql$CASE WHEN payload IS NOT NULL THEN jsonb_build_object('topic', topic, 'json', payload) END, $sql$ || routed,
+      'Writes one event for a topic in the relay''s explicit.topics.'::text);
+    PERFORM public.outbox_create_wrapper(
+      entry.outbox_table, mode, '_bytes_to'::text,
+      $sql$payload bytea, topic text, headers jsonb DEFAULT '{}', id uuid DEFAULT NULL, content_type text DEFAULT NULL$sql$::text,
+      $sql$CASE WHEN payload IS NOT NULL THEN jsonb_build_object('topic', topic, 'value', replace(encode(payload, 'base64'), chr(10), '')) END,
+    '{"content-type": "application/octet-stream"}' || $sql$ || routed || $sql$ || jsonb_strip_nulls(jsonb_build_object('content-type', content_type))$sql$,
+      'Writes one event with exact bytes for a topic in the relay''s explicit.topics.'::text);
+    PERFORM public.outbox_create_wrapper(
+      entry.outbox_table, mode, '_tombstone_to'::text,
+      $sql$topic text, headers jsonb DEFAULT '{}', id uuid DEFAULT NULL$sql$::text,
+      $sql$jsonb_build_object('topic', topic, 'value', NULL), $sql$ || routed,
+      'Writes one event with a null value for a topic in the relay''s explicit.topics.'::text);
     FOREACH id_type IN ARRAY '{bigint, uuid}'::text[] LOOP
       PERFORM public.outbox_create_overload(
         entry.outbox_table, mode, 'text, text, text, jsonb, jsonb, uuid'::text,
@@ -651,8 +795,9 @@ DECLARE
 $template$,
     format('%s does not accept binary payloads or tombstones, because its relay has not declared that it carries them.', outbox),
     'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.') END;
+  checks CONSTANT text := public.outbox_template_topics(outbox) || refuse_binary;
   known text := 'true';
-  look text := '';
+  slot_check text := '';
   append_body text := public.outbox_template_append(outbox, events, refuse_trigger);
   write_body text;
   emit_body text;
@@ -667,7 +812,7 @@ BEGIN
         $name$public.outbox_flag_fallback$name$, outbox));
     END IF;
   ELSE
-    SELECT template.known, template.look INTO STRICT known, look
+    SELECT template.known, template.look INTO STRICT known, slot_check
     FROM (
       SELECT array_agg(slot_name ORDER BY shard) AS slots, array_agg(publication_name ORDER BY shard) AS publications,
              array_agg(row_filter ORDER BY shard) AS filters
@@ -683,20 +828,20 @@ BEGIN
   END IF;
 
   PERFORM public.outbox_create_function(
-    outbox, '_append'::text, 'bigint'::regtype, generic_plans, 'true'::text, ''::text, refuse_binary || append_body, new_id,
+    outbox, '_append'::text, 'bigint'::regtype, generic_plans, 'true'::text, ''::text, checks || append_body, new_id,
     'RETAINED: the row stays. Returns the position, or an array of positions.' || defaults);
   IF has_write THEN
     PERFORM public.outbox_create_function(
-      outbox, '_write'::text, 'uuid'::regtype, 'SET enable_seqscan = off ' || settings, known, look, refuse_binary || write_body, new_id,
+      outbox, '_write'::text, 'uuid'::regtype, 'SET enable_seqscan = off ' || settings, known, slot_check, checks || write_body, new_id,
       'TRANSIENT: the row is deleted at once if a CDC relay will read it from the WAL, and stays otherwise. Returns the event ID, or an array of IDs.' || defaults);
     IF emit_body IS NULL THEN
       known := 'true';
-      look := '';
+      slot_check := '';
       emit_body := format('  RETURN %s;', public.outbox_template_call(outbox, '_write'::text));
     END IF;
   END IF;
   PERFORM public.outbox_create_function(
-    outbox, '_emit'::text, 'uuid'::regtype, settings, known, look, refuse_binary || coalesce(emit_body, write_body), new_id,
+    outbox, '_emit'::text, 'uuid'::regtype, settings, known, slot_check, checks || coalesce(emit_body, write_body), new_id,
     'WAL_MESSAGE: a logical decoding message if the relay reads them, the outbox has one shard and its constraints use only the standard columns. Otherwise a row, which stays if the outbox is partitioned. Returns the event ID, or an array of IDs. A message is not checked for a duplicate ID.' || defaults);
 END
 $function$;
@@ -719,10 +864,12 @@ BEGIN
     WHERE outbox_table = outbox;
     PERFORM public.outbox_regenerate(outbox);
   END IF;
+  PERFORM public.outbox_note_topics(
+    outbox, relay_name, string_to_array(coalesce(current_setting('outbox.explicit_topics', true), ''), ','));
 END
 $function$;
 ALTER ROUTINE outbox_note_payloads(regclass,text,boolean) OWNER TO outbox_owner;
-COMMENT ON ROUTINE outbox_note_payloads(regclass,text,boolean) IS 'Private: records whether a relay carries binary payloads and tombstones. NULL changes nothing.';
+COMMENT ON ROUTINE outbox_note_payloads(regclass,text,boolean) IS 'Private: records whether a relay carries binary payloads and tombstones, unless that is NULL, and the topics in its setting outbox.explicit_topics.';
 
 CREATE OR REPLACE FUNCTION public.outbox_refuse(schema_name text, table_name text, broken_rule text)
  RETURNS pg_lsn
@@ -1008,6 +1155,41 @@ $function$;
 ALTER ROUTINE outbox_template_relay(regclass,text[],text[],text[]) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_template_relay(regclass,text[],text[],text[]) IS 'Part of outbox_create.';
 
+CREATE OR REPLACE FUNCTION public.outbox_template_topics(outbox regclass)
+ RETURNS text
+ LANGUAGE sql
+ STABLE
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+  SELECT format($template$
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+    members jsonb;
+    topic text;
+  BEGIN
+    FOR i IN array_lower(headers, 1) .. array_upper(headers, 1) LOOP
+      members := headers[i]::jsonb;
+      topic := members ->> '__connect.outbox.topic';
+      CONTINUE WHEN topic IS NULL;
+      IF NOT (%1$s) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
+        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+          MESSAGE = concat(%2$L, ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
+          HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
+      END IF;%3$s
+      headers[i] := (members - '__connect.outbox.topic')::text;
+    END LOOP;
+  END; END IF;
+$template$,
+    public.outbox_topic_condition(outbox), outbox,
+    -- The default constraint would allow this row the size of Base64.
+    (SELECT $size$
+      IF octet_length(payloads[i]) > 900300 AND payloads[i]::jsonb ? 'json' THEN
+        RAISE EXCEPTION USING ERRCODE = 'check_violation', CONSTRAINT = 'outbox_payload_size', MESSAGE = 'The payload exceeds 900000 bytes.';
+      END IF;$size$
+     FROM pg_constraint WHERE conrelid = outbox AND pg_get_constraintdef(oid) ~ 'THEN 1200002\s+ELSE 900000\s' LIMIT 1))
+$function$;
+ALTER ROUTINE outbox_template_topics(regclass) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_template_topics(regclass) IS 'Private: part of outbox_regenerate.';
+
 CREATE OR REPLACE FUNCTION public.outbox_template_write(outbox regclass, events text, refuse_trigger regproc)
  RETURNS text
  LANGUAGE sql
@@ -1167,6 +1349,26 @@ BEGIN
     END; END IF;
   END IF;
 
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+    members jsonb;
+    topic text;
+  BEGIN
+    FOR i IN array_lower(headers, 1) .. array_upper(headers, 1) LOOP
+      members := headers[i]::jsonb;
+      topic := members ->> '__connect.outbox.topic';
+      CONTINUE WHEN topic IS NULL;
+      IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
+        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+          MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
+          HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
+      END IF;
+      IF octet_length(payloads[i]) > 900300 AND payloads[i]::jsonb ? 'json' THEN
+        RAISE EXCEPTION USING ERRCODE = 'check_violation', CONSTRAINT = 'outbox_payload_size', MESSAGE = 'The payload exceeds 900000 bytes.';
+      END IF;
+      headers[i] := (members - '__connect.outbox.topic')::text;
+    END LOOP;
+  END; END IF;
+
   IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
       RAISE EXCEPTION USING ERRCODE = 'feature_not_supported', MESSAGE = 'public.outbox does not accept binary payloads or tombstones, because its relay has not declared that it carries them.', HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
@@ -1237,6 +1439,35 @@ ALTER ROUTINE outbox_write_bytes(text,text,text,bytea,jsonb,uuid,text) OWNER TO 
 COMMENT ON ROUTINE outbox_write_bytes(text,text,text,bytea,jsonb,uuid,text) IS 'Writes one event whose record value is exactly these bytes, with the header content-type: the argument, else the member of headers, else application/octet-stream. Otherwise it is the same as outbox_write.';
 GRANT EXECUTE ON ROUTINE outbox_write_bytes(text,text,text,bytea,jsonb,uuid,text) TO outbox_writer;
 
+CREATE OR REPLACE FUNCTION public.outbox_write_bytes_to(aggregate_type text, aggregate_id text, event_type text, payload bytea, topic text, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid, content_type text DEFAULT NULL::text)
+ RETURNS uuid
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_write(aggregate_type, aggregate_id, event_type,
+    CASE WHEN payload IS NOT NULL THEN jsonb_build_object('topic', topic, 'value', replace(encode(payload, 'base64'), chr(10), '')) END,
+    '{"content-type": "application/octet-stream"}' || coalesce(headers, '{}') || jsonb_build_object('__connect.outbox.payload', 'bytes', '__connect.outbox.topic', coalesce(topic, '')) || jsonb_strip_nulls(jsonb_build_object('content-type', content_type)), id);
+END
+$function$;
+ALTER ROUTINE outbox_write_bytes_to(text,text,text,bytea,text,jsonb,uuid,text) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_write_bytes_to(text,text,text,bytea,text,jsonb,uuid,text) IS 'Writes one event with exact bytes for a topic in the relay''s explicit.topics. Otherwise it is the same as outbox_write.';
+GRANT EXECUTE ON ROUTINE outbox_write_bytes_to(text,text,text,bytea,text,jsonb,uuid,text) TO outbox_writer;
+
+CREATE OR REPLACE FUNCTION public.outbox_write_to(aggregate_type text, aggregate_id text, event_type text, payload jsonb, topic text, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS uuid
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_write(aggregate_type, aggregate_id, event_type,
+    CASE WHEN payload IS NOT NULL THEN jsonb_build_object('topic', topic, 'json', payload) END, coalesce(headers, '{}') || jsonb_build_object('__connect.outbox.payload', 'bytes', '__connect.outbox.topic', coalesce(topic, '')), id);
+END
+$function$;
+ALTER ROUTINE outbox_write_to(text,text,text,jsonb,text,jsonb,uuid) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_write_to(text,text,text,jsonb,text,jsonb,uuid) IS 'Writes one event for a topic in the relay''s explicit.topics. Otherwise it is the same as outbox_write.';
+GRANT EXECUTE ON ROUTINE outbox_write_to(text,text,text,jsonb,text,jsonb,uuid) TO outbox_writer;
+
 CREATE OR REPLACE FUNCTION public.outbox_write_tombstone(aggregate_type text, aggregate_id text, event_type text, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
  RETURNS uuid
  LANGUAGE plpgsql
@@ -1250,3 +1481,17 @@ $function$;
 ALTER ROUTINE outbox_write_tombstone(text,text,text,jsonb,uuid) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_write_tombstone(text,text,text,jsonb,uuid) IS 'Writes one event whose record value is null. Otherwise it is the same as outbox_write.';
 GRANT EXECUTE ON ROUTINE outbox_write_tombstone(text,text,text,jsonb,uuid) TO outbox_writer;
+
+CREATE OR REPLACE FUNCTION public.outbox_write_tombstone_to(aggregate_type text, aggregate_id text, event_type text, topic text, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS uuid
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+BEGIN
+  RETURN public.outbox_write(aggregate_type, aggregate_id, event_type,
+    jsonb_build_object('topic', topic, 'value', NULL), coalesce(headers, '{}') || jsonb_build_object('__connect.outbox.payload', 'bytes', '__connect.outbox.topic', coalesce(topic, '')), id);
+END
+$function$;
+ALTER ROUTINE outbox_write_tombstone_to(text,text,text,text,jsonb,uuid) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_write_tombstone_to(text,text,text,text,jsonb,uuid) IS 'Writes one event with a null value for a topic in the relay''s explicit.topics. Otherwise it is the same as outbox_write.';
+GRANT EXECUTE ON ROUTINE outbox_write_tombstone_to(text,text,text,text,jsonb,uuid) TO outbox_writer;

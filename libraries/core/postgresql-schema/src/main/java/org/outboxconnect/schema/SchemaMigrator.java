@@ -42,7 +42,8 @@ public final class SchemaMigrator {
               "outbox_allow_untyped",
               "outbox_align_owners",
               "outbox_adoption_warn_order",
-              "outbox_discarded"),
+              "outbox_discarded",
+              "outbox_relay_topics"),
           SchemaScripts.INBOX,
           List.of(
               "inbox_consumer_not_blank",

@@ -36,7 +36,8 @@ public enum SchemaScripts {
       "V14__driver_types.sql",
       "V15__owners.sql",
       "V16__adoption_order.sql",
-      "V17__discarded_events.sql"),
+      "V17__discarded_events.sql",
+      "V18__explicit_topics.sql"),
 
   /** Table {@code inbox}, its housekeeping and the tables of the consumer, for its database. */
   INBOX(

@@ -21,7 +21,7 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
   private static final String EVENT =
       """
       SELECT aggregate_type, aggregate_id, event_type, created_at,
-        CASE headers ->> '__connect.outbox.payload' WHEN 'bytes' THEN octet_length(rtrim(payload #>> '{}', '=')) * 3 / 4
+        CASE headers ->> '__connect.outbox.payload' WHEN 'bytes' THEN octet_length(rtrim(coalesce(payload ->> 'value', payload #>> '{}'), '=')) * 3 / 4
           WHEN 'tombstone' THEN 0 ELSE octet_length(payload::text) END,
         (SELECT count(*) FROM %1$s AS later WHERE published_at IS NULL AND position > event.position
            AND (aggregate_type, aggregate_id) = (event.aggregate_type, event.aggregate_id))
