@@ -46,14 +46,14 @@ final class EventRecord extends SourceRecord {
         Map.of("table", table),
         Map.of("position", message.receipt().event().position()), // only for people to read
         message.topic(),
-        null,
-        Schema.STRING_SCHEMA,
-        message.key(),
+        message.partition(),
+        message.original() == null ? Schema.STRING_SCHEMA : Schema.OPTIONAL_BYTES_SCHEMA,
+        message.original() == null ? message.aggregateId() : message.key(),
         Schema.STRING_SCHEMA,
         message.payload(),
-        null,
+        message.timestamp(),
         new ConnectHeaders());
-    PayloadMarker.addTo(headers(), message.format());
+    PayloadMarker.addTo(headers(), message.format(), message.original());
     message.forEachHeader(headers()::addString);
     this.receipt = message.receipt();
   }

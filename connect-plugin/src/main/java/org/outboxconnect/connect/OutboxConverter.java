@@ -1,6 +1,7 @@
 package org.outboxconnect.connect;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Map;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.header.Header;
@@ -11,27 +12,41 @@ import org.apache.kafka.connect.data.SchemaAndValue;
 import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.storage.Converter;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.contract.internal.PayloadFormat;
+import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
 
 /**
  * The {@code value.converter} of both connectors. It writes a binary payload as its exact bytes, a
- * tombstone as null, and every other value as {@code StringConverter} does, in UTF-8.
+ * tombstone as null, and every other value as {@code StringConverter} does, in UTF-8. As {@code
+ * key.converter}, it also writes the binary keys of {@code OutboxProducer}.
  */
 public final class OutboxConverter implements Converter, Versioned {
+
+  private boolean isKey;
 
   /** Called by Connect. */
   public OutboxConverter() {}
 
   @Override
-  public void configure(Map<String, ?> settings, boolean isKey) {}
+  public void configure(Map<String, ?> settings, boolean isKey) {
+    this.isKey = isKey;
+  }
 
-  /** Also removes the header by which the task has named the payload's format. */
+  /**
+   * Also consumes the headers in which the task has noted the payload's format and original
+   * headers.
+   */
   @Override
   public byte @Nullable [] fromConnectData(
       String topic, Headers headers, @Nullable Schema schema, @Nullable Object value) {
+    if (isKey) {
+      return value instanceof byte[] bytes ? bytes : fromConnectData(topic, schema, value);
+    }
     Header marker = headers.lastHeader(PayloadFormat.MARKER);
     if (marker == null) {
+      restoreOriginal(headers);
       return fromConnectData(topic, schema, value);
     }
     PayloadFormat format = PayloadFormat.named(new String(marker.value(), StandardCharsets.UTF_8));
@@ -41,15 +56,27 @@ public final class OutboxConverter implements Converter, Versioned {
     try {
       byte[] bytes = format.decode(stored);
       headers.remove(PayloadFormat.MARKER);
+      restoreOriginal(headers);
       return bytes;
     } catch (IllegalArgumentException e) {
       throw altered(topic); // without the cause, which quotes the payload
     }
   }
 
+  /** The application's headers come first. */
+  private static void restoreOriginal(Headers headers) {
+    Header note = headers.lastHeader(Envelope.HEADERS_NOTE);
+    if (note != null) {
+      Header[] added = headers.remove(Envelope.HEADERS_NOTE).toArray();
+      Arrays.stream(added).forEach(header -> headers.remove(header.key()));
+      Envelopes.forEachHeader(new String(note.value(), StandardCharsets.UTF_8), headers::add);
+      Arrays.stream(added).forEach(headers::add);
+    }
+  }
+
   private static DataException altered(String topic) {
     return new DataException(
-        "Cannot decode a binary payload or tombstone for topic [%s]. [Hint: use StringConverter as header.converter, and no SMT or EventRouter option that changes the value]"
+        "Cannot decode a binary payload or tombstone for topic [%s]. [Hint: use StringConverter as header.converter, and no SMT or EventRouter option that changes the value; an explicit topic needs the SMT OutboxRecord]"
             .formatted(topic));
   }
 

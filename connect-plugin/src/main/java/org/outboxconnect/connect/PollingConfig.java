@@ -36,16 +36,24 @@ final class PollingConfig extends RelaySettings {
 
   PollingConfig(Map<String, String> settings) {
     super(CONFIG_DEF, settings);
-    addressErrors(settings)
+    combinationErrors(settings)
         .forEach(
             (key, error) -> {
               throw new ConfigException(error);
             });
   }
 
-  /** PostgreSQL has its own keys, and any other database a URL. */
-  static SortedMap<String, String> addressErrors(Map<String, String> settings) {
+  /**
+   * PostgreSQL has its own keys, and any other database a URL. Explicit topics need our converter.
+   */
+  static SortedMap<String, String> combinationErrors(Map<String, String> settings) {
     SortedMap<String, String> errors = new TreeMap<>();
+    for (String key : new ConnectorModel(settings).missingConverters()) {
+      errors.put(
+          key,
+          "explicit.topics needs binary keys and values. [Hint: set %s=%s]"
+              .formatted(key, OutboxConverter.class.getName()));
+    }
     String url = settings.get(DatabaseSettings.URL_CONFIG);
     if (url == null) {
       Stream.of(

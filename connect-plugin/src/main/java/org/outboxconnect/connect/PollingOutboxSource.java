@@ -184,7 +184,7 @@ public final class PollingOutboxSource extends SourceConnector {
    */
   public Config validateOffline(Map<String, String> given) {
     Config result = super.validate(given);
-    PollingConfig.addressErrors(given)
+    PollingConfig.combinationErrors(given)
         .forEach((key, error) -> report(new Problem(key, error), result.configValues()));
     PollingConfig.unknownKeys(given)
         .forEach(

@@ -63,6 +63,8 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
       topic](../operations/undeliverable-events.md#colliding-topic-names). \
       With `topic.pattern` set to `${aggregate_type}` alone, a row can name any other \
       topic, so keep a fixed part in the pattern or list `aggregate.types`.
+      - `topic-not-listed`: the event has an [explicit topic](record-format.md#explicit-topics) that \
+      is not in `explicit.topics`. `aggregate.types` does not apply to such an event.
       - `aggregate-id`, `event-type`: the column is NULL or blank.
       - `payload`: NULL, or a binary payload or tombstone that is not in the format of the write \
       functions. JSON `null`, `{}` and an empty string are valid. The guard does not parse \
@@ -73,6 +75,8 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
       - `record-size`: key, payload and headers together exceed `payload.max.bytes`. A header \
       counts with its name, its value and Kafka's length prefixes, which take two bytes for a \
       small header.
+      - `partition`: a record from `OutboxProducer` names a partition that its topic does not have. \
+      This check needs `OutboxInterceptor`.
       - `message`: a logical decoding message has a prefix that begins with `outbox.`, ignoring \
       case, but is not an event in the format that `OutboxMessage` reads.
 

@@ -19,6 +19,7 @@ import net.jqwik.api.Tuple;
 import net.jqwik.api.statistics.Statistics;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.contract.internal.TopicNaming;
 import org.outboxconnect.records.internal.guard.RowRules;
@@ -87,6 +88,7 @@ class OutboxGuardPropertyTest {
         new RowRules(
             Set.of(),
             new TopicNaming("${aggregate_type}.events"),
+            new ExplicitTopics(Set.of()),
             "outbox.quarantine",
             1,
             HeaderSelection.of(

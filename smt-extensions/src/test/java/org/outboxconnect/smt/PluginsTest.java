@@ -29,7 +29,8 @@ class PluginsTest {
   @Test
   void should_be_found_by_the_service_loader() {
     assertThat(ours(Transformation.class))
-        .containsExactlyInAnyOrder(OutboxGuard.class, OutboxHeaders.class, OutboxMessage.class);
+        .containsExactlyInAnyOrder(
+            OutboxGuard.class, OutboxHeaders.class, OutboxMessage.class, OutboxRecord.class);
     assertThat(ours(Predicate.class)).containsExactly(IsOutboxInsert.class);
   }
 

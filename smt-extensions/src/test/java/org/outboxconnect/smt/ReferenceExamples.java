@@ -30,6 +30,18 @@ final class ReferenceExamples {
       First [prepare the database's other connectors](../guides/connectors.md#logical-decoding-messages), which receive the message too.
       """;
 
+  static final String RECORD =
+      """
+      Add these keys to the preset `outbox-cdc.json`:
+
+      ```properties
+      transforms=guard,headers,outbox,record
+      transforms.record.type=org.outboxconnect.smt.OutboxRecord
+      transforms.guard.explicit.topics=orders,payments-.*
+      key.converter=org.outboxconnect.connect.OutboxConverter
+      ```
+      """;
+
   static final String PREDICATE =
       """
       These keys of [`outbox-cdc.json`](../../connector-configs/outbox-cdc.json) let heartbeats bypass the SMTs `headers` and `outbox`:

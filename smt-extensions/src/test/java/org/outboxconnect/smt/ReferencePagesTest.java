@@ -47,6 +47,12 @@ class ReferencePagesTest {
             ReferenceExamples.MESSAGE,
             new OutboxMessage<>().config()),
         new ReferencePage(
+            OutboxRecord.class,
+            "Transformation",
+            OutboxRecord.OVERVIEW_DOC,
+            ReferenceExamples.RECORD,
+            new OutboxRecord<>().config()),
+        new ReferencePage(
             IsOutboxInsert.class,
             "Predicate",
             IsOutboxInsert.OVERVIEW_DOC,
@@ -84,7 +90,8 @@ class ReferencePagesTest {
   @ParameterizedTest
   @MethodSource("pages")
   void should_name_every_counter_and_tag_of_the_plugin(ReferencePage page) throws Exception {
-    assumeThat(page.plugin()).isNotEqualTo(IsOutboxInsert.class); // counts nothing
+    assumeThat(page.plugin())
+        .isNotIn(IsOutboxInsert.class, OutboxRecord.class); // they count nothing
     try (ShownMetrics metrics = new ShownMetrics()) {
       metrics.of((Monitorable) page.plugin().getConstructor().newInstance());
 

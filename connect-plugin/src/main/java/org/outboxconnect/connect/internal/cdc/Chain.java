@@ -3,6 +3,8 @@ package org.outboxconnect.connect.internal.cdc;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.Plugin;
 import org.outboxconnect.records.internal.header.HeaderSelection;
@@ -14,12 +16,16 @@ final class Chain {
   private static final String MESSAGE = "OutboxMessage";
   private static final String HEADERS = "OutboxHeaders";
   private static final String ROUTER = Plugin.ROUTER;
-  private static final List<String> ORDER = List.of(MESSAGE, "OutboxGuard", HEADERS, ROUTER);
+  private static final String GUARD = "OutboxGuard";
+  private static final String RECORD = "OutboxRecord";
+  private static final List<String> ORDER = List.of(MESSAGE, GUARD, HEADERS, ROUTER, RECORD);
 
+  private final ConnectorModel connector;
   private final List<Plugin> smts;
 
   Chain(Map<String, String> settings) {
-    this.smts = new ConnectorModel(settings).transforms();
+    this.connector = new ConnectorModel(settings);
+    this.smts = connector.transforms();
   }
 
   boolean readsMessages() {
@@ -47,7 +53,7 @@ final class Chain {
     // The guard and the headers read the same row, so their own order is free.
     int reached = 0;
     for (Plugin smt : smts.stream().filter(smt -> ORDER.contains(smt.type())).toList()) {
-      int stage = smt.type().equals(MESSAGE) ? 0 : smt.type().equals(ROUTER) ? 2 : 1;
+      int stage = ORDER.indexOf(smt.type().equals(HEADERS) ? GUARD : smt.type());
       if (stage < reached) {
         problems.add(
             new Problem(
@@ -64,6 +70,40 @@ final class Chain {
                 "with this predicate, [%s] is skipped for events".formatted(smt.alias()),
                 "remove negate, and give OutboxMessage no predicate"));
       }
+    }
+    problems.addAll(explicitTopicProblems());
+    return problems;
+  }
+
+  private List<Problem> explicitTopicProblems() {
+    List<Problem> problems = new ArrayList<>();
+    Optional<Plugin> record = connector.transform(RECORD);
+    if (connector.settings().containsKey(ExplicitTopics.KEY)) {
+      problems.add(
+          new Problem(
+              ExplicitTopics.KEY,
+              "under CDC, the guard has this key",
+              "set transforms.guard.explicit.topics"));
+    } else if (record.isPresent() && connector.transform(GUARD).isEmpty()) {
+      problems.add(
+          new Problem(
+              KEY,
+              "without OutboxGuard, a writer could choose any topic",
+              "add it, with explicit.topics"));
+    } else if (!connector.explicitTopics().isEmpty()
+        && record.filter(smt -> smt.setting("predicate", "").isEmpty()).isEmpty()) {
+      problems.add(
+          new Problem(
+              KEY,
+              "no SMT sends events to their explicit topics",
+              "add org.outboxconnect.smt.OutboxRecord after EventRouter, without a predicate"));
+    }
+    for (String key : connector.missingConverters()) {
+      problems.add(
+          new Problem(
+              key,
+              "explicit.topics needs binary keys and values",
+              "use org.outboxconnect.connect.OutboxConverter"));
     }
     return problems;
   }

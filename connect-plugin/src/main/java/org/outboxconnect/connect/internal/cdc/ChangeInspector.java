@@ -11,13 +11,16 @@ import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.delivery.EventInspector;
+import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.contract.internal.Limits;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.contract.internal.TopicNaming;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.Plugin;
+import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
+import org.outboxconnect.smt.internal.wal.MessageRow;
 
 /** Describes Debezium's rows and logical decoding messages, which no SMT has validated yet. */
 final class ChangeInspector implements EventInspector {
@@ -54,11 +57,17 @@ final class ChangeInspector implements EventInspector {
   public long size(SourceRecord record) {
     Object row = field(record.value(), "after");
     PayloadFormat format = PayloadMarker.inRecord(record.headers());
+    Envelope envelope = envelopeOf(record);
     if (row == null) {
-      return format.valueBytes(
-          Math.max(0, EventInspector.sizeOf(content(record)) - MESSAGE_FRAME_BYTES));
+      return envelope != null
+          ? envelope.size()
+          : format.valueBytes(
+              Math.max(0, EventInspector.sizeOf(content(record)) - MESSAGE_FRAME_BYTES));
     }
-    long size = format.valueBytes(EventInspector.sizeOf(field(row, "payload")));
+    long size =
+        envelope != null
+            ? envelope.size()
+            : format.valueBytes(EventInspector.sizeOf(field(row, "payload")));
     for (String column : SENT_COLUMNS) {
       size += EventInspector.sizeOf(field(row, column));
     }
@@ -67,6 +76,10 @@ final class ChangeInspector implements EventInspector {
 
   @Override
   public String topic(SourceRecord record) {
+    Envelope envelope = envelopeOf(record);
+    if (envelope != null) {
+      return envelope.topic();
+    }
     String route = text(record, routeColumn, 2);
     if (route == null) {
       return name(record.topic());
@@ -74,6 +87,22 @@ final class ChangeInspector implements EventInspector {
       topicsByRoute.clear();
     }
     return topicsByRoute.computeIfAbsent(name(route), this::topicOf);
+  }
+
+  /** Null until the task has noted the record's format. */
+  private static @Nullable Envelope envelopeOf(SourceRecord record) {
+    PayloadFormat format = PayloadMarker.inRecord(record.headers());
+    if (format != PayloadFormat.BYTES) {
+      return null;
+    }
+    return Envelopes.read(
+        format,
+        field(field(record.value(), "after"), "payload") instanceof String payload
+            ? payload
+            : LogicalMessage.forOutbox(record)
+                .flatMap(LogicalMessage::row)
+                .map(MessageRow::payload)
+                .orElse(null));
   }
 
   private String topicOf(String route) {

@@ -12,7 +12,9 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.source.SourceTaskContext;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.delivery.SendGate;
+import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -92,13 +94,16 @@ final class Session implements AutoCloseable {
   private Findings checkAndRegister() throws SQLException {
     Findings findings = Findings.of(database, config).orThrow();
     outboxes = findings.outboxes;
+    ConnectorModel connector = new ConnectorModel(config.given());
     for (String home : findings.activeHomes) {
       database.run(
-          "SELECT %s.outbox_cdc_register(?::text, ?::text, ?, ?)".formatted(home),
+          "SELECT %s.outbox_cdc_register(?::text, ?::text, ?, ?) FROM %s"
+              .formatted(home, SessionSettings.DECLARE_TOPICS),
           config.slot(),
           config.publication(),
           new Chain(config.given()).readsMessages(),
-          new ConnectorModel(config.given()).hasOutboxConverter());
+          connector.hasOutboxConverter(),
+          new ExplicitTopics(ConnectorModel.split(connector.explicitTopics())).toString());
     }
     return findings;
   }

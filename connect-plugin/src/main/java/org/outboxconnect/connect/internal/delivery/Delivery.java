@@ -84,7 +84,7 @@ public final class Delivery implements AutoCloseable {
     this.producer = ProducerMetrics.ofClient(clientId);
     this.link = ProducerLink.find(clientId);
     this.hasInterceptor = new ConnectorModel(settings).hasOutboxInterceptor();
-    ExistingTopics.setForThread(link == null ? null : link.topics()::names);
+    ExistingTopics.setForThread(link == null ? null : link.topics());
     this.hadMetrics = !Double.isNaN(producer.errors());
     // With this boundary, Connect reports outcomes only once per interval.
     boolean enabled =

@@ -4,8 +4,13 @@ package org.outboxconnect.relay.store;
  * An event that the relay could not publish.
  *
  * @param attempts how often it has been sent
+ * @param reason as it was stored; empty if the store does not return it
  */
-public record Parked(Event event, int attempts, State state) {
+public record Parked(Event event, int attempts, State state, String reason) {
+  /** Without a reason. */
+  public Parked(Event event, int attempts, State state) {
+    this(event, attempts, state, "");
+  }
 
   /** What happens to the event next. */
   public enum State {

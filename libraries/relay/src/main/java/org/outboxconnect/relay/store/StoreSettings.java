@@ -1,6 +1,7 @@
 package org.outboxconnect.relay.store;
 
 import java.time.Duration;
+import java.util.List;
 
 /**
  * The relay's settings that concern its store.
@@ -11,6 +12,7 @@ import java.time.Duration;
  * @param readsCreatedAt whether rows need their time
  * @param maxBatchBytes a read ends with the event that reaches this size
  * @param maxEventBytes a larger event cannot be sent, so a read returns {@link EventRow#tooLarge}
+ * @param explicitTopics the relay's allow-list, for a store that shows it to writers
  */
 public record StoreSettings(
     String table,
@@ -18,7 +20,18 @@ public record StoreSettings(
     boolean listens,
     boolean readsCreatedAt,
     long maxBatchBytes,
-    long maxEventBytes) {
+    long maxEventBytes,
+    List<String> explicitTopics) {
+  /** Without explicit topics. */
+  public StoreSettings(
+      String table,
+      Duration sessionTimeout,
+      boolean listens,
+      boolean readsCreatedAt,
+      long maxBatchBytes,
+      long maxEventBytes) {
+    this(table, sessionTimeout, listens, readsCreatedAt, maxBatchBytes, maxEventBytes, List.of());
+  }
 
   /** Loads events of any size. */
   public StoreSettings(

@@ -3,6 +3,8 @@ package org.outboxconnect.smt.internal.plugin;
 import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.header.Header;
 import org.apache.kafka.connect.header.Headers;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.records.internal.header.HeaderSet;
 import org.outboxconnect.records.internal.row.Column;
@@ -27,6 +29,17 @@ public final class PayloadMarker {
   public static void addTo(Headers headers, PayloadFormat format) {
     if (format != PayloadFormat.JSON) {
       headers.addString(PayloadFormat.MARKER, format.marker());
+    }
+  }
+
+  /**
+   * Also notes the headers of a producer's record, which Connect's header converter would alter.
+   */
+  public static void addTo(
+      Headers headers, PayloadFormat format, Envelope.@Nullable Original original) {
+    addTo(headers, format);
+    if (original != null) {
+      headers.addString(Envelope.HEADERS_NOTE, original.headers());
     }
   }
 

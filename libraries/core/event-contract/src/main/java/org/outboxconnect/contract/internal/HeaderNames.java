@@ -21,6 +21,9 @@ public final class HeaderNames {
   /** Written by the relay itself. */
   private static final Set<String> OURS = Set.of(ID, EVENT_ID, EVENT_TYPE, CREATED_AT);
 
+  /** What a replay adds. */
+  public static final Set<String> REPLAY = Set.of("outboxReplayId", "outboxReplayFor");
+
   private HeaderNames() {}
 
   /**
@@ -87,5 +90,10 @@ public final class HeaderNames {
   /** For messages and documentation. */
   public static String reserved() {
     return "id, eventId, eventType, createdAt, and names that begin with __debezium or __connect";
+  }
+
+  /** Whether the relay owns this header even in a producer's record, which gets no others. */
+  public static boolean identifiesDelivery(String name) {
+    return name.equals(EVENT_ID) || REPLAY.contains(name);
   }
 }

@@ -67,7 +67,12 @@ public final class EmbeddedSettings extends RelaySettings {
     return forStore(MAX_BATCH_BYTES);
   }
 
+  /**
+   * By default, an explicit topic has the partitions that a producer's first send would give it.
+   */
   NewTopic newTopic(String name) {
-    return new NewTopic(name, getInt(PARTITIONS), getShort(REPLICAS));
+    boolean usesBrokerDefault =
+        explicitTopics().matches(name) && !originals().containsKey(PARTITIONS);
+    return new NewTopic(name, usesBrokerDefault ? -1 : getInt(PARTITIONS), getShort(REPLICAS));
   }
 }

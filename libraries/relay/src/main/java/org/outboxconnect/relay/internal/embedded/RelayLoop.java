@@ -122,7 +122,7 @@ public final class RelayLoop implements AutoCloseable {
   }
 
   private void run() {
-    ExistingTopics.setForThread(sender::topicNames);
+    ExistingTopics.setForThread(sender);
     try {
       while (closed.getCount() > 0) {
         try {

@@ -11,6 +11,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.outboxconnect.contract.internal.TerminalText;
+import org.outboxconnect.records.internal.guard.Rule;
 import org.outboxconnect.relay.RelayListener;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.EventRow;
@@ -69,6 +70,7 @@ public final class HeldEvents {
   private final String table;
   private final boolean laterEventsWait;
   private final int maxAttempts;
+  private final boolean hasExplicitTopics;
   private final NavigableMap<Event, Held> held = new TreeMap<>(Event.ORDER);
   private final Map<String, Long> firstOfAggregate = new HashMap<>();
   private final List<Event> added = new ArrayList<>();
@@ -83,6 +85,7 @@ public final class HeldEvents {
     this.table = settings.table();
     this.laterEventsWait = settings.laterEventsWait();
     this.maxAttempts = settings.attempts();
+    this.hasExplicitTopics = !settings.explicitTopics().entries().isEmpty();
   }
 
   /** The events, which a read has to exclude. */
@@ -146,8 +149,16 @@ public final class HeldEvents {
     return freed;
   }
 
+  /**
+   * During a rolling deployment, the previous owner may have had a shorter allow-list, or a version
+   * without one. So a new owner checks such an event again.
+   */
   private Held heldAs(Parked parked) {
-    return parked.state() == State.RELEASED
+    boolean mayPassNow =
+        hasExplicitTopics
+            && List.of(Rule.TOPIC_NOT_LISTED.toString(), Rule.PAYLOAD.toString())
+                .contains(parked.reason());
+    return parked.state() == State.RELEASED || mayPassNow
         ? new Held(parked.event(), 0, State.RETRYING)
         : new Held(parked.event(), parked.attempts(), parked.state());
   }

@@ -1,7 +1,10 @@
 package org.outboxconnect.relay.internal.engine;
 
+import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.contract.internal.HeaderNames;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.records.internal.header.HeaderSet;
@@ -10,17 +13,48 @@ import org.outboxconnect.records.internal.header.HeaderSet;
  * A valid event, with everything that its record consists of.
  *
  * @param payload as it is stored, which the format decodes
+ * @param original has the key and the first headers, if a Kafka producer has written the event
  */
 public record Message(
-    Outcomes.Receipt receipt, String key, String payload, PayloadFormat format, HeaderSet headers) {
-
+    Outcomes.Receipt receipt,
+    String aggregateId,
+    String payload,
+    PayloadFormat format,
+    HeaderSet headers,
+    Envelope.@Nullable Original original) {
   /** The record's topic. */
   public String topic() {
     return receipt.topic();
   }
 
-  /** Passes the record's headers in order. The last is {@code id}, as with EventRouter. */
+  /** The record's key. */
+  public byte @Nullable [] key() {
+    return original == null ? aggregateId.getBytes(StandardCharsets.UTF_8) : original.keyBytes();
+  }
+
+  /** Null lets the producer choose it. */
+  public @Nullable Integer partition() {
+    return original == null ? null : original.partition();
+  }
+
+  /** Null stands for the time of sending. */
+  public @Nullable Long timestamp() {
+    return original == null ? null : original.timestamp();
+  }
+
+  /**
+   * Passes the relay's headers in order. The last of an event is {@code id}, as with EventRouter.
+   */
   public void forEachHeader(BiConsumer<String, String> action) {
+    if (original != null) {
+      headers.forEach(
+          (name, value) -> {
+            if (HeaderNames.identifiesDelivery(name)) {
+              action.accept(name, value);
+            }
+          });
+      return;
+    }
     headers.forEach(action);
     action.accept(
         HeaderNames.ID, Objects.requireNonNullElse(headers.adoptedId(), receipt.event().id()));

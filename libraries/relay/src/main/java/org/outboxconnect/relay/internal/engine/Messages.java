@@ -1,8 +1,11 @@
 package org.outboxconnect.relay.internal.engine;
 
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Envelope;
+import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.records.internal.guard.RowRules;
 import org.outboxconnect.records.internal.guard.Violation;
+import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.records.internal.header.HeaderSelection;
 import org.outboxconnect.records.internal.header.HeaderSet;
 import org.outboxconnect.records.internal.header.PriorHeaders;
@@ -32,12 +35,16 @@ public final class Messages {
   /** The message of a row without a violation. */
   public Message of(EventRow row) {
     Columns columns = new Columns(row);
+    PayloadFormat format = HeaderSet.formatOf(row.headers());
+    Envelope envelope = Envelopes.read(format, row.payload());
     return new Message(
-        new Outcomes.Receipt(row.event(), rules.topicOf(columns), outcomes),
+        new Outcomes.Receipt(
+            row.event(), envelope == null ? rules.topicOf(columns) : envelope.topic(), outcomes),
         columns.text(Column.AGGREGATE_ID),
-        columns.text(Column.PAYLOAD),
-        HeaderSet.formatOf(row.headers()),
-        HeaderSet.of(columns, selection));
+        envelope == null ? columns.text(Column.PAYLOAD) : envelope.value(),
+        envelope == null ? format : envelope.format(),
+        HeaderSet.of(columns, selection),
+        envelope == null ? null : envelope.original());
   }
 
   private record Columns(EventRow row) implements OutboxRow {

@@ -16,10 +16,14 @@ public record Partition(int index, int count) {
 
   /** The partition of a key, as the producer's default partitioner chooses it. */
   public static Partition of(@Nullable String key, int count) {
-    return key == null || count == 1
-        ? new Partition(0, count)
-        : new Partition(
-            (murmur2(key.getBytes(StandardCharsets.UTF_8)) & Integer.MAX_VALUE) % count, count);
+    return new Partition(
+        key == null || count == 1 ? 0 : indexOf(key.getBytes(StandardCharsets.UTF_8), count),
+        count);
+  }
+
+  /** The same for the bytes of a key. */
+  public static int indexOf(byte[] key, int count) {
+    return (murmur2(key) & Integer.MAX_VALUE) % count;
   }
 
   /** MurmurHash2 with Kafka's seed. The client has no public API for it. */

@@ -9,6 +9,7 @@ import org.apache.kafka.common.config.ConfigDef.Range;
 import org.apache.kafka.common.config.ConfigDef.ValidString;
 import org.apache.kafka.common.config.ConfigDef.Width;
 import org.apache.kafka.common.config.ConfigException;
+import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.records.internal.guard.RowRules;
 import org.outboxconnect.records.internal.guard.RuleSettings;
 import org.outboxconnect.records.internal.header.HeaderSelection;
@@ -201,7 +202,13 @@ public class RelaySettings extends AbstractConfig {
         listens(),
         headers().createdAt(),
         maxBatchBytes,
-        2L * RuleSettings.maxBytes(this) + STORED_MARGIN_BYTES);
+        2L * RuleSettings.maxBytes(this) + STORED_MARGIN_BYTES,
+        explicitTopics().entries());
+  }
+
+  /** The topics that an event may name. */
+  public ExplicitTopics explicitTopics() {
+    return RuleSettings.explicitTopics(this);
   }
 
   String topicPattern() {

@@ -20,6 +20,7 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Causes;
+import org.outboxconnect.records.internal.guard.ExistingTopics;
 import org.outboxconnect.relay.RelayListener;
 import org.outboxconnect.relay.internal.engine.Message;
 import org.outboxconnect.relay.internal.engine.Outcomes.Receipt;
@@ -33,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * Queues an embedded relay's messages, and sends them as fast as Kafka acknowledges them. It
  * creates missing topics, and replaces broken producers.
  */
-public final class KafkaSender implements Sender, AutoCloseable {
+public final class KafkaSender implements Sender, ExistingTopics.Source, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(KafkaSender.class);
   private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -271,9 +272,14 @@ public final class KafkaSender implements Sender, AutoCloseable {
     errors.accept(cause);
   }
 
-  /** The names of Kafka's topics. It can block. */
-  public Set<String> topicNames() {
+  @Override
+  public Set<String> names() {
     return cluster.admin().names();
+  }
+
+  @Override
+  public boolean lacksPartition(String topic, int partition) {
+    return cluster.admin().lacksPartition(topic, partition);
   }
 
   /** Why Kafka does not take events; null if nothing is known. Thread-safe. */

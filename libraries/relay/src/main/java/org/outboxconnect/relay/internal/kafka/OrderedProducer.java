@@ -1,6 +1,5 @@
 package org.outboxconnect.relay.internal.kafka;
 
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -17,6 +16,7 @@ import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.errors.LeaderNotAvailableException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Utf8;
 import org.outboxconnect.relay.internal.engine.Message;
 import org.outboxconnect.relay.internal.engine.Outcomes.Receipt;
 import org.outboxconnect.relay.internal.engine.Partition;
@@ -37,11 +37,24 @@ final class OrderedProducer {
   /** Longer than the delivery timeout, within which a working producer settles each message. */
   private static final long MAX_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(40);
 
-  /** A message in flight. A probe has no size, because it can stay for a whole outage. */
-  private record Sent(Receipt receipt, String aggregate, int partitions, int size) {
+  private static final int ANY_PARTITION = -1;
 
+  /**
+   * A message in flight. A probe has no size, because it can stay for a whole outage.
+   *
+   * @param ownIndex its partition, unless the aggregate ID determines that
+   */
+  private record Sent(
+      Receipt receipt, String aggregate, int partitions, @Nullable Integer ownIndex, int size) {
+    /** What has to wait if it fails. The engine knows only aggregate IDs. */
     Partition partition() {
-      return Partition.of(receipt.event().aggregateId(), partitions);
+      return ownIndex == null
+          ? Partition.of(receipt.event().aggregateId(), partitions)
+          : Partition.ALL;
+    }
+
+    int index() {
+      return ownIndex == null ? partition().index() : ownIndex;
     }
   }
 
@@ -96,8 +109,20 @@ final class OrderedProducer {
 
   void send(Message message, int partitions, boolean isProbe) {
     Receipt receipt = message.receipt();
-    int size = isProbe ? 0 : message.payload().length() + OVERHEAD_BYTES;
-    Sent sent = new Sent(receipt, receipt.event().aggregate(), partitions, size);
+    int size =
+        isProbe
+            ? 0
+            : message.payload().length()
+                + OVERHEAD_BYTES
+                + (message.original() == null ? 0 : message.original().headers().length());
+    byte[] key = message.key();
+    Sent sent =
+        new Sent(
+            receipt,
+            receipt.event().aggregate(),
+            partitions,
+            ownIndex(message, key, partitions),
+            size);
     if (!begin(sent)) {
       return;
     }
@@ -105,16 +130,28 @@ final class OrderedProducer {
       var unused =
           producer.send(
               new ProducerRecord<>(
-                  message.topic(), message.key().getBytes(StandardCharsets.UTF_8), message),
+                  message.topic(), message.partition(), message.timestamp(), key, message),
               (metadata, error) -> complete(sent, error, false));
     } catch (KafkaException | IllegalStateException e) { // closed, or unusable after an error
       complete(sent, e, true);
     }
   }
 
+  private static @Nullable Integer ownIndex(
+      Message message, byte @Nullable [] key, int partitions) {
+    if (message.original() == null || message.partition() != null) {
+      return message.partition();
+    } else if (key == null) {
+      return ANY_PARTITION;
+    }
+    return message.aggregateId().equals(Utf8.decode(key))
+        ? null
+        : Partition.indexOf(key, partitions);
+  }
+
   /** Fails a message without sending it, for a cause that concerns its whole topic. */
   void fail(Message message, Exception error) {
-    Sent sent = new Sent(message.receipt(), message.receipt().event().aggregate(), 1, 0);
+    Sent sent = new Sent(message.receipt(), message.receipt().event().aggregate(), 1, null, 0);
     if (begin(sent)) {
       complete(sent, error, false);
     }
@@ -183,7 +220,7 @@ final class OrderedProducer {
     Set<String> aggregates = new HashSet<>();
     for (Sent sent : waiting) {
       Set<Integer> partitions = byTopic.computeIfAbsent(sent.receipt.topic(), this::leaderlessOf);
-      if (!partitions.isEmpty() && partitions.contains(sent.partition().index())) {
+      if (!partitions.isEmpty() && partitions.contains(sent.index())) {
         aggregates.add(sent.aggregate);
       }
     }

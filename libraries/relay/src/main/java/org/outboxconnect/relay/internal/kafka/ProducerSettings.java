@@ -11,6 +11,7 @@ import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.relay.internal.engine.Message;
 
 /** An application's producer settings, with those replaced that the guarantees depend on. */
@@ -79,6 +80,9 @@ public final class ProducerSettings {
     public byte @Nullable [] serialize(String topic, Headers headers, Message message) {
       for (Header added : headers.toArray()) {
         headers.remove(added.key());
+      }
+      if (message.original() != null) {
+        Envelopes.forEachHeader(message.original().headers(), headers::add);
       }
       message.forEachHeader(
           (name, value) -> headers.add(name, value.getBytes(StandardCharsets.UTF_8)));

@@ -23,11 +23,12 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.records.internal.guard.ExistingTopics;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Lists and creates topics with a producer's login. One thread uses it, and any may close it. */
-public final class TopicAdmin implements AutoCloseable {
+public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(TopicAdmin.class);
   private static final int TIMEOUT_MILLIS = 10_000;
@@ -38,6 +39,8 @@ public final class TopicAdmin implements AutoCloseable {
   private boolean isClosed;
   private Set<String> names = Set.of();
   private long nextListNanos = System.nanoTime();
+  private final Map<String, Integer> partitionCounts = new HashMap<>();
+  private long nextDescribeNanos = System.nanoTime();
 
   /** Connects on first use. */
   public TopicAdmin(Map<String, ?> producerSettings, String clientId) {
@@ -47,6 +50,7 @@ public final class TopicAdmin implements AutoCloseable {
   }
 
   /** The topics that the producer may describe. Without an answer, those of the previous call. */
+  @Override
   public Set<String> names() {
     if (System.nanoTime() - nextListNanos < 0) {
       return names;
@@ -62,6 +66,25 @@ public final class TopicAdmin implements AutoCloseable {
     }
     nextListNanos = System.nanoTime() + LIST_AGE_NANOS;
     return names;
+  }
+
+  /** Only a new answer proves it, because partitions can be added at any time. */
+  @Override
+  public boolean lacksPartition(String topic, int partition) {
+    if (partition < partitionCounts.getOrDefault(topic, 1)
+        || System.nanoTime() - nextDescribeNanos < 0) {
+      return false;
+    }
+    try {
+      int count = describe(topic, false).partitions().size();
+      partitionCounts.put(topic, count);
+      return partition >= count;
+    } catch (ExecutionException | KafkaException e) {
+      nextDescribeNanos = System.nanoTime() + LIST_AGE_NANOS; // the send reports the cause
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    return false;
   }
 
   /** Whether Kafka confirms that the producer may write to a topic. A missing topic is created. */

@@ -49,7 +49,7 @@ class OrderedProducerTest {
     send("a");
 
     assertThat(kafka.history())
-        .extracting(record -> record.value().key())
+        .extracting(record -> record.value().aggregateId())
         .containsExactly("a", "b", "b", "a");
   }
 

@@ -199,7 +199,7 @@ final class DocumentSession implements StoreSession {
       loaded.forEach(
           (entry, item) -> {
             firstParked.put(entry.key(), entry.firstAt());
-            events.add(new Parked(item.event(), entry.attempts(), entry.state()));
+            events.add(new Parked(item.event(), entry.attempts(), entry.state(), entry.reason()));
           });
       parkedItems = List.copyOf(loaded.values());
       view = new ParkedView(version, Set.copyOf(buckets), events);

@@ -22,7 +22,7 @@ final class ParkedTable {
     this.load =
         """
         SELECT event.position, event.id::text, event.aggregate_type, event.aggregate_id,
-          parked.attempts, upper(parked.state)
+          parked.attempts, upper(parked.state), parked.reason
         FROM %s AS parked CROSS JOIN LATERAL (
           SELECT position, id, aggregate_type, aggregate_id, published_at FROM %s
           WHERE id = parked.event_id OFFSET 0) AS event -- by the primary key, not by what is unpublished
@@ -47,7 +47,10 @@ final class ParkedTable {
         load,
         row ->
             new Parked(
-                OutboxReader.eventOf(row), row.getInt(5), Parked.State.valueOf(row.getString(6))),
+                OutboxReader.eventOf(row),
+                row.getInt(5),
+                Parked.State.valueOf(row.getString(6)),
+                row.getString(7)),
         connection.createArrayOf("integer", buckets.toArray()));
   }
 

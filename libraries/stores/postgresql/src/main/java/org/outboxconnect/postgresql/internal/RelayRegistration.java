@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -64,8 +65,11 @@ final class RelayRegistration {
       if (isEmbedded) {
         refuseCdcOutbox(connection, home, table);
       }
-      String call = "SELECT %s.outbox_polling_register(?::bigint::regclass, ?)".formatted(home);
-      warnings.addAll(Jdbc.texts(connection, call, table.oid(), store.carriesBytes));
+      String call =
+          "SELECT %s.outbox_polling_register(?::bigint::regclass, ?) FROM %s"
+              .formatted(home, SessionSettings.DECLARE_TOPICS);
+      String topics = String.join(",", store.settings.explicitTopics());
+      warnings.addAll(Jdbc.texts(connection, call, table.oid(), store.carriesBytes, topics));
     }
     return warnings;
   }

@@ -15,7 +15,7 @@ record ParkedRows(Table outbox, EventColumns columns, Lease lease) {
   /** COALESCE keeps the planner from starting with all unpublished rows. */
   List<Parked> load(Sql sql, Set<Integer> buckets) throws SQLException {
     return sql.query(
-        "SELECT %s, p.attempts, p.state FROM %s p JOIN %s e ON e.id = p.event_id WHERE COALESCE(e.published_at, 0) = 0 AND %s IN (%s)"
+        "SELECT %s, p.attempts, p.state, p.reason FROM %s p JOIN %s e ON e.id = p.event_id WHERE COALESCE(e.published_at, 0) = 0 AND %s IN (%s)"
             .formatted(
                 columns.identity(sql),
                 outbox.with("parked"),
@@ -26,7 +26,8 @@ record ParkedRows(Table outbox, EventColumns columns, Lease lease) {
             new Parked(
                 EventColumns.event(row),
                 row.getInt(5),
-                Parked.State.valueOf(row.getString(6).toUpperCase(Locale.ROOT))));
+                Parked.State.valueOf(row.getString(6).toUpperCase(Locale.ROOT)),
+                row.getString(7)));
   }
 
   /** Returns false if the lease has expired. */

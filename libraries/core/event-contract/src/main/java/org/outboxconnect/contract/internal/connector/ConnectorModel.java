@@ -9,7 +9,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.contract.internal.TopicNaming;
 
 /**
@@ -120,8 +122,24 @@ public record ConnectorModel(Map<String, String> settings) {
 
   /** Whether {@code value.converter} is {@code OutboxConverter}. */
   public boolean hasOutboxConverter() {
-    return setting("value.converter", "")
-        .matches("(org\\.outboxconnect\\.connect\\.)?Outbox(Converter)?");
+    return isOutboxConverter("value.converter");
+  }
+
+  /** Whether a converter's key names {@code OutboxConverter}. */
+  public boolean isOutboxConverter(String key) {
+    return setting(key, "").matches("(org\\.outboxconnect\\.connect\\.)?Outbox(Converter)?");
+  }
+
+  /** The allow-list of explicit topics, as it is set. */
+  public String explicitTopics() {
+    return setting(ruleKey(ExplicitTopics.KEY), "");
+  }
+
+  /** The converters that explicit topics need, and that are not {@code OutboxConverter}. */
+  public List<String> missingConverters() {
+    return Stream.of("key.converter", "value.converter")
+        .filter(key -> !explicitTopics().isEmpty() && !isOutboxConverter(key))
+        .toList();
   }
 
   /** Whether it publishes binary payloads and tombstones. */

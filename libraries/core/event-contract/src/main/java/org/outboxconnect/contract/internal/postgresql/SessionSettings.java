@@ -13,6 +13,13 @@ import org.outboxconnect.contract.internal.Queries;
  */
 public final class SessionSettings {
 
+  /**
+   * The FROM clause of a relay's registration, with its {@code explicit.topics} as the parameter.
+   * An earlier schema ignores it, and an earlier relay declares none by omitting it.
+   */
+  public static final String DECLARE_TOPICS =
+      "pg_catalog.set_config('outbox.explicit_topics', ?, true)";
+
   private static final String SINCE_17 = "transaction_timeout";
 
   /** No timeout ends the work. A WAL sender decodes each transaction in one of its own. */

@@ -1,25 +1,33 @@
 package org.outboxconnect.records.internal.guard;
 
 import java.util.Set;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes Kafka's topic names from a relay's task to the rules. Connect gives an SMT no access to
- * Kafka or to the task, but runs it on the task's thread.
+ * Passes facts about Kafka's topics from a relay's task to the rules. Connect gives an SMT no
+ * access to Kafka or to the task, but runs it on the task's thread.
  */
 public final class ExistingTopics {
 
-  private static final ThreadLocal<@Nullable Supplier<Set<String>>> SOURCE = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable Source> SOURCE = new ThreadLocal<>();
 
   private ExistingTopics() {}
+
+  /** Asks Kafka, and can block. */
+  public interface Source {
+    /** The names of the topics. */
+    Set<String> names();
+
+    /** Whether Kafka has confirmed that a topic exists, and does not have this partition. */
+    boolean lacksPartition(String topic, int partition);
+  }
 
   /**
    * Sets the source for the current thread.
    *
-   * @param source can block; null if the task cannot list topics
+   * @param source null if the task cannot list topics
    */
-  public static void setForThread(@Nullable Supplier<Set<String>> source) {
+  public static void setForThread(@Nullable Source source) {
     SOURCE.set(source);
   }
 
@@ -29,7 +37,12 @@ public final class ExistingTopics {
 
   /** Empty if they are not known. */
   static Set<String> names() {
-    Supplier<Set<String>> source = SOURCE.get();
-    return source == null ? Set.of() : source.get();
+    Source source = SOURCE.get();
+    return source == null ? Set.of() : source.names();
+  }
+
+  static boolean lacksPartition(String topic, int partition) {
+    Source source = SOURCE.get();
+    return source != null && source.lacksPartition(topic, partition);
   }
 }

@@ -48,11 +48,11 @@ public final class RecordSize {
   }
 
   /** The record that is made of a row which violates no other rule. */
-  static long of(OutboxRow row, PayloadFormat format, HeaderSet headers, PriorHeaders given) {
+  static long of(OutboxRow row, long valueBytes, HeaderSet headers, PriorHeaders given) {
     long[] added = {0};
     headers.forEach((name, value) -> added[0] += of(name, value));
     return Utf8.length(row.text(Column.AGGREGATE_ID))
-        + format.valueBytes(Utf8.length(row.text(Column.PAYLOAD)))
+        + valueBytes
         + given.sum((name, value) -> headers.replaces(name) ? 0 : of(name, value))
         + added[0]
         + of(HeaderNames.ID, row.text(Column.ID)); // EventRouter adds it

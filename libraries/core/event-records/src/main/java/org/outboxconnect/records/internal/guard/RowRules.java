@@ -7,10 +7,14 @@ import java.util.TreeSet;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Blank;
+import org.outboxconnect.contract.internal.Envelope;
+import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.contract.internal.Limits;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.contract.internal.TopicNaming;
 import org.outboxconnect.contract.internal.Topics;
+import org.outboxconnect.contract.internal.Utf8;
+import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.records.internal.header.HeaderSelection;
 import org.outboxconnect.records.internal.header.HeaderSet;
 import org.outboxconnect.records.internal.header.InvalidHeadersException;
@@ -28,6 +32,7 @@ public final class RowRules {
 
   private final Set<String> types;
   private final TopicNaming pattern;
+  private final ExplicitTopics explicit;
   private final TopicNames topics;
   private final int maxBytes;
   private final HeaderSelection selection;
@@ -37,6 +42,7 @@ public final class RowRules {
    *
    * @param types which aggregate types are allowed; empty means all
    * @param pattern how topics are named
+   * @param explicit the topics that an event may name
    * @param quarantineTopic the topic that no event may go to by itself
    * @param maxBytes of key, value and headers of a record together
    * @param selection which headers the record will have
@@ -44,11 +50,13 @@ public final class RowRules {
   public RowRules(
       Set<String> types,
       TopicNaming pattern,
+      ExplicitTopics explicit,
       String quarantineTopic,
       int maxBytes,
       HeaderSelection selection) {
     this.types = types;
     this.pattern = pattern;
+    this.explicit = explicit;
     this.topics = new TopicNames(quarantineTopic);
     this.maxBytes = maxBytes;
     this.selection = selection;
@@ -98,14 +106,24 @@ public final class RowRules {
     if (fault != null) {
       return violation(Rule.EVENT_ID, Column.ID, fault, row);
     }
+    Envelope envelope =
+        format == PayloadFormat.BYTES
+            ? Envelopes.read(format, row.textIfAny(Column.PAYLOAD))
+            : null;
+    if (envelope != null) {
+      Violation broken = brokenByEnvelope(row, envelope, given);
+      return broken == null
+          ? null
+          : new Violation(broken.rule(), broken.reason(), envelope.topic(), broken.hint());
+    }
     String type = row.nullableText(Column.AGGREGATE_TYPE);
     String kept = type == null ? null : topics.keptFor(type);
     Violation broken = kept == null ? brokenByType(type, row) : null;
     if (broken == null) {
-      broken = brokenByTexts(row, format);
+      broken = brokenByTexts(row, format, row.nullableText(Column.PAYLOAD));
     }
     if (broken == null) {
-      broken = brokenByRecord(row, format, given);
+      broken = brokenByRecord(row, format, null, given);
     }
     if (broken == null && kept == null && type != null) {
       topics.keep(type, pattern.topicOf(type));
@@ -113,7 +131,47 @@ public final class RowRules {
     return broken;
   }
 
-  /** The topic of a row that breaks no rule. */
+  private @Nullable Violation brokenByEnvelope(
+      OutboxRow row, Envelope envelope, PriorHeaders given) {
+    String fault = Topics.faultOfType(row.nullableText(Column.AGGREGATE_TYPE));
+    Violation broken =
+        fault == null
+            ? brokenByTopic(envelope.topic())
+            : violation(Rule.AGGREGATE_TYPE, Column.AGGREGATE_TYPE, fault, row);
+    broken = broken == null ? brokenByTexts(row, envelope.format(), envelope.value()) : broken;
+    broken = broken == null ? brokenByRecord(row, envelope.format(), envelope, given) : broken;
+    Integer partition = envelope.original() == null ? null : envelope.original().partition();
+    // The producer would wait for such a partition, and hold up the other events.
+    return broken == null
+            && partition != null
+            && ExistingTopics.lacksPartition(envelope.topic(), partition)
+        ? new Violation(
+            Rule.PARTITION,
+            "Topic [%s] has no partition %d".formatted(envelope.topic(), partition),
+            envelope.topic())
+        : broken;
+  }
+
+  private @Nullable Violation brokenByTopic(String topic) {
+    String key = " " + topic; // differs from every aggregate type
+    if (topics.keptFor(key) != null) {
+      return null;
+    } else if (!explicit.matches(topic)) {
+      return new Violation(
+          Rule.TOPIC_NOT_LISTED, "Topic [%s] is not listed".formatted(topic), topic);
+    }
+    String fault = topics.faultOf(topic);
+    Violation broken =
+        fault == null
+            ? collision(topic)
+            : new Violation(Rule.TOPIC_NAME, fault, topic, "choose another topic");
+    if (broken == null) {
+      topics.keep(key, topic);
+    }
+    return broken;
+  }
+
+  /** The topic of a row that breaks no rule, and names none. */
   public String topicOf(OutboxRow row) {
     String type = row.text(Column.AGGREGATE_TYPE);
     String kept = topics.keptFor(type);
@@ -160,7 +218,8 @@ public final class RowRules {
         : "Aggregate type of %d characters is not listed".formatted(type.length());
   }
 
-  private @Nullable Violation brokenByTexts(OutboxRow row, PayloadFormat format) {
+  private @Nullable Violation brokenByTexts(
+      OutboxRow row, PayloadFormat format, @Nullable String payload) {
     String fault = Blank.faultOf(row.nullableText(Column.AGGREGATE_ID));
     if (fault != null) {
       return violation(Rule.AGGREGATE_ID, Column.AGGREGATE_ID, fault, row);
@@ -169,7 +228,6 @@ public final class RowRules {
     if (fault != null) {
       return violation(Rule.EVENT_TYPE, Column.EVENT_TYPE, fault, row);
     }
-    String payload = row.nullableText(Column.PAYLOAD);
     if (payload == null) {
       return violation(Rule.PAYLOAD, Column.PAYLOAD, "is NULL", row);
     }
@@ -180,7 +238,7 @@ public final class RowRules {
   }
 
   private @Nullable Violation brokenByRecord(
-      OutboxRow row, PayloadFormat format, PriorHeaders given) {
+      OutboxRow row, PayloadFormat format, @Nullable Envelope envelope, PriorHeaders given) {
     try {
       HeaderSet.check(row, selection);
     } catch (InvalidHeadersException e) {
@@ -194,8 +252,11 @@ public final class RowRules {
     if (RecordSize.isSurelyWithin(maxBytes, row, given)) {
       return null;
     }
-    long bytes =
-        RecordSize.of(row, format, HeaderSet.of(row, selection.withSourceIn(given)), given);
+    long value =
+        envelope == null
+            ? format.valueBytes(Utf8.length(row.text(Column.PAYLOAD)))
+            : envelope.size();
+    long bytes = RecordSize.of(row, value, HeaderSet.of(row, selection.withSourceIn(given)), given);
     return bytes <= maxBytes
         ? null
         : new Violation(

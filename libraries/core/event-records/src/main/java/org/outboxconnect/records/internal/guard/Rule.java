@@ -8,6 +8,7 @@ public enum Rule {
   AGGREGATE_TYPE(Hints.COLUMN),
   AGGREGATE_TYPE_NOT_LISTED("list the type in aggregate.types"),
   TOPIC_NAME("change topic.pattern and route.topic.replacement"),
+  TOPIC_NOT_LISTED("list the topic in explicit.topics"),
   AGGREGATE_ID(Hints.COLUMN),
   EVENT_TYPE(Hints.COLUMN),
   PAYLOAD(Hints.COLUMN),
@@ -15,6 +16,7 @@ public enum Rule {
       "to drop a member, set headers.exclude or headers.include on both OutboxGuard and OutboxHeaders"),
   CREATED_AT("set created.at.header=false on both OutboxGuard and OutboxHeaders"),
   RECORD_SIZE("raise the limits of producer, broker and topic, then payload.max.bytes"),
+  PARTITION("add partitions to the topic"),
   MESSAGE("no setting accepts this message, and only outbox_emit should use this prefix");
 
   /** A holder, as constants of an enum can't be used before they are declared. */

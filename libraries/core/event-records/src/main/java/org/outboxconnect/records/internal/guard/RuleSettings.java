@@ -9,6 +9,8 @@ import org.apache.kafka.common.config.ConfigDef.LambdaValidator;
 import org.apache.kafka.common.config.ConfigDef.Range;
 import org.apache.kafka.common.config.ConfigDef.Width;
 import org.apache.kafka.common.config.ConfigException;
+import org.outboxconnect.contract.internal.ExplicitTopics;
+import org.outboxconnect.contract.internal.InvalidInputException;
 import org.outboxconnect.contract.internal.Limits;
 import org.outboxconnect.contract.internal.TopicNaming;
 import org.outboxconnect.contract.internal.Topics;
@@ -44,6 +46,12 @@ public final class RuleSettings {
           + " of all headers. Keep it below the producer's max.request.size and the topics'"
           + " max.message.bytes, which default to about 1 MiB and include some overhead. A"
           + " quarantine record always fits in the minimum of 4096.";
+
+  private static final String TOPICS_DOC =
+      "The topics that an event may name explicitly, as the records of OutboxProducer do; empty"
+          + " allows none. In a name, .* stands for any characters. Whoever can write the outbox can"
+          + " publish to these topics, so no pattern may cover those of Kafka Connect. In a connector, it needs"
+          + " OutboxConverter as key.converter and value.converter, and under CDC the SMT OutboxRecord.";
 
   private static final String GROUP = "Rules";
 
@@ -87,7 +95,19 @@ public final class RuleSettings {
             GROUP,
             3,
             Width.SHORT,
-            "Maximum record size");
+            "Maximum record size")
+        .define(
+            ExplicitTopics.KEY,
+            ConfigDef.Type.LIST,
+            List.of(),
+            LambdaValidator.with(
+                RuleSettings::parseTopics, () -> "list of topic names and patterns"),
+            Importance.HIGH,
+            TOPICS_DOC,
+            GROUP,
+            4,
+            Width.LONG,
+            "Explicit topics");
   }
 
   /** Refuses a list with a type that no row may have. */
@@ -122,6 +142,7 @@ public final class RuleSettings {
         new RowRules(
             Set.copyOf(settings.getList(TYPES_CONFIG)),
             new TopicNaming(settings.getString(PATTERN_CONFIG)),
+            explicitTopics(settings),
             quarantineTopic,
             maxBytes(settings),
             HeaderSelection.of(settings));
@@ -132,5 +153,18 @@ public final class RuleSettings {
   /** The largest record in bytes. */
   public static int maxBytes(AbstractConfig settings) {
     return settings.getInt(SIZE_CONFIG);
+  }
+
+  /** The allow-list. */
+  public static ExplicitTopics explicitTopics(AbstractConfig settings) {
+    return parseTopics(ExplicitTopics.KEY, settings.getList(ExplicitTopics.KEY));
+  }
+
+  private static ExplicitTopics parseTopics(String key, Object topics) {
+    try {
+      return new ExplicitTopics(((List<?>) topics).stream().map(Object::toString).toList());
+    } catch (InvalidInputException e) {
+      throw new ConfigException(key, topics, e.getMessage());
+    }
   }
 }

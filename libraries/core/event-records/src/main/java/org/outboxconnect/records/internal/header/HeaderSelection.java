@@ -45,9 +45,6 @@ public record HeaderSelection(
           + " value as ce_source. With OutboxCdcSource, set it on OutboxHeaders only: the connector"
           + " passes it to OutboxGuard. ce_time needs created.at.header.";
 
-  /** Nobody would think of listing these before the first replay. */
-  private static final Set<String> REPLAY_HEADERS = Set.of("outboxReplayId", "outboxReplayFor");
-
   private static final String GROUP = "Headers";
 
   /** Copies the sets. */
@@ -157,6 +154,8 @@ public record HeaderSelection(
   /** Whether a member of the headers column is wanted; the name is the one it goes out under. */
   boolean wants(String outgoing) {
     return !excluded.contains(outgoing)
-        && (included.isEmpty() || included.contains(outgoing) || REPLAY_HEADERS.contains(outgoing));
+        && (included.isEmpty()
+            || included.contains(outgoing)
+            || HeaderNames.REPLAY.contains(outgoing));
   }
 }

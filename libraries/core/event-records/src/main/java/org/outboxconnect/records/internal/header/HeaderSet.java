@@ -7,6 +7,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.contract.internal.HeaderNames;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.contract.internal.Traceparent;
@@ -58,6 +59,7 @@ public final class HeaderSet {
     HeaderSet headers = new HeaderSet(selection, row);
     readMembers(row, headers::addMember);
     headers.settleTraceContext();
+    headers.useFormatOfEnvelope();
     headers.keepContentTypeOfBytes();
     headers.texts.put(
         HeaderNames.EVENT_ID, Objects.requireNonNullElse(headers.originalId, row.text(Column.ID)));
@@ -70,6 +72,14 @@ public final class HeaderSet {
       headers.addCloudEvents();
     }
     return headers;
+  }
+
+  private void useFormatOfEnvelope() {
+    if (format == PayloadFormat.BYTES
+        && (contentType != null || !selection.cloudEventsSource().isEmpty())) {
+      Envelope envelope = Envelopes.read(format, row.textIfAny(Column.PAYLOAD));
+      format = envelope == null ? format : envelope.format();
+    }
   }
 
   /** A list of headers that was written for JSON events would drop it. */

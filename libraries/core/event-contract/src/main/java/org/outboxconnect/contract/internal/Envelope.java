@@ -1,0 +1,82 @@
+package org.outboxconnect.contract.internal;
+
+import java.util.Base64;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The column {@code payload} of an event with an explicit topic: a JSON object, in a row that is
+ * marked as {@link PayloadFormat#BYTES}. A relay that does not know it rejects that combination,
+ * and so cannot publish it to the topic of the aggregate type.
+ *
+ * @param topic a legal name
+ * @param value as the column would store it in this format
+ * @param original null unless a Kafka producer has written the event
+ */
+public record Envelope(
+    String topic, PayloadFormat format, String value, @Nullable Original original) {
+  /** The aggregate type of a producer's record is this prefix and its topic. */
+  public static final String TYPE_PREFIX = "__topic.";
+
+  /**
+   * The member of {@code headers} that makes PostgreSQL's write functions check the topic. They
+   * remove it, and an earlier schema rejects it as reserved.
+   */
+  public static final String TOPIC_MEMBER = "__connect.outbox.topic";
+
+  /** The Connect header that carries {@link Original#headers} to the converter. */
+  public static final String HEADERS_NOTE = "__connect.outbox.headers";
+
+  /**
+   * The other parts of a producer's record.
+   *
+   * @param key in Base64
+   * @param headers a JSON array of pairs, each with a name and a Base64 value or null
+   */
+  public record Original(
+      @Nullable Integer partition, long timestamp, @Nullable String key, String headers) {
+    /** The record's key. */
+    public byte @Nullable [] keyBytes() {
+      return key == null ? null : Base64.getDecoder().decode(key);
+    }
+
+    /** Without content. */
+    @Override
+    public String toString() {
+      return "record";
+    }
+  }
+
+  /** Whether a column is meant to be one. It may still be malformed. */
+  public static boolean isIn(PayloadFormat marked, @Nullable String column) {
+    return marked == PayloadFormat.BYTES && column != null && column.startsWith("{");
+  }
+
+  /** The column's text, with the spaces that jsonb would add. */
+  public String toJson() {
+    StringBuilder json = new StringBuilder(value.length() + 256);
+    json.append("{\"topic\": \"").append(topic).append('"');
+    if (original != null) {
+      json.append(", \"partition\": ").append(original.partition());
+      json.append(", \"timestamp\": ").append(original.timestamp());
+      json.append(", \"key\": ").append(original.key() == null ? null : '"' + original.key() + '"');
+      json.append(", \"headers\": ").append(original.headers());
+    }
+    json.append(format == PayloadFormat.JSON ? ", \"json\": " : ", \"value\": ");
+    return json.append(value).append('}').toString();
+  }
+
+  /** The approximate bytes of the value, and of the original's key and headers. */
+  public long size() {
+    long others =
+        original == null
+            ? 0
+            : Utf8.length(original.headers()) + String.valueOf(original.key()).length();
+    return format.valueBytes(Utf8.length(value)) + PayloadFormat.BYTES.valueBytes(others);
+  }
+
+  /** Without content. */
+  @Override
+  public String toString() {
+    return "record for topic [%s]".formatted(topic);
+  }
+}

@@ -1,0 +1,71 @@
+package org.outboxconnect.contract.internal;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** A list of topic names, in which {@code .*} stands for any characters. Immutable. */
+public final class ExplicitTopics {
+  /** The relay's setting. */
+  public static final String KEY = "explicit.topics";
+
+  private static final String WILDCARD = ".*";
+
+  private final List<String> entries;
+  private final Pattern any;
+
+  /**
+   * Also accepts {@code \.} for a dot.
+   *
+   * @throws InvalidInputException if an entry is neither a name nor such a pattern
+   */
+  public ExplicitTopics(Collection<String> given) {
+    entries =
+        given.stream().map(entry -> entry.strip().replace("\\.", ".")).distinct().sorted().toList();
+    entries.forEach(ExplicitTopics::requireValid);
+    any = Pattern.compile(entries.isEmpty() ? "(?!)" : String.join("|", regexes()));
+  }
+
+  private static void requireValid(String entry) {
+    String literal = entry.replace(WILDCARD, "");
+    if (!Topics.isLegal(literal) || Topics.isKafkasOwn(literal)) {
+      throw new InvalidInputException(
+          "[%s] is not a topic name or pattern".formatted(entry.replaceAll("[^ -~]", "?")),
+          "list names such as orders, or patterns such as orders-.*; the only wildcard is .*, and it cannot stand alone");
+    }
+  }
+
+  /** The names and patterns, sorted. */
+  public List<String> entries() {
+    return entries;
+  }
+
+  /** A regular expression for each entry. */
+  public List<String> regexes() {
+    return entries.stream()
+        .map(
+            entry ->
+                Stream.of(entry.split(Pattern.quote(WILDCARD), -1))
+                    .map(literal -> literal.replace(".", "\\."))
+                    .collect(Collectors.joining(WILDCARD)))
+        .toList();
+  }
+
+  /** Whether the topic is listed by its name. */
+  public boolean names(String topic) {
+    return entries.contains(topic);
+  }
+
+  /** Whether the topic is listed by its name or a pattern. */
+  public boolean matches(String topic) {
+    return Topics.isLegal(topic) && any.matcher(topic).matches();
+  }
+
+  /** As a setting. */
+  @Override
+  public String toString() {
+    return String.join(",", entries);
+  }
+}

@@ -1,0 +1,114 @@
+package org.outboxconnect.records.internal.header;
+
+import static java.util.Objects.requireNonNullElse;
+
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Envelope;
+import org.outboxconnect.contract.internal.HeaderNames;
+import org.outboxconnect.contract.internal.PayloadFormat;
+import org.outboxconnect.contract.internal.Topics;
+
+/** Reads an {@link Envelope}. */
+public final class Envelopes {
+  private static final String NULL = "null";
+
+  private Envelopes() {}
+
+  /** Null unless the column holds a well-formed envelope. It does not decode the value. */
+  public static @Nullable Envelope read(PayloadFormat marked, @Nullable String column) {
+    try {
+      return column != null && Envelope.isIn(marked, column) ? parse(members(column)) : null;
+    } catch (JsonSyntaxException | IllegalArgumentException malformed) {
+      return null;
+    }
+  }
+
+  private static Map<String, String> members(String column) throws JsonSyntaxException {
+    Map<String, String> members = new HashMap<>();
+    JsonCursor json = new JsonCursor(column);
+    json.expect('{');
+    do {
+      json.skipBlanks();
+      String name = json.readString();
+      json.skipColon();
+      members.put(name, json.slice());
+    } while (skips(json, ','));
+    json.expect('}');
+    json.skipBlanks();
+    json.expectEnd();
+    return members;
+  }
+
+  private static @Nullable Envelope parse(Map<String, String> members) throws JsonSyntaxException {
+    String topic = text(members.remove("topic"));
+    Envelope.Original original = members.containsKey("headers") ? original(members) : null;
+    String value = members.get("value");
+    String json = members.get("json");
+    if (topic == null || !Topics.isLegal(topic) || members.size() != 1) {
+      return null; // an unknown member may come from a later version, and must not be ignored
+    } else if (value != null) {
+      PayloadFormat format = value.equals(NULL) ? PayloadFormat.TOMBSTONE : PayloadFormat.BYTES;
+      return new Envelope(topic, format, value, original);
+    }
+    return json == null ? null : new Envelope(topic, PayloadFormat.JSON, json, original);
+  }
+
+  private static Envelope.Original original(Map<String, String> members)
+      throws JsonSyntaxException {
+    String partition = requireNonNullElse(members.remove("partition"), NULL);
+    Envelope.Original original =
+        new Envelope.Original(
+            partition.equals(NULL) ? null : Integer.valueOf(partition),
+            Long.parseLong(requireNonNullElse(members.remove("timestamp"), "")),
+            text(members.remove("key")),
+            requireNonNullElse(members.remove("headers"), ""));
+    if (original.timestamp() < 0 || partition.startsWith("-")) {
+      throw new IllegalArgumentException();
+    }
+    var unused = original.keyBytes();
+    forEachHeader(original.headers(), (name, value) -> {});
+    return original;
+  }
+
+  /**
+   * Passes the headers of {@link Envelope.Original#headers} in order.
+   *
+   * @throws IllegalArgumentException if they are malformed
+   */
+  public static void forEachHeader(String list, BiConsumer<String, byte @Nullable []> action) {
+    JsonCursor json = new JsonCursor(list);
+    try {
+      json.expect('[');
+      for (boolean more = !skips(json, ']'); more; more = skips(json, ',') || !skips(json, ']')) {
+        json.expect('[');
+        json.skipBlanks();
+        String name = json.readString();
+        String value = skips(json, ',') ? text(json.slice()) : null;
+        if (!skips(json, ']') || HeaderNames.isHalved(name)) {
+          throw new IllegalArgumentException("A header is malformed");
+        }
+        action.accept(name, value == null ? null : Base64.getDecoder().decode(value));
+      }
+    } catch (JsonSyntaxException e) {
+      throw new IllegalArgumentException("The headers are malformed", e);
+    }
+  }
+
+  private static boolean skips(JsonCursor json, char wanted) throws JsonSyntaxException {
+    json.skipBlanks();
+    boolean isNext = json.peek() == wanted;
+    if (isNext) {
+      json.expect(wanted);
+      json.skipBlanks();
+    }
+    return isNext;
+  }
+
+  private static @Nullable String text(@Nullable String json) throws JsonSyntaxException {
+    return json == null || json.equals(NULL) ? null : new JsonCursor(json).readString();
+  }
+}
