@@ -3,10 +3,13 @@ package org.outboxconnect.client;
 import static java.util.Objects.requireNonNull;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Envelope;
 
 /**
  * Checked events in the form in which the functions of the schema take them: one array a column.
@@ -22,6 +25,7 @@ final class EventColumns {
   private final String[] eventTypes;
   private final String[] payloads;
   private final String[] headers;
+  private final @Nullable String[] topics;
   private long characters;
   private int firstBinary = OutboxException.NO_EVENT;
 
@@ -32,6 +36,7 @@ final class EventColumns {
     eventTypes = new String[size];
     payloads = new String[size];
     headers = new String[size];
+    topics = new String[size];
   }
 
   /**
@@ -60,7 +65,8 @@ final class EventColumns {
     }
     columns.requireDistinctIds(events);
     for (int i : uploads) {
-      columns.payloads[i] = requireNonNull(payloads.large()).upload(events.get(i), i);
+      String reference = requireNonNull(payloads.large()).upload(events.get(i), i);
+      columns.payloads[i] = stored(LargePayloads.placeholder(events.get(i)), reference);
     }
     return columns;
   }
@@ -88,7 +94,8 @@ final class EventColumns {
     aggregateTypes[i] = event.aggregateType();
     aggregateIds[i] = event.aggregateId();
     eventTypes[i] = event.eventType();
-    payloads[i] = event.payload().column();
+    payloads[i] = stored(event, event.payload().column());
+    topics[i] = event.topic().orElse(null);
     headers[i] = headersJson.json();
     if (firstBinary == OutboxException.NO_EVENT && !event.isJson()) {
       firstBinary = i;
@@ -100,6 +107,19 @@ final class EventColumns {
               .formatted(MAX_CHARACTERS),
           "append the events in several calls of the same transaction");
     }
+  }
+
+  /** The column {@code payload} of an event with this value. */
+  static String stored(OutboxEvent event, String value) {
+    return event.topic().isEmpty()
+        ? value
+        : new Envelope(event.topic().get(), event.payload().format(), value, event.original())
+            .toJson();
+  }
+
+  /** The explicit topic of each event, or null. */
+  List<@Nullable String> topics() {
+    return Arrays.asList(topics);
   }
 
   /** The index of the first binary event or tombstone, or {@link OutboxException#NO_EVENT}. */
@@ -116,7 +136,19 @@ final class EventColumns {
     return ids.length;
   }
 
-  /** The arguments of the write function. */
+  /** The arguments of PostgreSQL's write function. See {@link Envelope#TOPIC_MEMBER}. */
+  List<String[]> arguments() {
+    String[] given = headers.clone();
+    for (int i = 0; i < given.length; i++) {
+      if (topics[i] != null) {
+        given[i] =
+            "{\"" + Envelope.TOPIC_MEMBER + "\":\"" + topics[i] + "\"," + given[i].substring(1);
+      }
+    }
+    return List.of(ids, aggregateTypes, aggregateIds, eventTypes, payloads, given);
+  }
+
+  /** The columns as they are stored. */
   List<String[]> arrays() {
     return List.of(ids, aggregateTypes, aggregateIds, eventTypes, payloads, headers);
   }

@@ -2,7 +2,6 @@ package org.outboxconnect.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.PayloadFormat;
@@ -20,21 +19,11 @@ sealed interface EventPayload {
   /** The payload as it was given, null for a tombstone. The caller must not change it. */
   byte @Nullable [] bytes();
 
-  /** The members of column {@code headers}. */
-  default Map<String, String> storedHeaders(Map<String, String> headers) {
-    if (format() == PayloadFormat.JSON) {
-      return headers;
-    }
-    Map<String, String> marked = new LinkedHashMap<>(headers);
-    marked.put(PayloadFormat.MARKER, format().marker());
-    return marked;
-  }
-
   /** Completes a payload when its event is built. */
   @FunctionalInterface
   interface Source {
     /** May change the headers. */
-    EventPayload create(String aggregateType, Map<String, String> headers);
+    EventPayload create(String topic, Map<String, String> headers);
   }
 
   /**
@@ -54,7 +43,7 @@ sealed interface EventPayload {
     }
 
     @Override
-    public EventPayload create(String aggregateType, Map<String, String> headers) {
+    public EventPayload create(String topic, Map<String, String> headers) {
       return this;
     }
 

@@ -1,19 +1,25 @@
 package org.outboxconnect.client;
 
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Blank;
+import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.contract.internal.HeaderNames;
 import org.outboxconnect.contract.internal.Limits;
+import org.outboxconnect.contract.internal.PayloadFormat;
+import org.outboxconnect.contract.internal.Topics;
 
 /**
  * Refuses what PostgreSQL could not store or Kafka not deliver; the table's CHECK constraints say
  * the same again, for other writers.
  *
  * @param topics what an aggregate type has to fit into
+ * @param explicit null if only the database or the relay checks explicit topics
  */
-record EventRules(TopicPattern topics) {
+record EventRules(TopicPattern topics, @Nullable ExplicitTopics explicit) {
 
   static final int DEFAULT_MAX_PAYLOAD_BYTES = Limits.PAYLOAD_BYTES;
 
@@ -25,13 +31,43 @@ record EventRules(TopicPattern topics) {
    * @param trace goes into the headers as far as it is due and has room
    */
   HeadersJson check(OutboxEvent event, TraceContext trace) throws EventFault {
-    topics.checkType(event.aggregateType());
+    if (event.topic().isPresent()) {
+      checkTopic(event.topic().get());
+      TopicPattern.DEFAULT.checkType(event.aggregateType());
+    } else {
+      topics.checkType(event.aggregateType());
+    }
     checkText("aggregate id", event.aggregateId());
     checkText("event type", event.eventType());
     checkHeaders(event.headers());
-    HeadersJson headers = HeadersJson.of(event.payload().storedHeaders(event.headers()));
+    HeadersJson headers = HeadersJson.of(storedHeaders(event));
     int room = roomBesides(headers, event);
-    return trace.addTo(headers, event.headers().keySet(), room);
+    return event.original() == null
+        ? trace.addTo(headers, event.headers().keySet(), room)
+        : headers;
+  }
+
+  private static Map<String, String> storedHeaders(OutboxEvent event) {
+    PayloadFormat format =
+        event.topic().isPresent() ? PayloadFormat.BYTES : event.payload().format();
+    if (format == PayloadFormat.JSON) {
+      return event.headers();
+    }
+    Map<String, String> marked = new LinkedHashMap<>(event.headers());
+    marked.put(PayloadFormat.MARKER, format.marker());
+    return marked;
+  }
+
+  private void checkTopic(String topic) throws EventFault {
+    if (!Topics.isLegal(topic) || Topics.isKafkasOwn(topic)) {
+      throw new EventFault(
+          "topic [%s] is invalid or reserved by Kafka".formatted(Text.printable(topic, SHOWN)),
+          "use at most 249 ASCII letters, digits, '.', '_' and '-'");
+    } else if (explicit != null && !explicit.matches(topic)) {
+      throw new EventFault(
+          "topic [%s] is not among the relay's explicit topics [%s]".formatted(topic, explicit),
+          "add it to the relay's explicit.topics, in Spring Boot to outbox.kafka.topics");
+    }
   }
 
   private static void checkText(String what, String text) throws EventFault {

@@ -46,7 +46,7 @@ record HeadersJson(String json, int members) {
   }
 
   /** Escapes what PostgreSQL escapes, and as it does, so that the lengths agree. */
-  private static void appendString(StringBuilder json, String text) {
+  static void appendString(StringBuilder json, String text) {
     json.append('"');
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);

@@ -3,6 +3,8 @@ package org.outboxconnect.client;
 import static java.util.Objects.requireNonNull;
 
 import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import org.outboxconnect.client.internal.PayloadReference;
 import org.outboxconnect.contract.internal.Hex;
 
@@ -34,15 +36,9 @@ record LargePayloads(PayloadStore store, int thresholdBytes, int maxBytes) {
 
   /** The event as it is published, except that the reference is not known yet. */
   static OutboxEvent placeholder(OutboxEvent event) {
-    return OutboxEvent.builder()
-        .id(event.id())
-        .aggregateType(event.aggregateType())
-        .aggregateId(event.aggregateId())
-        .eventType(event.eventType())
-        .headers(event.headers())
-        .header(EventPayload.CONTENT_TYPE, PayloadReference.CONTENT_TYPE)
-        .payloadJson("")
-        .build();
+    Map<String, String> headers = new LinkedHashMap<>(event.headers());
+    headers.put(EventPayload.CONTENT_TYPE, PayloadReference.CONTENT_TYPE);
+    return event.with(new EventPayload.Json("", null), headers);
   }
 
   /** Uploads the event's payload, and returns the JSON that refers to it. */

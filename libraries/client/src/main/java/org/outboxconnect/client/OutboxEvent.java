@@ -6,8 +6,10 @@ import com.fasterxml.jackson.core.TreeNode;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Envelope;
 
 /**
  * One event that a service announces. Immutable and safe for use by many threads, as long as the
@@ -26,6 +28,8 @@ public final class OutboxEvent {
   private final String eventType;
   private final EventPayload payload;
   private final Map<String, String> headers;
+  private final @Nullable String topic;
+  private final Envelope.@Nullable Original original;
 
   private OutboxEvent(Builder builder) {
     id = builder.id == null ? Uuid7.SHARED.next() : builder.id;
@@ -33,21 +37,37 @@ public final class OutboxEvent {
     aggregateId = given(builder.aggregateId, "aggregateId");
     eventType = given(builder.eventType, "eventType");
     Map<String, String> own = new LinkedHashMap<>(builder.headers);
-    payload = Payloads.required(builder.payload).create(aggregateType, own);
+    topic = builder.topic;
+    original = builder.original;
+    payload =
+        Payloads.required(builder.payload)
+            .create(topic == null ? builder.topics.topicOf(aggregateType) : topic, own);
     headers = Collections.unmodifiableMap(own);
   }
 
-  private OutboxEvent(OutboxEvent original, Map<String, String> headers) {
-    id = original.id;
-    aggregateType = original.aggregateType;
-    aggregateId = original.aggregateId;
-    eventType = original.eventType;
-    payload = original.payload;
+  private OutboxEvent(OutboxEvent other, EventPayload payload, Map<String, String> headers) {
+    id = other.id;
+    aggregateType = other.aggregateType;
+    aggregateId = other.aggregateId;
+    eventType = other.eventType;
+    topic = other.topic;
+    original = other.original;
+    this.payload = payload;
     this.headers = Collections.unmodifiableMap(headers);
   }
 
-  private static <T> T given(@Nullable T value, String name) {
-    return requireNonNull(value, name);
+  private static String given(@Nullable String value, String name) {
+    if (value == null) {
+      throw new InvalidEventException(
+          "Cannot create an event: its %s is null or was not set. [Hint: %s]"
+              .formatted(
+                  name,
+                  name.equals("aggregateId")
+                      ? "if the database generates the ID, save the entity first; to send a record without a key, use OutboxProducer"
+                      : "set it on the builder"),
+          null);
+    }
+    return value;
   }
 
   /**
@@ -107,6 +127,16 @@ public final class OutboxEvent {
     return aggregateType;
   }
 
+  /** The explicit topic; empty if the aggregate type determines it. */
+  public Optional<String> topic() {
+    return Optional.ofNullable(topic);
+  }
+
+  /** Null unless {@link OutboxProducer} has created the event. */
+  Envelope.@Nullable Original original() {
+    return original;
+  }
+
   /** Which thing changed; the record key. */
   public String aggregateId() {
     return aggregateId;
@@ -161,7 +191,11 @@ public final class OutboxEvent {
     defaults.forEach(
         (name, value) ->
             all.putIfAbsent(requireNonNull(name, "name"), requireNonNull(value, name)));
-    return new OutboxEvent(this, all);
+    return with(payload, all);
+  }
+
+  OutboxEvent with(EventPayload otherPayload, Map<String, String> otherHeaders) {
+    return new OutboxEvent(this, otherPayload, otherHeaders);
   }
 
   /** Id and types, for logs; neither payload nor headers, nor the aggregate's id. */
@@ -180,6 +214,8 @@ public final class OutboxEvent {
     private @Nullable String aggregateId;
     private @Nullable String eventType;
     private EventPayload.@Nullable Source payload;
+    private @Nullable String topic;
+    private Envelope.@Nullable Original original;
     private final @Nullable PayloadSerializer serializer;
     private final TopicPattern topics;
 
@@ -202,19 +238,36 @@ public final class OutboxEvent {
      * letters, digits, {@code . _ -} of ASCII and at most 242 of them.
      */
     public Builder aggregateType(String aggregateType) {
-      this.aggregateType = requireNonNull(aggregateType, "aggregateType");
+      this.aggregateType = given(aggregateType, "aggregateType");
+      return this;
+    }
+
+    /**
+     * Sets the topic, in place of the aggregate type's. The relay's {@code explicit.topics} must
+     * list it.
+     */
+    public Builder topic(String topic) {
+      this.topic = requireNonNull(topic, "topic");
+      return this;
+    }
+
+    Builder original(Envelope.Original parts, byte @Nullable [] value) {
+      original = parts;
+      payload =
+          (name, all) ->
+              value == null ? new EventPayload.Tombstone() : new EventPayload.Binary(value, null);
       return this;
     }
 
     /** Sets which thing changed: the record key. Events of one id are delivered in order. */
     public Builder aggregateId(String aggregateId) {
-      this.aggregateId = requireNonNull(aggregateId, "aggregateId");
+      this.aggregateId = given(aggregateId, "aggregateId");
       return this;
     }
 
     /** Sets what happened, for example {@code OrderPlaced}. */
     public Builder eventType(String eventType) {
-      this.eventType = requireNonNull(eventType, "eventType");
+      this.eventType = given(eventType, "eventType");
       return this;
     }
 
@@ -249,7 +302,7 @@ public final class OutboxEvent {
      * has its own topic pattern, start the event with {@link OutboxWriter#event()}.
      */
     public <T> Builder payload(T payload, BinarySerializer<? super T> serializer) {
-      this.payload = Payloads.serialized(payload, serializer, topics);
+      this.payload = Payloads.serialized(payload, serializer);
       return this;
     }
 
@@ -261,7 +314,7 @@ public final class OutboxEvent {
 
     /** Sets the record's value to null, which deletes the aggregate from a compacted topic. */
     public Builder tombstone() {
-      payload = (type, headers) -> new EventPayload.Tombstone();
+      payload = (name, all) -> new EventPayload.Tombstone();
       return this;
     }
 
@@ -297,8 +350,9 @@ public final class OutboxEvent {
     /**
      * Makes the event.
      *
-     * @throws NullPointerException with the part's name if one wasn't given
-     * @throws InvalidEventException if a {@link BinarySerializer} fails or returns null
+     * @throws NullPointerException if there is no payload
+     * @throws InvalidEventException if another part is missing, or a {@link BinarySerializer} fails
+     *     or returns null
      */
     public OutboxEvent build() {
       return new OutboxEvent(this);

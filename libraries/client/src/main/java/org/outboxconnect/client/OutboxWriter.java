@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.client.internal.PayloadReference;
 import org.outboxconnect.client.internal.StandardBackend;
+import org.outboxconnect.contract.internal.ExplicitTopics;
 
 /**
  * Appends events to the outbox inside the caller's transaction: they are published if, and only if,
@@ -53,7 +54,7 @@ public final class OutboxWriter {
 
   private OutboxWriter(Builder builder) {
     serializer = builder.serializer;
-    rules = new EventRules(builder.topicPattern);
+    rules = new EventRules(builder.topicPattern, builder.explicitTopics);
     traceSource = builder.traceSource == null ? TraceSource.openTelemetry() : builder.traceSource;
     payloads =
         new PayloadRules(
@@ -96,8 +97,8 @@ public final class OutboxWriter {
    * @throws InvalidEventException if one of the events can't be delivered; its index is in {@link
    *     OutboxException#eventIndex()}, nothing has been sent, and the transaction can still be used
    * @throws PayloadStoreException if an upload fails; nothing has been sent to the database
-   * @throws UnsupportedPayloadException if the outbox does not accept bytes or tombstones; the
-   *     caller must roll back
+   * @throws UnsupportedPayloadException if the outbox does not accept bytes, tombstones or the
+   *     topic; the caller must roll back
    * @throws AbortedTransactionException if an earlier statement of the transaction failed; the
    *     caller must roll back
    * @throws MissingSchemaException if the migrations have not been run; the caller must roll back
@@ -210,6 +211,7 @@ public final class OutboxWriter {
     private TableName table = TableName.parse("outbox");
     private TopicPattern topicPattern = TopicPattern.DEFAULT;
     private int maxPayloadBytes = EventRules.DEFAULT_MAX_PAYLOAD_BYTES;
+    private @Nullable ExplicitTopics explicitTopics;
     private @Nullable TraceSource traceSource;
     private @Nullable LargePayloads large;
     private @Nullable PayloadSerializer serializer;
@@ -304,6 +306,17 @@ public final class OutboxWriter {
      */
     public Builder topicPattern(String pattern) {
       topicPattern = new TopicPattern(requireNonNull(pattern, "pattern"));
+      return this;
+    }
+
+    /**
+     * Rejects explicit topics that are not in this copy of the relay's {@code explicit.topics}.
+     * PostgreSQL knows that list itself. On other stores, the relay would park such an event.
+     *
+     * @throws IllegalArgumentException if an entry is neither a name nor a pattern
+     */
+    public Builder explicitTopics(List<String> topics) {
+      explicitTopics = new ExplicitTopics(topics);
       return this;
     }
 

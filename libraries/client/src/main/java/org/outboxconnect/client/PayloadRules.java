@@ -34,16 +34,30 @@ record PayloadRules(
         throw new EventFault(fault.problem() + json.origin(), fault.hint());
       }
     }
-    if (event.payload() instanceof EventPayload.Binary binary) {
+    if (event.original() != null) {
+      byte[] value = event.payload().bytes();
+      return check(event, value == null ? 0 : value.length, "");
+    } else if (event.payload() instanceof EventPayload.Binary binary) {
       checkBinary(event, binary);
       return check(event, binary.bytes().length, "");
     }
     return false;
   }
 
-  private boolean check(OutboxEvent event, long bytes, String unit) throws EventFault {
+  private boolean check(OutboxEvent event, long valueBytes, String unit) throws EventFault {
+    long bytes =
+        event.topic().isEmpty()
+            ? valueBytes
+            : valueBytes + Text.utf8Length(EventColumns.stored(event, ""));
     long limit = Math.min(maxBytes, event.isJson() ? maxStoredBytes : maxStoredBytes / 4 * 3);
-    if (large != null && bytes > Math.min(large.thresholdBytes(), limit)) {
+    if (event.original() != null) { // its consumers would not understand a reference
+      if (bytes > limit) {
+        throw new EventFault(
+            "the record has %d bytes with its key and headers, more than the limit of %d"
+                .formatted(bytes, limit),
+            "make the record smaller; see docs/guides/existing-service.md for the limits");
+      }
+    } else if (large != null && bytes > Math.min(large.thresholdBytes(), limit)) {
       large.checkSize(event.payload());
       return true;
     }
@@ -61,7 +75,7 @@ record PayloadRules(
       throw new EventFault(
           "the content type is blank", "set a content type, for example application/octet-stream");
     }
-    String topic = topics.topicOf(event.aggregateType());
+    String topic = event.topic().orElseGet(() -> topics.topicOf(event.aggregateType()));
     if (binary.topic() != null && !binary.topic().equals(topic)) {
       throw new EventFault(
           "the payload was serialized for topic [%s], but goes to [%s]"

@@ -32,18 +32,16 @@ final class Payloads {
   static EventPayload.Source bytes(byte[] bytes, String contentType) {
     EventPayload payload = new EventPayload.Binary(required(bytes).clone(), null);
     requireNonNull(contentType, "contentType");
-    return (aggregateType, headers) -> {
+    return (topic, headers) -> {
       headers.put(EventPayload.CONTENT_TYPE, contentType);
       return payload;
     };
   }
 
-  static <T> EventPayload.Source serialized(
-      T payload, BinarySerializer<? super T> serializer, TopicPattern topics) {
+  static <T> EventPayload.Source serialized(T payload, BinarySerializer<? super T> serializer) {
     required(payload);
     requireNonNull(serializer, "serializer");
-    return (aggregateType, headers) -> {
-      String topic = topics.topicOf(aggregateType);
+    return (topic, headers) -> {
       Map<String, String> changed = new LinkedHashMap<>(headers); // the serializer may keep it
       byte[] bytes = toBytes(payload, serializer, topic, changed);
       if (changed.containsKey(null) || changed.containsValue(null)) {

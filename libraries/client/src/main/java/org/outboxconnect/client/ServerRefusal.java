@@ -1,8 +1,10 @@
 package org.outboxconnect.client;
 
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes of what the server said an error that tells what to do, and that holds none of the values
@@ -49,9 +51,22 @@ final class ServerRefusal {
    * The same for a write.
    *
    * @param firstBinary the index of the first binary event or tombstone, if there is one
+   * @param topics the explicit topic of each event, or null
    */
-  static OutboxException explain(SQLException e, Call call, int firstBinary) throws SQLException {
+  static OutboxException explain(
+      SQLException e, Call call, int firstBinary, List<@Nullable String> topics)
+      throws SQLException {
     ServerRefusal refusal = new ServerRefusal(e, call);
+    boolean isUnsupported =
+        refusal.is("23514", "outbox_headers_not_reserved")
+            || refusal.is("0A000", "does not accept binary payloads");
+    for (int i = 0; i < topics.size(); i++) {
+      String topic = topics.get(i);
+      if (topic != null
+          && (isUnsupported || refusal.is("0A000", "does not accept topic \"" + topic + '"'))) {
+        return refusal.unsupportedTopic(i, topic, isUnsupported);
+      }
+    }
     // The schema's own texts, which are not translated. 0A000 has other causes too.
     if (firstBinary != NO_EVENT && refusal.is("0A000", "does not accept binary payloads")) {
       return refusal.unsupportedPayload(
@@ -79,6 +94,22 @@ final class ServerRefusal {
         ("Cannot %s: event [index %d, id %s] is binary or a tombstone, and the outbox accepts"
                 + " neither, because %s (SQLSTATE %s). %s [Hint: %s]")
             .formatted(call.what(), index, call.ids().get(index), reason, state, ROLL_BACK, hint),
+        bare(),
+        index);
+  }
+
+  private UnsupportedPayloadException unsupportedTopic(
+      int index, String topic, boolean acceptsNone) {
+    return new UnsupportedPayloadException(
+        "Cannot %s: the outbox does not accept topic [%s], because %s (SQLSTATE %s). %s [Hint: run outboxctl install --connect URL --explicit-topics with all topics; for an embedded relay, set explicit.topics]"
+            .formatted(
+                call.what(),
+                topic,
+                acceptsNone
+                    ? "its schema is older than V18, or it has no suitable relay"
+                    : "its relay does not list it",
+                state,
+                ROLL_BACK),
         bare(),
         index);
   }

@@ -32,7 +32,7 @@ final class SqlRefusal {
     }
   }
 
-  private static boolean abort(Connection pooled) {
+  static boolean abort(Connection pooled) {
     try {
       if (pooled.isClosed()) {
         return true;

@@ -3,9 +3,9 @@ package org.outboxconnect.client;
 import java.sql.SQLException;
 
 /**
- * The outbox does not accept binary payloads or tombstones, because its schema is too old or its
- * relay has not declared that it carries them. The transaction is aborted; the caller must roll
- * back.
+ * The outbox does not accept binary payloads, tombstones or an explicit topic, because its schema
+ * is too old or its relay has not declared that it carries them. The transaction is aborted; the
+ * caller must roll back.
  */
 public final class UnsupportedPayloadException extends OutboxException {
 

@@ -37,7 +37,7 @@ final class WriteStatements {
   }
 
   List<Command> commands(EventColumns columns) {
-    Command write = new Command(sql, columns.arrays());
+    Command write = new Command(sql, columns.arguments());
     return locksAggregates
         ? List.of(new Command(LOCK, columns.aggregates()), write)
         : List.of(write);
@@ -53,7 +53,7 @@ final class WriteStatements {
       }
     } catch (SQLException e) {
       Call call = new Call(what, "function " + function, MIGRATIONS, GRANT, columns.ids());
-      throw ServerRefusal.explain(e, call, columns.firstBinary());
+      throw ServerRefusal.explain(e, call, columns.firstBinary(), columns.topics());
     }
   }
 

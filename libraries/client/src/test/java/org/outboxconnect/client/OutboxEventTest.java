@@ -65,8 +65,8 @@ class OutboxEventTest {
   @Test
   void should_name_the_part_when_it_is_missing_or_null() {
     assertThatThrownBy(() -> OutboxEvent.builder().aggregateType("order").build())
-        .isInstanceOf(NullPointerException.class)
-        .hasMessage("aggregateId");
+        .isInstanceOf(InvalidEventException.class)
+        .hasMessageContainingAll("aggregateId is null", "save the entity first");
     assertThatThrownBy(() -> anEvent().header("a", null)).hasMessage("value");
     assertThatThrownBy(() -> anEvent().payloadJson(null))
         .hasMessageContainingAll("payload is null", "tombstone()");
