@@ -14,6 +14,7 @@ import org.outboxconnect.smt.IsOutboxInsert;
 import org.outboxconnect.smt.OutboxGuard;
 import org.outboxconnect.smt.OutboxHeaders;
 import org.outboxconnect.smt.OutboxMessage;
+import org.outboxconnect.smt.OutboxRecord;
 
 /** The SMTs and predicates. Ours are validated by configuring them. */
 final class ChainRules {
@@ -57,6 +58,7 @@ final class ChainRules {
           case "OutboxGuard" -> new OutboxGuard<>();
           case "OutboxHeaders" -> new OutboxHeaders<>();
           case "OutboxMessage" -> new OutboxMessage<>();
+          case "OutboxRecord" -> new OutboxRecord<>();
           case "IsOutboxInsert" -> new IsOutboxInsert<>();
           default -> null;
         };

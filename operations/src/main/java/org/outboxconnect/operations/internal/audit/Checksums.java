@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -11,11 +12,12 @@ import java.util.zip.CRC32C;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.records.internal.header.CloudEvents;
+import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.records.internal.header.HeaderSelection;
 import org.outboxconnect.records.internal.header.HeaderSet;
 import org.outboxconnect.records.internal.header.InvalidHeadersException;
-import org.outboxconnect.records.internal.row.OutboxRow;
 
 /**
  * Sums the headers that a row should give its record. A record can have more, from Debezium or
@@ -51,10 +53,19 @@ final class Checksums {
     return (int) crc.getValue();
   }
 
-  Rows.Content ofRow(OutboxRow row, byte @Nullable [] payload) {
+  Rows.Content ofRow(Row row, byte @Nullable [] payload) {
     int payloadSum = ofPayload(payload);
     List<String> names = new ArrayList<>();
     crc.reset();
+    Envelope.Original original = row.original();
+    if (original != null) {
+      Map<String, byte @Nullable []> last = new LinkedHashMap<>();
+      Envelopes.forEachHeader(original.headers(), last::put);
+      last.keySet().removeAll(IGNORED);
+      last.values().forEach(this::update);
+      return new Rows.Content(
+          payloadSum, (int) crc.getValue(), shapeOf(new ArrayList<>(last.keySet())));
+    }
     try {
       HeaderSet.of(row, selection)
           .forEach(

@@ -1,6 +1,7 @@
 package org.outboxconnect.operations.internal.audit;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNullElse;
 import static org.outboxconnect.operations.internal.audit.HashIndex.NONE;
 
 import java.util.ArrayList;
@@ -15,12 +16,16 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.operations.internal.audit.Report.Example;
 import org.outboxconnect.operations.internal.audit.Report.Kind;
 import org.outboxconnect.operations.internal.audit.Rows.Flag;
 
 /** One pass: takes rows, then records, and then judges the rows that have not arrived. */
 final class Comparison implements Consumer<Row> {
+
+  /** Stands for a null key, and is no UTF-8. */
+  private static final byte[] NO_KEY = {-1, 'n', 'o', 'n', 'e', -1};
 
   private final Routing routing;
   private final Topics topics;
@@ -46,13 +51,21 @@ final class Comparison implements Consumer<Row> {
 
   @Override
   public void accept(Row row) {
-    int topic = topicsByType.computeIfAbsent(row.aggregateType, this::numberTopicOf);
+    int topic =
+        row.envelope != null
+            ? numberOf(row.envelope.topic())
+            : topicsByType.computeIfAbsent(
+                row.aggregateType, type -> numberOf(routing.topicOf(type)));
+    Envelope.Original original = row.original();
+    if (original != null && (original.partition() != null || row.key == null)) {
+      repartitioned.add(topicNames.get(topic));
+    }
     int number =
         rows.add(
             row.uuid,
             row.position,
             row.createdSecond,
-            aggregates.findOrAdd(topic, row.key),
+            aggregates.findOrAdd(topic, requireNonNullElse(row.key, NO_KEY)),
             checksums.ofRow(row, row.value()));
     if (row.published) {
       rows.set(number, Flag.PUBLISHED);
@@ -61,9 +74,9 @@ final class Comparison implements Consumer<Row> {
     }
   }
 
-  private int numberTopicOf(String aggregateType) {
+  private int numberOf(String topic) {
     return topicsByName.computeIfAbsent(
-        routing.topicOf(aggregateType),
+        topic,
         name -> {
           topicNames.add(name);
           return topicNames.size() - 1;
@@ -77,7 +90,7 @@ final class Comparison implements Consumer<Row> {
   /** Records without a row are not judged: their events were transient, or have been cleaned up. */
   void compare(ConsumerRecord<byte[], byte[]> record) {
     int topic = topicsByName.getOrDefault(record.topic(), NONE);
-    int aggregate = record.key() == null ? NONE : aggregates.find(topic, record.key());
+    int aggregate = aggregates.find(topic, requireNonNullElse(record.key(), NO_KEY));
     int payload = checksums.ofPayload(record.value());
     int row = rowOf(record, payload);
     boolean isFirst = row != NONE && noteArrival(row, record);
@@ -92,7 +105,7 @@ final class Comparison implements Consumer<Row> {
         != record.partition()) {
       repartitioned.add(record.topic());
     }
-    if (isFirst && aggregate == rows.aggregate(row)) {
+    if (isFirst && aggregate == rows.aggregate(row) && record.key() != null) {
       compareOrder(row, aggregate, record);
     }
   }

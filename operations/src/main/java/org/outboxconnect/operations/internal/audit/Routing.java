@@ -5,6 +5,7 @@ import java.util.Map;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.contract.internal.TopicNaming;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.Plugin;
@@ -78,7 +79,9 @@ public final class Routing {
   /** The topic of an aggregate type. */
   public String topicOf(String aggregateType) {
     try {
-      return naming.topicOf(aggregateType);
+      return aggregateType.startsWith(Envelope.TYPE_PREFIX)
+          ? aggregateType.substring(Envelope.TYPE_PREFIX.length())
+          : naming.topicOf(aggregateType);
     } catch (IllegalArgumentException unresolved) {
       throw CommandException.usage("Cannot derive topic names from " + source, HINT);
     }
@@ -86,7 +89,8 @@ public final class Routing {
 
   /** Says where the topic names come from. */
   public String describe() {
-    return "Topic names are taken from %s.".formatted(source);
+    return "Topic names are taken from %s, unless an event has an explicit topic."
+        .formatted(source);
   }
 
   HeaderSelection headers() {

@@ -5,7 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.contract.internal.PayloadFormat;
+import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.records.internal.header.HeaderSet;
 import org.outboxconnect.records.internal.row.Column;
 import org.outboxconnect.records.internal.row.OutboxRow;
@@ -17,13 +19,15 @@ final class Row implements OutboxRow {
   final long position;
   final long createdSecond;
   final String aggregateType;
-  final byte[] key;
+  final byte @Nullable [] key;
+  final @Nullable Envelope envelope;
   final boolean published;
   final boolean fallback;
   final boolean parked;
   private final byte[] payload;
   private final String eventType;
   private final String headers;
+  private final PayloadFormat format;
 
   /** Each field follows its length, and none is NULL. */
   Row(ByteBuffer fields) {
@@ -32,13 +36,22 @@ final class Row implements OutboxRow {
     position = ByteBuffer.wrap(next(fields)).getLong();
     createdSecond = (long) ByteBuffer.wrap(next(fields)).getDouble();
     aggregateType = new String(next(fields), UTF_8);
-    key = next(fields);
+    byte[] aggregateId = next(fields);
     eventType = new String(next(fields), UTF_8);
     payload = next(fields);
     headers = new String(next(fields), UTF_8);
     published = next(fields)[0] != 0;
     fallback = next(fields)[0] != 0;
     parked = next(fields)[0] != 0;
+    format = HeaderSet.formatOf(headers);
+    envelope =
+        format == PayloadFormat.BYTES ? Envelopes.read(format, new String(payload, UTF_8)) : null;
+    Envelope.Original original = original();
+    key = original == null ? aggregateId : original.keyBytes();
+  }
+
+  Envelope.@Nullable Original original() {
+    return envelope == null ? null : envelope.original();
   }
 
   private static byte[] next(ByteBuffer fields) {
@@ -49,8 +62,10 @@ final class Row implements OutboxRow {
 
   /** The value of its record. A payload that does not have its format stays as it is stored. */
   byte @Nullable [] value() {
-    PayloadFormat format = HeaderSet.formatOf(headers);
     try {
+      if (envelope != null) {
+        return envelope.format().decode(envelope.value());
+      }
       return format == PayloadFormat.JSON ? payload : format.decode(new String(payload, UTF_8));
     } catch (IllegalArgumentException unsendable) {
       return payload;
@@ -64,6 +79,7 @@ final class Row implements OutboxRow {
       case ID -> id();
       case EVENT_TYPE -> eventType;
       case HEADERS -> headers;
+      case PAYLOAD -> envelope == null ? null : envelope.toJson();
       default -> null;
     };
   }

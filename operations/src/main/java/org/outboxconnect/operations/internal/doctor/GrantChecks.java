@@ -21,7 +21,7 @@ final class GrantChecks {
       WHERE class.oid = ?::regclass AND CASE
         WHEN to_regrole(role) IS NULL THEN true
         WHEN starts_with(privilege, 'SELECT') THEN NOT has_table_privilege(role, class.oid, 'SELECT')
-        ELSE EXISTS (SELECT FROM pg_proc WHERE pronamespace = relnamespace AND relname::text = substring(proname FROM '^(.*)_(?:write|append|emit)(?:_bytes|_tombstone)?$')
+        ELSE EXISTS (SELECT FROM pg_proc WHERE pronamespace = relnamespace AND relname::text = substring(proname FROM '^(.*)_(?:write|append|emit)(?:_bytes|_tombstone)?(?:_to)?$')
                      AND starts_with(prosrc, '-- Made by outbox_create') AND NOT has_function_privilege(role, pg_proc.oid, 'EXECUTE')) END
       """;
   private static final String EMITTERS =

@@ -262,7 +262,7 @@ final class Deployment {
   private void planSettings(Plan plan, Connector connector, Rendered result) {
     if (result.config().equals(connector.config()) && !rereadsSecret) {
       plan.note(
-          "Connector %s exists and keeps its settings. Only --set, the --db options and a new password change them; --preset does not."
+          "Connector %s exists and keeps its settings. Only --set, --explicit-topics, the --db options and a new password change them; --preset does not."
               .formatted(connector));
       if (!connector.model().carriesBytes() && !connector.model().isDebezium()) {
         plan.note(

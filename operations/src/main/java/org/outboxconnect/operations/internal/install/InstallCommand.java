@@ -244,6 +244,9 @@ public final class InstallCommand extends Subcommand {
         : creates && deployment.carriesBytes()) {
       setup.planBinary();
     }
+    if (deployment == null || creates) {
+      options.explicitTopics.topics().ifPresent(setup::planTopics);
+    }
     if (adoption.isRequested()) {
       // Before the slot, so that a refused adoption leaves nothing that retains WAL.
       setup.planAdoption(adoption, printSql);

@@ -21,6 +21,8 @@ final class KafkaNeeds {
       for (String type : types.isEmpty() ? List.of("AGGREGATE_TYPE") : types) {
         needs.add("topic %s: events".formatted(eventTopic(connector, type)));
       }
+      ConnectorModel.split(connector.explicitTopics())
+          .forEach(topic -> needs.add("topic %s: events that name it".formatted(topic)));
       if (connector.readsSlot()) {
         needs.add("topic %s: heartbeats".formatted(connector.heartbeatTopic()));
       }

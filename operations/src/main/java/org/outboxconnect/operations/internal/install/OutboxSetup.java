@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.render.ConnectorOptions;
@@ -176,6 +177,16 @@ final class OutboxSetup {
         "Let %s accept binary payloads and tombstones, which need a connector with OutboxConverter"
             .formatted(table),
         List.of("SELECT outbox_allow_binary(%s);".formatted(Sql.literal(table))));
+  }
+
+  /** A relay that has registered keeps its own list. */
+  void planTopics(ExplicitTopics topics) {
+    String table = target.planned().table();
+    prepare(
+        "Let %s accept the topics [%s], unless its relay declares others".formatted(table, topics),
+        List.of(
+            "SELECT outbox_allow_topics(%s, %s);"
+                .formatted(Sql.literal("{" + topics + "}"), Sql.literal(table))));
   }
 
   private void prepare(String description, List<String> statements) {

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options that describe a connector, for {@code config render} and {@code install}. */
@@ -90,6 +91,9 @@ public final class ConnectorOptions {
       order = 7,
       description = "The topic names. Default: $${aggregate_type}.events.")
   private @Nullable String topicPattern;
+
+  /** The allow-list. */
+  @Mixin public ExplicitTopicsOption explicitTopics = new ExplicitTopicsOption();
 
   /** The variants to apply. */
   @Option(
@@ -170,6 +174,7 @@ public final class ConnectorOptions {
       throw CommandException.usage("--db-port is " + port, "use 1 to 65535");
     }
     checkTopicPattern();
+    var unused = explicitTopics.topics(); // validates them
     for (String key : settings.keySet()) {
       if (OPTION_OF_KEY.containsKey(key)) {
         throw CommandException.usage("--set cannot change " + key, "use " + OPTION_OF_KEY.get(key));
@@ -225,10 +230,11 @@ public final class ConnectorOptions {
     return settings.containsKey(key);
   }
 
-  /** Applies {@code --set}. */
+  /** Applies {@code --set} and {@code --explicit-topics}. */
   public void applySettings(Map<String, String> config) {
     settings.forEach(
         (key, value) -> config.compute(key, (same, old) -> value.isEmpty() ? null : value));
+    explicitTopics.applyTo(config);
   }
 
   /** The database keys that the options give. */

@@ -2,6 +2,7 @@ package org.outboxconnect.operations.internal.undelivered;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Output;
 import picocli.CommandLine.Option;
@@ -31,6 +32,9 @@ final class OneRecord {
     record Content(@Nullable Object headers, String payloadForm, @Nullable String payload) {}
     if (payload) {
       output.details("content", new Content(headers, value.form(), value.text()));
+      if (value.envelope() != null) {
+        printDestination(output, value.envelope());
+      }
     } else {
       output.message("Add --payload to see the payload and the headers.");
     }
@@ -42,5 +46,20 @@ final class OneRecord {
           "%s is not %s".formatted(id, state), "the list command shows the IDs");
     }
     return found.get(0);
+  }
+
+  private static void printDestination(Output output, Envelope envelope) {
+    record Destination(
+        String topic,
+        @Nullable Integer partition,
+        @Nullable String keyBase64,
+        @Nullable String headersBase64) {}
+    Envelope.Original original = envelope.original();
+    output.details(
+        "record",
+        original == null
+            ? new Destination(envelope.topic(), null, null, null)
+            : new Destination(
+                envelope.topic(), original.partition(), original.key(), original.headers()));
   }
 }

@@ -11,12 +11,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.TextFile;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.undelivered.Quarantine.Entry;
+import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.records.internal.header.HeaderSet;
 import picocli.CommandLine.Option;
 
@@ -90,7 +92,7 @@ final class Republisher {
             event.put(
                 column,
                 column.equals("payload")
-                    ? stored(entry, format, value)
+                    ? stored(entry, format, event.get("payload"), value)
                     : new String(value, UTF_8)));
     if (format != PayloadFormat.JSON && corrections.containsKey("headers")) {
       putIfPresent(
@@ -99,6 +101,28 @@ final class Republisher {
           database.text(KEEP_FORMAT, original, event.get("headers"), format.marker()));
     }
     insert(database, database.text(FUNCTION, !row.isEmpty(), outbox.table()), entry, event);
+  }
+
+  /** A corrected payload keeps the explicit topic, which is stored with the original. */
+  private static String stored(
+      Entry entry, PayloadFormat format, @Nullable String original, byte[] payload) {
+    Envelope envelope = Envelopes.read(format, original);
+    if (envelope != null) {
+      return new Envelope(
+              envelope.topic(),
+              envelope.format(),
+              stored(entry, envelope.format(), payload),
+              envelope.original())
+          .toJson();
+    } else if (original == null
+        && format == PayloadFormat.BYTES
+        && entry.field("payload.format") == null) {
+      throw CommandException.refused(
+          "%s has an explicit topic, and was too large to keep, so nothing was retried"
+              .formatted(entry.id()),
+          "send it again from the application, and discard it here");
+    }
+    return stored(entry, format, payload);
   }
 
   private static String stored(Entry entry, PayloadFormat format, byte[] payload) {

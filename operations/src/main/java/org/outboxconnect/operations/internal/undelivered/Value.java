@@ -2,17 +2,24 @@ package org.outboxconnect.operations.internal.undelivered;
 
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.contract.internal.Utf8;
+import org.outboxconnect.records.internal.header.Envelopes;
 
 /**
  * The value of a record, in a form that is safe to print.
  *
  * @param form text, base64, tombstone or unavailable
+ * @param envelope the rest of an event with an explicit topic
  */
-record Value(String form, @Nullable String text) {
+record Value(String form, @Nullable String text, @Nullable Envelope envelope) {
 
   static final Value UNAVAILABLE = new Value("unavailable", null);
+
+  private Value(String form, @Nullable String text) {
+    this(form, text, null);
+  }
 
   static Value of(byte @Nullable [] bytes) {
     if (bytes == null) {
@@ -29,6 +36,11 @@ record Value(String form, @Nullable String text) {
   static Value stored(PayloadFormat format, @Nullable String column) {
     if (column == null) {
       return UNAVAILABLE;
+    }
+    Envelope envelope = Envelopes.read(format, column);
+    if (envelope != null) {
+      Value value = stored(envelope.format(), envelope.value());
+      return new Value(value.form, value.text, envelope);
     }
     return format.isStoredAs(column) ? of(format.decode(column)) : new Value("text", column);
   }

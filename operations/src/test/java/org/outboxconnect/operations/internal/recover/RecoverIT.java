@@ -1,6 +1,5 @@
 package org.outboxconnect.operations.internal.recover;
 
-import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -10,6 +9,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -236,8 +236,12 @@ class RecoverIT {
     write(1, 1);
     delivered(1);
     String truncate =
-        "TRUNCATE " + shop.texts("SELECT string_agg(tablename, ', ') FROM pg_tables WHERE schemaname = 'public'").get(0);
-    // The connector's heartbeat locks these tables in another order. Give way instead of deadlocking.
+        "TRUNCATE "
+            + shop.texts(
+                    "SELECT string_agg(tablename, ', ') FROM pg_tables WHERE schemaname = 'public'")
+                .get(0);
+    // The connector's heartbeat locks these tables in another order. Give way instead of
+    // deadlocking.
     Wait.require(
         "the truncation",
         Duration.ofSeconds(60),
