@@ -115,6 +115,7 @@
     <!-- Tests of the client with the frameworks of services: the lines of Spring Boot 3.5, and of jOOQ for JDK 17. -->
     <spring.version>6.2.19</spring.version>
     <spring-kafka.version>3.3.11</spring-kafka.version>
+    <spring-cloud-stream.version>4.3.0</spring-cloud-stream.version>
     <spring-data-jpa.version>3.5.5</spring-data-jpa.version>
     <hibernate.version>6.6.33.Final</hibernate.version>
     <!-- The line of Spring Boot 3.5. -->

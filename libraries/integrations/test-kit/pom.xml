@@ -34,6 +34,10 @@
     </dependency>
     <dependency>
       <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-event-records</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-schema</artifactId>
     </dependency>
     <dependency>

@@ -156,6 +156,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
           of(
               "libraries/integrations/test-kit",
               "org.outboxconnect.test..",
+              RECORDS,
               "org.outboxconnect.client..",
               "org.outboxconnect.schema..",
               "org.outboxconnect.spring..",

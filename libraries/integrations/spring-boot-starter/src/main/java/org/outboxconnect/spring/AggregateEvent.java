@@ -20,6 +20,12 @@ public @interface AggregateEvent {
   String aggregate();
 
   /**
+   * An explicit topic, which the relay's {@code explicit.topics} must list. It can contain {@code
+   * ${aggregate_type}}, {@code ${event_type}} and property placeholders.
+   */
+  String topic() default "";
+
+  /**
    * The event type, by which listeners select it. The default is the simple class name. Subclasses
    * inherit it, so leave it out on an interface or base class whose subtypes are different events.
    */

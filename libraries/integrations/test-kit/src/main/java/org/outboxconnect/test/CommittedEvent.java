@@ -21,7 +21,10 @@ import org.outboxconnect.sql.internal.Sql;
  * An event whose transaction has committed.
  *
  * @param value the value of the Kafka record; null for a tombstone. JSON is jsonb text output
- * @param headers the event's own headers, including its trace context
+ * @param headers the event's own headers, including its trace context. For a record of {@code
+ *     OutboxProducer}, the last value of each name, as text
+ * @param topic the explicit topic; null if the aggregate type determines it
+ * @param key the key of the Kafka record
  */
 public record CommittedEvent(
     UUID id,
@@ -29,12 +32,27 @@ public record CommittedEvent(
     String aggregateId,
     String eventType,
     @Nullable ByteBuffer value,
-    Map<String, String> headers) {
+    Map<String, String> headers,
+    @Nullable String topic,
+    @Nullable ByteBuffer key) {
 
-  /** Copies the value and the headers. */
+  /** Copies the buffers and the headers. */
   public CommittedEvent {
     value = value == null ? null : ByteBuffer.wrap(remaining(value)).asReadOnlyBuffer();
+    key = key == null ? null : ByteBuffer.wrap(remaining(key)).asReadOnlyBuffer();
     headers = Map.copyOf(headers);
+  }
+
+  /** An event without an explicit topic. */
+  public CommittedEvent(
+      UUID id,
+      String aggregateType,
+      String aggregateId,
+      String eventType,
+      @Nullable ByteBuffer value,
+      Map<String, String> headers) {
+    this(
+        id, aggregateType, aggregateId, eventType, value, headers, null, UTF_8.encode(aggregateId));
   }
 
   /** An event whose value is text. */
@@ -66,7 +84,9 @@ public record CommittedEvent(
         event.aggregateId(),
         event.eventType(),
         value == null ? null : ByteBuffer.wrap(value),
-        event.headers());
+        event.headers(),
+        event.topic().orElse(null),
+        UTF_8.encode(event.aggregateId()));
   }
 
   private static byte[] normalised(OutboxEvent event, DataSource dataSource) {
@@ -87,6 +107,12 @@ public record CommittedEvent(
   @Override
   public @Nullable ByteBuffer value() {
     return value == null ? null : value.duplicate();
+  }
+
+  /** A read-only view of the record's key; null if it has none. */
+  @Override
+  public @Nullable ByteBuffer key() {
+    return key == null ? null : key.duplicate();
   }
 
   /** A copy of the record's value; null for a tombstone. */
@@ -119,9 +145,12 @@ public record CommittedEvent(
     return value == null;
   }
 
-  /** The message that a consumer reads from the default topic, {@code <aggregateType>.events}. */
+  /**
+   * The message that a consumer reads from the explicit topic, or else from {@code
+   * <aggregateType>.events}.
+   */
   public InboxMessage toMessage() {
-    return toMessage(aggregateType + ".events");
+    return toMessage(topic == null ? aggregateType + ".events" : topic);
   }
 
   /** The message that a consumer reads from this topic, at offset 0 of partition 0. */

@@ -55,7 +55,7 @@ public final class OutboxRecorder implements AutoCloseable {
     Session session = new Session(connection);
     OutboxTable found = OutboxTable.find(session, name);
     this.table = found.name();
-    found.allowBinary(session, timeout);
+    found.allowAllEvents(session, timeout);
     this.feed =
         found.emitsMessages()
             ? new SlotFeed(session, found, timeout)

@@ -30,8 +30,17 @@ record OutboxTable(
 
   private static final String HOMES =
       """
-      SELECT pronamespace::regnamespace FROM pg_proc
+      SELECT pronamespace::regnamespace, to_regclass(pronamespace::regnamespace || '.outbox_relay_topics') IS NOT NULL FROM pg_proc
       WHERE proname = 'outbox_allow_binary' AND pg_has_role(proowner, 'USAGE') AND has_schema_privilege(pronamespace, 'USAGE')
+      """;
+
+  private static final String ALLOW_BINARY =
+      "SELECT %1$s.outbox_allow_binary(outbox_table) FROM %1$s.outbox_registry WHERE outbox_table::oid = %2$d AND NOT binary_payloads;";
+
+  private static final String ALLOW_TOPICS =
+      """
+      SELECT %1$s.outbox_allow_topics('{.*}', outbox_table) FROM %1$s.outbox_registry
+      WHERE outbox_table::oid = %2$d AND outbox_table NOT IN (SELECT outbox_table FROM %1$s.outbox_relay_topics)
       """;
 
   /** A quoted or a plain part of a name. As for the writer, a plain part keeps its case. */
@@ -59,13 +68,17 @@ record OutboxTable(
     return found.get(0);
   }
 
-  /** Changes nothing if the role may not, or if a relay has declared that it carries only JSON. */
-  void allowBinary(Session session, Duration timeout) throws SQLException {
-    for (String home : session.query(HOMES, row -> row.getString(1))) {
-      session.execute(
-          "SELECT %1$s.outbox_allow_binary(outbox_table) FROM %1$s.outbox_registry WHERE outbox_table::oid = %2$d AND NOT binary_payloads"
-              .formatted(home, oid),
-          timeout);
+  /**
+   * Accepts bytes and explicit topics, unless the role may not, or a relay has declared otherwise.
+   */
+  void allowAllEvents(Session session, Duration timeout) throws SQLException {
+    for (String sql :
+        session.query(
+            HOMES,
+            row ->
+                (row.getBoolean(2) ? ALLOW_BINARY + ALLOW_TOPICS : ALLOW_BINARY)
+                    .formatted(row.getString(1), oid))) {
+      session.execute(sql, timeout);
     }
   }
 }

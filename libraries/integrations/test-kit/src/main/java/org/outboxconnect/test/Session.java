@@ -1,6 +1,5 @@
 package org.outboxconnect.test;
 
-import java.nio.ByteBuffer;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -9,10 +8,10 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.stream.Stream;
-import org.outboxconnect.contract.internal.PayloadFormat;
+import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.test.internal.StoredEvents;
 
 /** The recorder's own connection, in auto-commit mode. */
 record Session(Connection connection) {
@@ -79,14 +78,14 @@ record Session(Connection connection) {
 
   /** Reads the columns id, aggregate_type, aggregate_id, event_type and payload, in this order. */
   static CommittedEvent readEvent(ResultSet row, Map<String, String> headers) throws SQLException {
-    byte[] value =
-        PayloadFormat.named(headers.remove(PayloadFormat.MARKER)).decode(row.getString(5));
-    return new CommittedEvent(
-        UUID.fromString(row.getString(1)),
-        row.getString(2),
-        row.getString(3),
-        row.getString(4),
-        value == null ? null : ByteBuffer.wrap(value),
+    return StoredEvents.decode(
+        new OutboxWriter.Row(
+            row.getString(1),
+            row.getString(2),
+            row.getString(3),
+            row.getString(4),
+            row.getString(5),
+            "{}"),
         headers);
   }
 }

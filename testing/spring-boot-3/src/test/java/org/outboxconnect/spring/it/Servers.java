@@ -1,7 +1,9 @@
 package org.outboxconnect.spring.it;
 
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import javax.sql.DataSource;
 import org.outboxconnect.spring.it.auto.AutoConfigured;
@@ -9,8 +11,10 @@ import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.WorkFolder;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.context.annotation.ImportCandidates;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /** One PostgreSQL server and one broker per JVM. Each starts on first use and ends with the JVM. */
@@ -57,7 +61,7 @@ public final class Servers {
    * Starts an application, which the caller closes. Entities and repositories are found in and
    * below the package of {@code configuration}. The web server, Flyway and Liquibase are off unless
    * {@code properties} turns them on; R2DBC needs {@code spring.r2dbc.url}, and Kafka needs {@code
-   * spring.kafka.bootstrap-servers}.
+   * spring.kafka.bootstrap-servers}. Spring Cloud needs one of its properties.
    */
   public static ConfigurableApplicationContext start(
       Class<?> configuration, Map<String, Object> properties) {
@@ -75,13 +79,29 @@ public final class Servers {
     all.put("server.address", "127.0.0.1");
     all.put("server.port", 0);
     all.put("logging.level.root", "warn");
-    if (!properties.containsKey("spring.r2dbc.url")) {
-      all.put("spring.autoconfigure.exclude", R2DBC);
-    }
     all.putAll(properties);
+    List<String> excluded = new ArrayList<>();
+    if (!properties.containsKey("spring.r2dbc.url")) {
+      excluded.add(R2DBC);
+    }
+    if (properties.keySet().stream().noneMatch(key -> key.startsWith("spring.cloud"))) {
+      ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
+          .filter(name -> name.matches(".*\\.(cloud|integration)\\..*"))
+          .forEach(excluded::add);
+    }
+    all.merge(
+        "spring.autoconfigure.exclude",
+        String.join(",", excluded),
+        (own, more) -> own + "," + more);
     return new SpringApplicationBuilder(configuration, AutoConfigured.class)
         .properties(all)
         .initializers(
+            // Spring Cloud Stream on the class path would change the default serializers.
+            context ->
+                context
+                    .getEnvironment()
+                    .getPropertySources()
+                    .remove("kafkaBinderDefaultProperties"),
             context ->
                 AutoConfigurationPackages.register(
                     (BeanDefinitionRegistry) context.getBeanFactory(),

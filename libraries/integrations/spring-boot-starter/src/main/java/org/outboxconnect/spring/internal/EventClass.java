@@ -6,11 +6,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.spring.AggregateEvent;
 import org.outboxconnect.spring.AggregateId;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
+import org.springframework.core.env.Environment;
+import org.springframework.core.env.StandardEnvironment;
 import org.springframework.util.ReflectionUtils;
 
 /** A class that is annotated with {@link AggregateEvent}. */
@@ -65,6 +69,37 @@ public final class EventClass {
   /** The event type. */
   public String type() {
     return annotation.type().isEmpty() ? javaType.getSimpleName() : annotation.type();
+  }
+
+  /** The explicit topic. It throws {@link IllegalArgumentException} for an unknown placeholder. */
+  public Optional<String> topic(BeanFactory beans) {
+    if (annotation.topic().isEmpty()) {
+      return Optional.empty();
+    }
+    Environment environment =
+        beans.getBeanProvider(Environment.class).getIfAvailable(StandardEnvironment::new);
+    return Optional.of(
+        environment.resolveRequiredPlaceholders(
+            annotation
+                .topic()
+                .replace("${aggregate_type}", aggregate())
+                .replace("${event_type}", type())));
+  }
+
+  /** The explicit topic, or that of the aggregate type. */
+  public String topic(BeanFactory beans, OutboxProperties properties) {
+    return topic(beans).orElseGet(() -> properties.topicOf(aggregate()));
+  }
+
+  /** Completes the event of an instance. */
+  public OutboxEvent toEvent(Object event, OutboxEvent.Builder builder, BeanFactory beans) {
+    topic(beans).ifPresent(builder::topic);
+    return builder
+        .aggregateType(aggregate())
+        .aggregateId(aggregateIdOf(event))
+        .eventType(type())
+        .payload(event)
+        .build();
   }
 
   /** The event type and its earlier names. */

@@ -25,7 +25,8 @@ public final class UnknownProperties implements SmartInitializingSingleton {
   private static final Log LOG = LogFactory.getLog(UnknownProperties.class);
   private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("outbox");
   private static final Pattern OWN_GROUP =
-      Pattern.compile("outbox(listener|housekeeping|migrations|payloadstore|inbox|relay).*");
+      Pattern.compile(
+          "outbox(listener|housekeeping|migrations|payloadstore|inbox|relay|kafkatopic|kafkaoutside).*");
 
   private final ConfigurableApplicationContext context;
 

@@ -4,15 +4,19 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.contract.internal.Envelope;
+import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.spring.EventHeaders;
 import org.outboxconnect.spring.Outbox;
 import org.outboxconnect.spring.internal.JsonCodec;
 import org.outboxconnect.spring.internal.publish.Events;
 import org.outboxconnect.test.CommittedEvent;
+import org.outboxconnect.test.internal.StoredEvents;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.transaction.IllegalTransactionStateException;
@@ -53,7 +57,7 @@ public final class InMemoryOutbox implements Outbox {
     }
     List<OutboxEvent> batch = converter.of(published);
     var unused = converter.writer().commands(batch); // validates
-    List<CommittedEvent> added = batch.stream().map(InMemoryOutbox::stored).toList();
+    List<CommittedEvent> added = batch.stream().map(this::stored).toList();
     events.addAll(added);
     if (TransactionSynchronizationManager.isSynchronizationActive()) {
       TransactionSynchronizationManager.registerSynchronization(
@@ -69,7 +73,14 @@ public final class InMemoryOutbox implements Outbox {
     return batch.stream().map(OutboxEvent::id).toList();
   }
 
-  private static CommittedEvent stored(OutboxEvent event) {
+  private CommittedEvent stored(OutboxEvent event) {
+    if (event
+        .aggregateType()
+        .startsWith(Envelope.TYPE_PREFIX)) { // only its stored form has the whole record
+      return StoredEvents.decode(
+          converter.writer().rows(List.of(event), Integer.MAX_VALUE).get(0),
+          Map.of(PayloadFormat.MARKER, PayloadFormat.BYTES.marker()));
+    }
     byte[] value =
         event.isJson()
             ? event.payloadJson().getBytes(StandardCharsets.UTF_8)
@@ -80,7 +91,9 @@ public final class InMemoryOutbox implements Outbox {
         event.aggregateId(),
         event.eventType(),
         value == null ? null : ByteBuffer.wrap(value),
-        event.headers());
+        event.headers(),
+        event.topic().orElse(null),
+        StandardCharsets.UTF_8.encode(event.aggregateId()));
   }
 
   /** The events of an {@code @AggregateEvent} class, like {@link OutboxTester#committed(Class)}. */

@@ -1,7 +1,5 @@
 package org.outboxconnect.test.spring;
 
-import org.outboxconnect.spring.Outbox;
-import org.outboxconnect.spring.internal.JsonCodec;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.spring.internal.publish.EventForwarder;
 import org.springframework.beans.factory.BeanFactory;
@@ -24,9 +22,6 @@ final class InMemoryOutboxBeans {
   ApplicationListener<ApplicationEvent> inMemoryOutboxForwarder(BeanFactory beans) {
     return beans.containsBean("outboxEventForwarder")
         ? event -> {}
-        : new EventForwarder(
-            beans.getBeanProvider(Outbox.class),
-            beans.getBeanProvider(JsonCodec.class),
-            new OutboxProperties());
+        : new EventForwarder(beans, new OutboxProperties());
   }
 }

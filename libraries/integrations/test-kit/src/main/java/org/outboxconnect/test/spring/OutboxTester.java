@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.Inbox;
@@ -171,19 +172,17 @@ public final class OutboxTester {
       return message;
     }
     if (event instanceof CommittedEvent committed) {
-      return resolved(committed).toMessage(properties.topicOf(committed.aggregateType()));
+      return resolved(committed)
+          .toMessage(
+              Objects.requireNonNullElseGet(
+                  committed.topic(), () -> properties.topicOf(committed.aggregateType())));
     }
     if (event instanceof OutboxEvent written) {
       return messageOf(CommittedEvent.of(written, dataSource));
     }
-    EventClass eventClass = eventClass(event.getClass());
     return messageOf(
-        OutboxEvent.builder(codec.serializer())
-            .aggregateType(eventClass.aggregate())
-            .aggregateId(eventClass.aggregateIdOf(event))
-            .eventType(eventClass.type())
-            .payload(event)
-            .build());
+        eventClass(event.getClass())
+            .toEvent(event, OutboxEvent.builder(codec.serializer()), beans));
   }
 
   private static EventClass eventClass(Class<?> type) {

@@ -32,7 +32,9 @@ final class References {
           event.aggregateId(),
           event.eventType(),
           ByteBuffer.wrap(payload.readAllBytes()),
-          headers);
+          headers,
+          event.topic(),
+          event.key());
     } catch (IOException e) {
       throw new UncheckedIOException(
           "Cannot fetch the payload of event [%s]".formatted(event.id()), e);

@@ -37,6 +37,9 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.kafka.KafkaException;
+import org.springframework.kafka.core.DefaultKafkaProducerFactory;
+import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 
 /** The scenarios' application, with or without the starter, on two shards. */
@@ -59,6 +62,8 @@ final class Application implements AutoCloseable {
   enum Mode {
     IDLE,
     PUBLISHING,
+    /** Through a KafkaTemplate. */
+    SENDING,
     LISTENER
   }
 
@@ -112,6 +117,15 @@ final class Application implements AutoCloseable {
           owner.setup.isPostgres());
     }
 
+    @Bean
+    KafkaTemplate<String, String> template() {
+      return new KafkaTemplate<>(
+          new DefaultKafkaProducerFactory<>(
+              Map.of("bootstrap.servers", Servers.broker().bootstrapServers()),
+              new StringSerializer(),
+              new StringSerializer()));
+    }
+
     @EventListener
     void on(DeadLetterNotice notice) {
       owner.deadLetters.put(notice.message().id(), notice.failure());
@@ -142,6 +156,7 @@ final class Application implements AutoCloseable {
     properties.put("test.consumer", consumer);
     properties.put("spring.kafka.bootstrap-servers", Servers.broker().bootstrapServers());
     properties.put("spring.kafka.consumer.fetch-max-wait", "20ms");
+    properties.put("outbox.kafka.topics", "entries");
     properties.put("outbox.mode", "retained");
     properties.put("outbox.housekeeping.enabled", false);
     properties.put("outbox.listener.attempts", 1);
@@ -151,6 +166,10 @@ final class Application implements AutoCloseable {
     starting = this;
     context = Servers.start(Beans.class, properties);
     context.getBean(Probe.class).jdbc.execute("SELECT 1"); // a lazy proxy reads its defaults once
+    if (hasStarter && setup.isPostgres()) {
+      direct.forEach(
+          shard -> new JdbcTemplate(shard).execute("SELECT outbox_allow_topics('{entries}')"));
+    }
     producer =
         new KafkaProducer<>(
             Map.of("bootstrap.servers", Servers.broker().bootstrapServers()),
@@ -200,10 +219,13 @@ final class Application implements AutoCloseable {
     probe.seen.clear();
     probe.isListener = mode == Mode.LISTENER;
     probe.publish =
-        mode == Mode.PUBLISHING
-            ? () ->
-                context.getBean(Outbox.class).publish(OutboxEvent.of("entry", "a", "Done", "{}"))
-            : () -> {};
+        switch (mode) {
+          case PUBLISHING ->
+              () ->
+                  context.getBean(Outbox.class).publish(OutboxEvent.of("entry", "a", "Done", "{}"));
+          case SENDING -> this::sendAndWait;
+          default -> () -> {};
+        };
     Probe.BORROWED.set(0);
     Throwable thrown = mode == Mode.LISTENER ? deliver(scenario, probe.rival) : call(scenario);
     List<String> rows = new ArrayList<>(query(0, "SELECT name FROM entry ORDER BY 1"));
@@ -214,6 +236,15 @@ final class Application implements AutoCloseable {
         List.copyOf(probe.seen),
         probe.borrowedAtEntry,
         mode == Mode.LISTENER ? probe.borrowedAtExit : Probe.BORROWED.get());
+  }
+
+  @SuppressWarnings("unchecked")
+  private void sendAndWait() {
+    try {
+      context.getBean(KafkaTemplate.class).send("entries", "a", "{}").join();
+    } catch (KafkaException e) { // the template wraps every failure
+      throw (RuntimeException) e.getCause().getCause();
+    }
   }
 
   private Throwable call(String scenario) throws Exception {

@@ -92,7 +92,7 @@ final class AnnotatedListeners implements SmartInitializingSingleton, SmartLifec
                         method,
                         annotation,
                         this::resolve,
-                        outbox::topicOf,
+                        event -> event.topic(context, outbox),
                         subtypes,
                         () -> reader(resolve(annotation.deserializer())))));
   }

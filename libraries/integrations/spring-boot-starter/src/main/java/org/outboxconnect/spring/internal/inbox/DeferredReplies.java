@@ -1,20 +1,27 @@
 package org.outboxconnect.spring.internal.inbox;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.spring.internal.producer.ProducerHooks;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.listener.adapter.MessagingMessageListenerAdapter;
+import org.springframework.kafka.support.KafkaHeaders;
+import org.springframework.messaging.Message;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Sends the reply of a {@code @SendTo} method after the inbox transaction has committed. Spring
- * Kafka sends it when the method returns, and a listener's own transaction has committed by then.
+ * Kafka sends it when the method returns, and a listener's own transaction has committed by then. A
+ * reply to one of {@code outbox.kafka.topics} is written in the inbox transaction instead.
  */
 final class DeferredReplies implements MethodInterceptor {
 
@@ -35,6 +42,7 @@ final class DeferredReplies implements MethodInterceptor {
   @Override
   public @Nullable Object invoke(MethodInvocation call) throws Throwable {
     if (!call.getMethod().getName().equals("send")
+        || goesToOutbox(call)
         || !TransactionSynchronizationManager.isSynchronizationActive()) {
       return call.proceed();
     }
@@ -49,6 +57,18 @@ final class DeferredReplies implements MethodInterceptor {
           }
         });
     return new CompletableFuture<>(); // Spring Kafka ignores it
+  }
+
+  private static boolean goesToOutbox(MethodInvocation call) {
+    Object first = call.getArguments()[0];
+    Object topic =
+        first instanceof Message<?> message ? message.getHeaders().get(KafkaHeaders.TOPIC) : first;
+    return call.getThis() instanceof KafkaTemplate<?, ?> template
+        && ProducerHooks.captures(
+            template,
+            topic instanceof byte[] bytes
+                ? new String(bytes, UTF_8)
+                : Objects.toString(topic, template.getDefaultTopic()));
   }
 
   private static void send(MethodInvocation call) {

@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.InboxMessage;
@@ -22,7 +21,7 @@ final class EventRoutes {
 
   private final Map<Route, Class<?>> classes = new LinkedHashMap<>();
   private final List<String> declaredTopics;
-  private final UnaryOperator<String> topicOf;
+  private final Function<EventClass, String> topicOf;
   private final Function<String, RuntimeException> refuse;
 
   /**
@@ -33,7 +32,7 @@ final class EventRoutes {
       Class<?> parameter,
       List<String> declaredTopics,
       String declaredType,
-      UnaryOperator<String> topicOf,
+      Function<EventClass, String> topicOf,
       Subtypes subtypes,
       Function<String, RuntimeException> refuse) {
     this.declaredTopics = declaredTopics;
@@ -123,7 +122,7 @@ final class EventRoutes {
     return !declaredTopics.isEmpty()
         ? declaredTopics
         : EventClass.of(event)
-            .map(found -> List.of(topicOf.apply(found.aggregate())))
+            .map(found -> List.of(topicOf.apply(found)))
             .orElseThrow(
                 () ->
                     refuse.apply(

@@ -19,6 +19,7 @@ import org.outboxconnect.client.UnreadablePayloadException;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.spring.EventId;
 import org.outboxconnect.spring.InboxEventListener;
+import org.outboxconnect.spring.internal.EventClass;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.util.ClassUtils;
@@ -44,7 +45,7 @@ final class ListenerMethod {
 
   /**
    * @param placeholders resolves those in an attribute
-   * @param topicOf gives the topic of an aggregate type
+   * @param topicOf gives the topic of an event class
    * @throws IllegalStateException if the method cannot be a listener
    */
   ListenerMethod(
@@ -52,7 +53,7 @@ final class ListenerMethod {
       Method method,
       InboxEventListener annotation,
       UnaryOperator<String> placeholders,
-      UnaryOperator<String> topicOf,
+      Function<EventClass, String> topicOf,
       Subtypes subtypes,
       Supplier<Reader> readers) {
     this.bean = bean;

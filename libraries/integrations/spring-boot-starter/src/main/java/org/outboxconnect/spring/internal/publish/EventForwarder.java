@@ -8,6 +8,7 @@ import org.outboxconnect.spring.internal.CurrentMessages;
 import org.outboxconnect.spring.internal.EventClass;
 import org.outboxconnect.spring.internal.JsonCodec;
 import org.outboxconnect.spring.internal.OutboxProperties;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
@@ -24,13 +25,14 @@ public final class EventForwarder implements ApplicationListener<ApplicationEven
   private final ObjectProvider<Outbox> outbox;
   private final ObjectProvider<JsonCodec> json;
   private final OutboxProperties properties;
+  private final BeanFactory beans;
 
   /** Looks the beans up when an event needs them. */
-  public EventForwarder(
-      ObjectProvider<Outbox> outbox, ObjectProvider<JsonCodec> json, OutboxProperties properties) {
-    this.json = json;
+  public EventForwarder(BeanFactory beans, OutboxProperties properties) {
+    this.beans = beans;
+    this.json = beans.getBeanProvider(JsonCodec.class);
     this.properties = properties;
-    this.outbox = outbox;
+    this.outbox = beans.getBeanProvider(Outbox.class);
   }
 
   @Override
@@ -56,7 +58,7 @@ public final class EventForwarder implements ApplicationListener<ApplicationEven
 
   private boolean carries(InboxMessage message, Object event, EventClass type) {
     if (!message.isText()
-        || !properties.topicOf(type.aggregate()).equals(message.topic())
+        || !type.topic(beans, properties).equals(message.topic())
         || !type.types().contains(message.eventType())
         || !type.aggregateIdOf(event).equals(message.key())) {
       return false;

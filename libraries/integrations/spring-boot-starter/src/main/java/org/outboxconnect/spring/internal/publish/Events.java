@@ -18,11 +18,13 @@ import org.springframework.util.function.SingletonSupplier;
 public final class Events {
 
   private final OutboxWriter writer;
+  private final BeanFactory beans;
   private final Supplier<List<EventHeaders>> headers;
 
   /** Asks for the header beans on first use, because they may depend on the outbox. */
   public Events(OutboxWriter writer, BeanFactory beans) {
     this.writer = writer;
+    this.beans = beans;
     this.headers =
         SingletonSupplier.of(
                 () -> beans.getBeanProvider(EventHeaders.class).orderedStream().toList())
@@ -58,14 +60,7 @@ public final class Events {
                     new IllegalArgumentException(
                         "Cannot publish %s: it is not an event. [Hint: annotate the class with @AggregateEvent; for a collection, call publishAll]"
                             .formatted(event.getClass().getName())));
-    OutboxEvent built =
-        writer
-            .event()
-            .aggregateType(type.aggregate())
-            .aggregateId(type.aggregateIdOf(event))
-            .eventType(type.type())
-            .payload(event)
-            .build();
+    OutboxEvent built = type.toEvent(event, writer.event(), beans);
     // A record's components are always visible, so there an empty object is intended.
     if (built.payloadJson().equals("{}") && !(event instanceof Record)) {
       throw new IllegalArgumentException(

@@ -2,9 +2,11 @@ package org.outboxconnect.spring.internal.publish;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
@@ -24,7 +26,7 @@ import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Writes events on the connection of Spring's current JDBC or JPA transaction. */
-final class JdbcOutbox implements Outbox {
+final class JdbcOutbox implements Outbox, RecordStore {
 
   private final DataSource dataSource;
   private final TransactionTracker tracker;
@@ -53,16 +55,58 @@ final class JdbcOutbox implements Outbox {
 
   @Override
   public List<UUID> publishAll(Collection<?> events) {
-    TransactionTracker.Tracked transaction =
-        TransactionTracker.of(dataSource).orElseThrow(Events::noTransaction);
+    TransactionTracker.Tracked transaction = transaction().orElseThrow(Events::noTransaction);
     if (flushes) {
       // JPA would update at commit, and only then take the row locks that order polled events.
       transaction.flushEntities();
     }
     List<OutboxEvent> batch = converter.of(events);
+    write(batch, transaction);
+    return Events.ids(batch);
+  }
+
+  @Override
+  public Optional<TransactionTracker.Tracked> transaction() {
+    return TransactionTracker.of(dataSource);
+  }
+
+  @Override
+  public void append(OutboxEvent event, TransactionTracker.Tracked transaction) {
+    write(List.of(event), transaction);
+  }
+
+  @Override
+  public void appendAlone(OutboxEvent event) {
+    declareTopics(List.of(event));
+    List<Runnable> afterCommit = new ArrayList<>();
+    try {
+      SeparateTransaction.run(
+          dataSource,
+          connection -> {
+            writer.append(connection, event);
+            if (relay != null) {
+              afterCommit.add(relay.afterCommitOn(connection));
+            }
+          });
+    } catch (SQLException e) {
+      throw translate(e);
+    }
+    afterCommit.forEach(Runnable::run);
+    committed.accept(event);
+  }
+
+  private void write(List<OutboxEvent> batch, TransactionTracker.Tracked transaction) {
+    declareTopics(batch);
     transaction.runOwn(() -> append(batch, transaction));
     transaction.onCommit(() -> batch.forEach(committed));
-    return Events.ids(batch);
+  }
+
+  private void declareTopics(List<OutboxEvent> batch) {
+    if (relay != null
+        && !relay.isRunning()
+        && batch.stream().anyMatch(event -> event.topic().isPresent())) {
+      relay.startEarly();
+    }
   }
 
   private void append(List<OutboxEvent> batch, TransactionTracker.Tracked transaction) {
@@ -116,15 +160,19 @@ final class JdbcOutbox implements Outbox {
     try {
       action.on(connection);
     } catch (SQLException e) {
-      throw Objects.requireNonNullElseGet(
-          new SQLExceptionSubclassTranslator().translate("Outbox", null, e),
-          () -> new UncategorizedSQLException("Outbox", null, e));
+      throw translate(e);
     } finally {
       DataSourceUtils.releaseConnection(connection, dataSource);
     }
   }
 
-  private interface Action {
+  private static RuntimeException translate(SQLException e) {
+    return Objects.requireNonNullElseGet(
+        new SQLExceptionSubclassTranslator().translate("Outbox", null, e),
+        () -> new UncategorizedSQLException("Outbox", null, e));
+  }
+
+  interface Action {
     void on(Connection connection) throws SQLException;
   }
 }

@@ -6,17 +6,20 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
+import org.outboxconnect.client.CurrentTransaction;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.client.PayloadStore;
 import org.outboxconnect.spring.Outbox;
 import org.outboxconnect.spring.ReactiveOutbox;
 import org.outboxconnect.spring.internal.JsonCodec;
+import org.outboxconnect.spring.internal.KafkaSendProperties;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.spring.internal.PayloadStoreProperties;
 import org.outboxconnect.spring.internal.UnknownProperties;
 import org.outboxconnect.spring.internal.operations.Migrations;
 import org.outboxconnect.spring.internal.relay.ManagedRelay;
+import org.outboxconnect.spring.internal.relay.RelayTopics;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -39,7 +42,11 @@ import org.springframework.util.function.SingletonSupplier;
       "org.springframework.boot.autoconfigure.r2dbc.R2dbcAutoConfiguration",
           "org.springframework.boot.r2dbc.autoconfigure.R2dbcAutoConfiguration"
     })
-@EnableConfigurationProperties({OutboxProperties.class, PayloadStoreProperties.class})
+@EnableConfigurationProperties({
+  OutboxProperties.class,
+  PayloadStoreProperties.class,
+  KafkaSendProperties.class
+})
 public final class PublishAutoConfiguration {
 
   @Bean
@@ -72,6 +79,9 @@ public final class PublishAutoConfiguration {
         .getBeanProvider(PayloadStore.class)
         .ifAvailable(
             store -> writer.payloadStore(store, limits.thresholdBytes(), limits.maxBytes()));
+    beans
+        .getBeanProvider(RelayTopics.class)
+        .ifAvailable(relay -> writer.explicitTopics(relay.topics().entries()));
     if (isPresent("io.micrometer.tracing.Tracer")) {
       MicrometerTraceContext.configure(writer, beans);
     }
@@ -103,9 +113,23 @@ public final class PublishAutoConfiguration {
   }
 
   @Bean
-  EventForwarder outboxEventForwarder(
-      ObjectProvider<Outbox> outbox, ObjectProvider<JsonCodec> json, OutboxProperties properties) {
-    return new EventForwarder(outbox, json, properties);
+  EventForwarder outboxEventForwarder(BeanFactory beans, OutboxProperties properties) {
+    return new EventForwarder(beans, properties);
+  }
+
+  /** For templates, and for an application's own {@code OutboxProducer}. */
+  @Bean
+  @ConditionalOnMissingBean
+  CurrentTransaction outboxCurrentTransaction(
+      ObjectProvider<Outbox> outbox, KafkaSendProperties sends, BeanFactory beans) {
+    if (!sends.topics().isEmpty() && !isPresent("org.springframework.kafka.core.KafkaTemplate")) {
+      throw new IllegalStateException(
+          "outbox.kafka.topics is set, but the application does not use Spring for Apache Kafka. [Hint: replace its KafkaProducer with an OutboxProducer on the CurrentTransaction bean, and list the topics in the relay's explicit.topics]");
+    }
+    Consumer<String> counter = hasMeters() ? Meters.outsideCounter(beans) : topic -> {};
+    return new SpringTransaction(
+        SingletonSupplier.of(outbox::getObject)::obtain,
+        new OutsideSends(sends.outsideTransaction(), counter));
   }
 
   @Bean
@@ -121,9 +145,11 @@ public final class PublishAutoConfiguration {
   }
 
   private static Consumer<OutboxEvent> counter(BeanFactory beans) {
-    return isPresent("io.micrometer.core.instrument.MeterRegistry")
-        ? Meters.counter(beans)
-        : event -> {};
+    return hasMeters() ? Meters.counter(beans) : event -> {};
+  }
+
+  private static boolean hasMeters() {
+    return isPresent("io.micrometer.core.instrument.MeterRegistry");
   }
 
   private static boolean isPresent(String name) {
@@ -131,12 +157,26 @@ public final class PublishAutoConfiguration {
   }
 
   private static final class Meters {
+    private static Supplier<Optional<MeterRegistry>> registry(BeanFactory beans) {
+      return SingletonSupplier.of(
+              () -> Optional.ofNullable(beans.getBeanProvider(MeterRegistry.class).getIfUnique()))
+          ::obtain;
+    }
+
+    static Consumer<String> outsideCounter(BeanFactory beans) {
+      Supplier<Optional<MeterRegistry>> registry = registry(beans);
+      return topic ->
+          registry
+              .get()
+              .ifPresent(
+                  meters ->
+                      meters
+                          .counter("outbox.kafka.outside.transaction", "topic", topic)
+                          .increment());
+    }
+
     static Consumer<OutboxEvent> counter(BeanFactory beans) {
-      Supplier<Optional<MeterRegistry>> registry =
-          SingletonSupplier.of(
-                  () ->
-                      Optional.ofNullable(beans.getBeanProvider(MeterRegistry.class).getIfUnique()))
-              ::obtain;
+      Supplier<Optional<MeterRegistry>> registry = registry(beans);
       return event ->
           registry
               .get()

@@ -3,12 +3,17 @@ package org.outboxconnect.spring.internal.publish;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
+import com.mongodb.ClientSessionOptions;
 import com.mongodb.MongoException;
+import com.mongodb.ReadPreference;
+import com.mongodb.TransactionOptions;
+import com.mongodb.WriteConcern;
 import com.mongodb.client.ClientSession;
 import java.lang.reflect.Method;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -22,7 +27,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.ReflectionUtils;
 
 /** Writes events in the session of Spring Data MongoDB's current transaction. */
-final class SpringDataMongoOutbox implements Outbox {
+final class SpringDataMongoOutbox implements Outbox, RecordStore {
 
   private final MongoDatabaseFactory databases;
   private final Function<String, MongoOutbox> create;
@@ -50,7 +55,7 @@ final class SpringDataMongoOutbox implements Outbox {
   @Override
   public List<UUID> publishAll(Collection<?> events) {
     TransactionTracker.Tracked transaction =
-        TransactionTracker.of(databases)
+        transaction()
             .orElseThrow(
                 () ->
                     new IllegalTransactionStateException(
@@ -60,6 +65,37 @@ final class SpringDataMongoOutbox implements Outbox {
           "Cannot publish: the transaction is read-only. [Hint: publish in a read-write transaction]");
     }
     List<OutboxEvent> batch = converter.of(events);
+    write(batch, transaction);
+    return Events.ids(batch);
+  }
+
+  @Override
+  public Optional<TransactionTracker.Tracked> transaction() {
+    return TransactionTracker.of(databases);
+  }
+
+  @Override
+  public void append(OutboxEvent event, TransactionTracker.Tracked transaction) {
+    write(List.of(event), transaction);
+  }
+
+  @Override
+  public void appendAlone(OutboxEvent event) {
+    try (ClientSession session = databases.getSession(ClientSessionOptions.builder().build())) {
+      session.withTransaction(
+          () -> {
+            current().append(session, event);
+            return event;
+          },
+          TransactionOptions.builder()
+              .writeConcern(WriteConcern.MAJORITY)
+              .readPreference(ReadPreference.primary())
+              .build());
+    }
+    committed.accept(event);
+  }
+
+  private void write(List<OutboxEvent> batch, TransactionTracker.Tracked transaction) {
     try {
       current().appendAll(session(), batch);
     } catch (MongoException e) {
@@ -68,7 +104,6 @@ final class SpringDataMongoOutbox implements Outbox {
           databases.getExceptionTranslator().translateExceptionIfPossible(e), e);
     }
     transaction.onCommit(() -> batch.forEach(committed));
-    return Events.ids(batch);
   }
 
   /** Spring Data's public API binds the session to its own proxies, and does not return it. */

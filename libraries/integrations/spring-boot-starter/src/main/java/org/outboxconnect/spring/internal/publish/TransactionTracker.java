@@ -1,11 +1,13 @@
 package org.outboxconnect.spring.internal.publish;
 
+import java.lang.ref.WeakReference;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -33,6 +35,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * separately. The driver cannot tell, so the end of each transaction is recorded here.
  */
 final class TransactionTracker implements BeanPostProcessor {
+
+  /** The last transaction of this thread that has committed or rolled back. */
+  private static final ThreadLocal<WeakReference<Tracked>> LAST_ENDED =
+      ThreadLocal.withInitial(() -> new WeakReference<>(null));
 
   /** The outbox's data source, once its database is known not to be PostgreSQL. */
   private volatile @Nullable DataSource guarded;
@@ -137,6 +143,18 @@ final class TransactionTracker implements BeanPostProcessor {
         .findFirst();
   }
 
+  /** Whether the caller is a callback after a commit or rollback. */
+  static boolean hasJustEnded() {
+    Tracked last = LAST_ENDED.get().get();
+    return last != null && !last.transaction.isCompleted();
+  }
+
+  /** Whether a resource is still bound, although its transaction has ended. */
+  static boolean hasJustReleased(Object resource) {
+    Tracked last = LAST_ENDED.get().get();
+    return last != null && !last.transaction.isCompleted() && last.resources.contains(resource);
+  }
+
   private static Stream<Tracked> tracked() {
     return TransactionSynchronizationManager.isSynchronizationActive()
         ? TransactionSynchronizationManager.getSynchronizations().stream()
@@ -160,12 +178,18 @@ final class TransactionTracker implements BeanPostProcessor {
     private final List<Runnable> afterCommit = new ArrayList<>();
     private final IdentityHashMap<Object, Integer> savepoints = new IdentityHashMap<>();
     private Runnable lastCheck = () -> {};
+    private @Nullable UUID id;
     private boolean flushing;
     private boolean ended;
 
     private Tracked(TransactionExecution transaction, PlatformTransactionManager manager) {
       this.transaction = transaction;
       this.manager = manager;
+    }
+
+    UUID id() {
+      id = id == null ? UUID.randomUUID() : id;
+      return id;
     }
 
     TransactionGuard guard() {
@@ -246,7 +270,15 @@ final class TransactionTracker implements BeanPostProcessor {
     @Override
     public void afterCommit() {
       ended = true;
+      LAST_ENDED.set(new WeakReference<>(this));
       afterCommit.forEach(Runnable::run);
+    }
+
+    @Override
+    public void afterCompletion(int status) {
+      if (status != STATUS_UNKNOWN) {
+        LAST_ENDED.set(new WeakReference<>(this));
+      }
     }
   }
 }

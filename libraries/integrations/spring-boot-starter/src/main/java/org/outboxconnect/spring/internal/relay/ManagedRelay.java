@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.OutboxRelay;
@@ -15,6 +16,7 @@ public final class ManagedRelay implements SmartLifecycle {
 
   private final Supplier<OutboxRelay> starter;
   private final Supplier<Optional<TenantRelays>> tenantFinder;
+  private final AtomicBoolean hasStarted = new AtomicBoolean();
   private volatile @Nullable OutboxRelay relay;
   private volatile Optional<TenantRelays> tenants = Optional.empty();
 
@@ -25,9 +27,19 @@ public final class ManagedRelay implements SmartLifecycle {
 
   @Override
   public void start() {
+    hasStarted.set(true);
     relay = starter.get();
     tenants = tenantFinder.get();
     tenants.ifPresent(TenantRelays::start);
+  }
+
+  /**
+   * For an explicit topic while the application starts: the outbox needs the relay's list first.
+   */
+  public void startEarly() {
+    if (!hasStarted.get() && !hasStarted.getAndSet(true)) {
+      start();
+    }
   }
 
   @Override

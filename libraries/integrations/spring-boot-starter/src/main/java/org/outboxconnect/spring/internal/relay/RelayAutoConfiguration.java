@@ -4,7 +4,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
+import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.relay.OutboxRelay;
+import org.outboxconnect.spring.internal.KafkaSendProperties;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.spring.internal.inbox.KafkaClientSettings;
 import org.outboxconnect.spring.internal.operations.Migrations;
@@ -19,7 +21,11 @@ import org.springframework.util.ClassUtils;
 
 /** Relays the outbox from inside the application, with {@code outbox.relay.enabled=true}. */
 @AutoConfiguration
-@EnableConfigurationProperties({OutboxProperties.class, RelayProperties.class})
+@EnableConfigurationProperties({
+  OutboxProperties.class,
+  RelayProperties.class,
+  KafkaSendProperties.class
+})
 public final class RelayAutoConfiguration {
 
   private static final Map<String, String> DERIVED =
@@ -40,6 +46,13 @@ public final class RelayAutoConfiguration {
                     primary ->
                         new TenantRelays(
                             primary, tenant -> builders.get().dataSource(tenant).start())));
+  }
+
+  @Bean
+  @ConditionalOnProperty(name = "outbox.relay.enabled", havingValue = "true")
+  RelayTopics outboxRelayTopics(
+      KafkaSendProperties sends, RelayProperties relay, ApplicationContext context) {
+    return RelayTopics.derive(sends, relay, context);
   }
 
   private static OutboxRelay.Builder builder(
@@ -64,6 +77,7 @@ public final class RelayAutoConfiguration {
               builder.setting(key, value);
             });
 
+    builder.setting(ExplicitTopics.KEY, context.getBean(RelayTopics.class).topics().toString());
     Optional.ofNullable(properties.instanceName()).ifPresent(builder::instanceName);
     if (ClassUtils.isPresent(
         "io.micrometer.core.instrument.MeterRegistry", context.getClassLoader())) {

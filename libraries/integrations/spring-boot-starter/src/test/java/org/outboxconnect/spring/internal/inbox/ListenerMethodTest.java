@@ -213,7 +213,7 @@ class ListenerMethodTest {
         method(name),
         AnnotationUtils.synthesizeAnnotation(attributes, InboxEventListener.class, null),
         text -> text,
-        aggregate -> aggregate,
+        event -> event.aggregate(),
         new Subtypes(List.of(), new DefaultResourceLoader()),
         () -> (message, event) -> BeanUtils.instantiateClass(event));
   }

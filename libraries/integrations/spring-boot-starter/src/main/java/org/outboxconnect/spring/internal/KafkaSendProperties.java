@@ -1,0 +1,25 @@
+package org.outboxconnect.spring.internal;
+
+import java.util.List;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+
+/**
+ * The {@code outbox.kafka.*} properties.
+ *
+ * @param topics The topics that KafkaTemplate and StreamBridge send through the outbox. In a name,
+ *     .* stands for any characters.
+ * @param outsideTransaction What a send to one of them does outside a writable transaction.
+ */
+@ConfigurationProperties("outbox.kafka")
+public record KafkaSendProperties(
+    @DefaultValue List<String> topics,
+    @DefaultValue("warn") OutsideTransaction outsideTransaction) {
+  /** For a send that is still a dual write. */
+  public enum OutsideTransaction {
+    /** Store the record in a transaction of its own, and log the call site once. */
+    WARN,
+    /** Fail the send. */
+    FAIL
+  }
+}

@@ -1,0 +1,40 @@
+package org.outboxconnect.spring.internal.producer;
+
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.cloud.stream.binder.kafka.config.ClientFactoryCustomizer;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.kafka.core.ProducerFactory;
+
+/** Applies {@code outbox.kafka.topics}. */
+@AutoConfiguration
+@ConditionalOnClass(name = "org.springframework.kafka.core.KafkaTemplate")
+public final class ProducerAutoConfiguration {
+  @Bean
+  static ProducerHooks outboxProducerHooks(ApplicationContext context) {
+    return new ProducerHooks(new OutboxTopics(context));
+  }
+
+  @Bean
+  ProducerChecks outboxProducerChecks(ProducerHooks hooks, ApplicationContext context) {
+    return new ProducerChecks(hooks, context);
+  }
+
+  /** A binder with its own environment gets this bean through {@code META-INF/shared.beans}. */
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(
+      name = "org.springframework.cloud.stream.binder.kafka.config.ClientFactoryCustomizer")
+  static class CloudStream {
+    @Bean
+    ClientFactoryCustomizer outboxClientFactoryCustomizer(ProducerHooks hooks) {
+      return new ClientFactoryCustomizer() {
+        @Override
+        public void configure(ProducerFactory<?, ?> factory) {
+          hooks.hook(factory);
+        }
+      };
+    }
+  }
+}

@@ -1,0 +1,103 @@
+package org.outboxconnect.spring.internal.producer;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.outboxconnect.contract.internal.InvalidInputException;
+import org.outboxconnect.spring.Outbox;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
+import org.springframework.kafka.core.DefaultKafkaProducerFactory;
+import org.springframework.kafka.core.KafkaOperations;
+import org.springframework.kafka.core.ProducerFactory;
+
+/** Checks the producers once the listeners are registered, and before anything starts. */
+record ProducerChecks(ProducerHooks hooks, ApplicationContext context) implements SmartLifecycle {
+  private static final Log LOG = LogFactory.getLog(ProducerChecks.class);
+
+  @Override
+  public void start() {
+    boolean hasOutbox = context.getBeanNamesForType(Outbox.class).length > 0;
+    if (hooks.topics().isEmpty()) {
+      if (hasOutbox && hooks.factories().stream().anyMatch(ProducerChecks::hasOwnSerializers)) {
+        LOG.warn(
+            "The application configures Kafka serializers, which Outbox.publish ignores: it sends a text key and JSON. [Hint: to keep the records of a KafkaTemplate, list its topics in outbox.kafka.topics; see docs/guides/existing-service.md]");
+      }
+      return;
+    } else if (!hasOutbox) {
+      throw new InvalidInputException(
+          "outbox.kafka.topics is set, but there is no Outbox bean",
+          "define a primary DataSource, or add outbox-mongodb; R2DBC is not supported");
+    }
+    // They may be lazy, or older than the post-processor.
+    Stream.of(ProducerFactory.class, KafkaOperations.class)
+        .forEach(type -> context.getBeansOfType(type).values().forEach(hooks::hookAll));
+    excludeRetryTopics();
+    requireUsableFactory();
+  }
+
+  private static boolean hasOwnSerializers(ProducerFactory<?, ?> factory) {
+    return factory instanceof DefaultKafkaProducerFactory
+        && Stream.of(
+                factory.getKeySerializer() == null
+                    ? factory.getConfigurationProperties().get("key.serializer")
+                    : factory.getKeySerializer(),
+                factory.getValueSerializer() == null
+                    ? factory.getConfigurationProperties().get("value.serializer")
+                    : factory.getValueSerializer())
+            .anyMatch(
+                serializer ->
+                    serializer != null && !serializer.toString().contains(".StringSerializer"));
+  }
+
+  private void excludeRetryTopics() {
+    context.getBeanProvider(KafkaListenerEndpointRegistry.class).stream()
+        .flatMap(registry -> registry.getListenerContainers().stream())
+        .filter(container -> container.getMainListenerId() != null)
+        .flatMap(container -> Stream.ofNullable(container.getContainerProperties().getTopics()))
+        .flatMap(Stream::of)
+        .forEach(hooks.topics()::excludeRetryTopic);
+  }
+
+  /** If another factory is usable, nothing shows which of them sends the listed topics. */
+  private void requireUsableFactory() {
+    List<ProducerFactory<?, ?>> factories = hooks.factories();
+    List<String> refusals = new ArrayList<>();
+    for (ProducerFactory<?, ?> factory : factories) {
+      Map<String, Object> settings = new HashMap<>(factory.getConfigurationProperties());
+      if (factory.transactionCapable()) {
+        settings.put("transactional.id", "");
+      }
+      try {
+        hooks.topics().requireUsable(settings);
+      } catch (InvalidInputException e) {
+        refusals.add(e.getMessage());
+      }
+    }
+    if (!refusals.isEmpty() && refusals.size() == factories.size()) {
+      throw new IllegalStateException(
+          "Cannot send outbox.kafka.topics through the outbox. " + refusals.get(0));
+    }
+    refusals.forEach(
+        refusal ->
+            LOG.warn("One producer factory will fail any send to outbox.kafka.topics. " + refusal));
+  }
+
+  @Override
+  public void stop() {}
+
+  @Override
+  public boolean isRunning() {
+    return false;
+  }
+
+  @Override
+  public int getPhase() {
+    return Integer.MIN_VALUE;
+  }
+}

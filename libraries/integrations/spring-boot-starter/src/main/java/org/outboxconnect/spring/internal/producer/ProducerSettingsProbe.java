@@ -1,0 +1,66 @@
+package org.outboxconnect.spring.internal.producer;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.ProducerInterceptor;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.config.ConfigDef;
+import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.core.ProducerFactory;
+
+/**
+ * Learns the settings of the producer that this thread has just created. They can differ from the
+ * factory's, because a template with overrides copies the factory and its post-processors.
+ */
+public final class ProducerSettingsProbe implements ProducerInterceptor<Object, Object> {
+  private static final String KEY = ProducerConfig.INTERCEPTOR_CLASSES_CONFIG;
+  private static final ThreadLocal<@Nullable Map<String, Object>> LAST = new ThreadLocal<>();
+
+  /** Called by the producer. */
+  public ProducerSettingsProbe() {}
+
+  static void addTo(ProducerFactory<?, ?> factory) {
+    List<Object> interceptors = others(factory.getConfigurationProperties());
+    interceptors.add(ProducerSettingsProbe.class);
+    factory.updateConfigs(Map.of(KEY, interceptors));
+  }
+
+  private static List<Object> others(Map<String, ?> settings) {
+    List<Object> interceptors = new ArrayList<>();
+    if (ConfigDef.parseType(KEY, settings.get(KEY), ConfigDef.Type.LIST)
+        instanceof List<?> listed) {
+      interceptors.addAll(listed);
+    }
+    interceptors.remove(ProducerSettingsProbe.class);
+    return interceptors;
+  }
+
+  /** The settings without this interceptor; null if the producer does not have it. */
+  static @Nullable Map<String, Object> take() {
+    Map<String, Object> settings = LAST.get();
+    LAST.remove();
+    return settings;
+  }
+
+  @Override
+  public void configure(Map<String, ?> given) {
+    Map<String, Object> settings = new HashMap<>(given);
+    settings.put(KEY, others(given));
+    LAST.set(settings);
+  }
+
+  @Override
+  public ProducerRecord<Object, Object> onSend(ProducerRecord<Object, Object> record) {
+    return record;
+  }
+
+  @Override
+  public void onAcknowledgement(@Nullable RecordMetadata metadata, @Nullable Exception error) {}
+
+  @Override
+  public void close() {}
+}

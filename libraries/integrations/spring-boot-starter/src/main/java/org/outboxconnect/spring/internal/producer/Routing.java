@@ -1,0 +1,111 @@
+package org.outboxconnect.spring.internal.producer;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.sql.SQLException;
+import java.util.Map;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.Serializer;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.OutboxProducer;
+import org.outboxconnect.contract.internal.InvalidInputException;
+import org.springframework.kafka.core.ProducerFactory;
+import org.springframework.kafka.core.ProducerPostProcessor;
+
+/**
+ * Makes a factory's producers send the listed topics through the outbox, and all others as before.
+ * It uses a proxy, because the interface differs between Kafka 3 and 4.
+ */
+record Routing<K, V>(ProducerFactory<K, V> factory, OutboxTopics topics)
+    implements ProducerPostProcessor<K, V> {
+
+  @Override
+  @SuppressWarnings("unchecked")
+  public Producer<K, V> apply(Producer<K, V> direct) {
+    return (Producer<K, V>)
+        Proxy.newProxyInstance(
+            Producer.class.getClassLoader(),
+            new Class<?>[] {Producer.class},
+            new Router(direct, ProducerSettingsProbe.take()));
+  }
+
+  private final class Router implements InvocationHandler {
+    private final Producer<K, V> direct;
+    private final @Nullable Map<String, Object> settings;
+    private @Nullable Producer<K, V> outbox;
+
+    Router(Producer<K, V> direct, @Nullable Map<String, Object> settings) {
+      this.direct = direct;
+      this.settings = settings;
+    }
+
+    @Override
+    public @Nullable Object invoke(
+        Object proxy, Method method, @Nullable Object @Nullable [] arguments) throws Throwable {
+      Object first = arguments == null ? null : arguments[0];
+      if (method.getName().equals("equals")) {
+        return proxy == first;
+      }
+      boolean isListed =
+          first instanceof ProducerRecord<?, ?> record && topics.captures(record.topic());
+      try {
+        return method.invoke(isListed ? outbox() : direct, arguments);
+      } catch (InvocationTargetException e) {
+        throw e.getTargetException();
+      } finally {
+        if (method.getName().equals("close")) {
+          closeOutbox();
+        }
+      }
+    }
+
+    /** Created late, because a producer that cannot use the outbox may never need to. */
+    private synchronized Producer<K, V> outbox() throws SQLException {
+      try {
+        if (settings == null) {
+          throw new InvalidInputException(
+              "The template overrides interceptor.classes, which hides its settings",
+              "declare it as a bean");
+        } else if (outbox == null) {
+          topics.requireUsable(settings);
+          outbox =
+              new OutboxProducer<>(
+                  settings,
+                  verified(factory.getKeySerializer(), settings.get("key.serializer")),
+                  verified(factory.getValueSerializer(), settings.get("value.serializer")),
+                  topics.transaction());
+        }
+        return outbox;
+      } catch (RuntimeException e) {
+        topics.transaction().preventCommit();
+        throw e;
+      }
+    }
+
+    private synchronized void closeOutbox() {
+      if (outbox != null) {
+        outbox.close();
+      }
+    }
+  }
+
+  /** Kafka's settings show the class of a serializer that was passed as an object. */
+  private static <T> @Nullable Serializer<T> verified(
+      @Nullable Serializer<T> serializer, @Nullable Object used) {
+    if (serializer != null && !serializer.getClass().equals(used)) {
+      throw new InvalidInputException(
+          "The template has other serializers than the producer factory that it has copied",
+          "declare it as a bean");
+    }
+    return serializer;
+  }
+
+  /** Omits the factory's settings. */
+  @Override
+  public String toString() {
+    return "Outbox routing";
+  }
+}

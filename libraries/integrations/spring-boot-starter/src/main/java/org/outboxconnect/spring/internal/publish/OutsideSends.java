@@ -1,0 +1,74 @@
+package org.outboxconnect.spring.internal.publish;
+
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.outboxconnect.spring.internal.KafkaSendProperties.OutsideTransaction;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Reports the sends that are still dual writes. Thread-safe. */
+final class OutsideSends {
+  private static final Log LOG = LogFactory.getLog(OutsideSends.class);
+  private static final int MAX_CALL_SITES = 1_000;
+
+  private static final Pattern FRAMEWORK =
+      Pattern.compile(
+          "(javax?|jdk|sun|com\\.sun|jakarta|kotlin|brave|reactor|io\\.(micrometer|opentelemetry)|org\\.(apache|hibernate|springframework(?!\\.samples)"
+              + "|outboxconnect\\.(client|spring\\.internal)))\\..*|.*\\$(\\$|Proxy).*");
+
+  private final OutsideTransaction policy;
+  private final Consumer<String> counter;
+  private final Set<String> logged = ConcurrentHashMap.newKeySet();
+
+  OutsideSends(OutsideTransaction policy, Consumer<String> counter) {
+    this.policy = policy;
+    this.counter = counter;
+  }
+
+  /** Throws if the policy is to fail. */
+  void admit(String topic) {
+    counter.accept(topic);
+    String site =
+        StackWalker.getInstance()
+            .walk(
+                frames ->
+                    frames
+                        .filter(frame -> !FRAMEWORK.matcher(frame.getClassName()).matches())
+                        .findFirst())
+            .map(Object::toString)
+            .orElse("Spring, for a reply, a dead letter or an asynchronous send to " + topic + ",");
+    if (policy == OutsideTransaction.FAIL) {
+      throw new IllegalTransactionStateException(
+          describe(site, topic, "and outbox.kafka.outside-transaction is fail"));
+    } else if (logged.size() < MAX_CALL_SITES && logged.add(site)) {
+      LOG.warn(
+          describe(
+              site,
+              topic,
+              "so the record is stored separately from any change. This call site is logged once"));
+    }
+  }
+
+  private static String describe(String site, String topic, String consequence) {
+    String situation = "outside a transaction";
+    String hint =
+        "add @Transactional to the method that changes the data and sends, and call it through its Spring bean";
+    if (TransactionTracker.hasJustEnded()) {
+      situation = "after its transaction has ended";
+      hint =
+          "send inside the transaction; in a @TransactionalEventListener, use phase BEFORE_COMMIT";
+    } else if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+      situation = "in a read-only transaction";
+      hint = "remove readOnly from @Transactional";
+    } else if (TransactionSynchronizationManager.isActualTransactionActive()) {
+      situation = "in a transaction that is not on the outbox's database";
+      hint = "use the transaction manager bean of the primary DataSource";
+    }
+    return "%s sends to topic [%s] %s, %s. [Hint: %s]"
+        .formatted(site, topic, situation, consequence, hint);
+  }
+}

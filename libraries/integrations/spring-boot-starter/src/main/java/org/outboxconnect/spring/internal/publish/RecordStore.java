@@ -1,0 +1,16 @@
+package org.outboxconnect.spring.internal.publish;
+
+import java.util.Optional;
+import org.outboxconnect.client.OutboxEvent;
+
+/** What {@link SpringTransaction} needs of an outbox. */
+interface RecordStore {
+  /** The running transaction on the outbox's database. */
+  Optional<TransactionTracker.Tracked> transaction();
+
+  /** Does not flush, because the caller may be an entity callback. */
+  void append(OutboxEvent event, TransactionTracker.Tracked transaction);
+
+  /** Writes the event, and commits it at once. */
+  void appendAlone(OutboxEvent event);
+}

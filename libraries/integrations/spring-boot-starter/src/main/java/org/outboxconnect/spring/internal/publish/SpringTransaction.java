@@ -1,0 +1,44 @@
+package org.outboxconnect.spring.internal.publish;
+
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+import org.outboxconnect.client.CurrentTransaction;
+import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.spring.Outbox;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Lets {@code OutboxProducer} write in Spring's transaction, or in its own if there is none. */
+record SpringTransaction(Supplier<Outbox> outbox, OutsideSends outside)
+    implements CurrentTransaction {
+
+  private Optional<TransactionTracker.Tracked> writable() {
+    return outbox.get() instanceof RecordStore store
+            && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
+        ? store.transaction()
+        : Optional.empty();
+  }
+
+  @Override
+  public String id() {
+    return writable().map(TransactionTracker.Tracked::id).orElseGet(UUID::randomUUID).toString();
+  }
+
+  @Override
+  public void append(OutboxEvent event) {
+    TransactionTracker.Tracked transaction = writable().orElse(null);
+    if (!(outbox.get() instanceof RecordStore store)) {
+      outbox.get().publish(event); // the test kit's, or the application's own
+    } else if (transaction != null) {
+      store.append(event, transaction);
+    } else {
+      outside.admit(event.topic().orElseThrow());
+      store.appendAlone(event);
+    }
+  }
+
+  @Override
+  public void preventCommit() {
+    writable().ifPresent(TransactionTracker.Tracked::setRollbackOnly);
+  }
+}
