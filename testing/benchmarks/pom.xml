@@ -48,6 +48,14 @@
       <artifactId>outbox-client</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-spring-boot-starter</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.kafka</groupId>
+      <artifactId>spring-kafka</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
     </dependency>

@@ -1,6 +1,7 @@
 package org.outboxconnect.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.nio.file.Path;
@@ -18,13 +19,16 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.EmbeddedStack;
 import org.outboxconnect.stack.connect.ConnectRest;
 import org.outboxconnect.stack.connect.ConnectorFile;
 
 /**
- * An operator goes back to the first release's files or plugin while a binary event is undelivered.
+ * An operator goes back to a release's files or plugin while an event that it does not know is
+ * undelivered.
  */
 @Tag("ci")
 class BinaryRollbackIT {
@@ -39,8 +43,10 @@ class BinaryRollbackIT {
   @Test
   void should_never_publish_the_stored_text_or_skip_the_event(@TempDir Path plugins)
       throws Exception {
-    Release.FIRST.assumeBuilt();
-    start(plugins);
+    start(Release.FIRST, plugins);
+    database.execute(
+        "SELECT outbox_allow_binary()",
+        "SELECT outbox_append_bytes('order', '1', 'Placed', '\\x00ff22')");
 
     assertFails(released("outbox-cdc.json"), "__connect");
     ConnectorFile poller = create(released("outbox-polling.json"));
@@ -68,12 +74,39 @@ class BinaryRollbackIT {
     assertThat(firstValues()).containsExactly(PAYLOAD);
   }
 
-  private void start(Path plugins) throws Exception {
-    Relays.installPlugin(Release.FIRST.pluginArchive(), plugins);
+  @ParameterizedTest
+  @EnumSource(names = {"SECOND", "THIRD"})
+  void should_never_publish_an_event_with_an_explicit_topic(Release release, @TempDir Path plugins)
+      throws Exception {
+    start(release, plugins);
+    database.execute(
+        "SELECT outbox_allow_topics('{orders}')",
+        "SELECT outbox_append_to('order', '1', 'Placed', '{}', 'orders')");
+
+    assertFails(
+        ConnectorFile.read(release.path("connector-configs/outbox-cdc.json"))
+            .with("transforms.guard.headers.include", "tenant")
+            .with("transforms.headers.headers.include", "tenant"),
+        "rule [payload]");
+    assertThatThrownBy(
+            () ->
+                database.execute("SELECT outbox_append_to('order', '1', 'Placed', '{}', 'orders')"))
+        .hasMessageContaining("does not accept topic");
+    create(
+        ConnectorFile.read(release.path("connector-configs/outbox-polling.json"))
+            .with("headers.include", "tenant"));
+    await()
+        .atMost(UpgradeIT.TIMEOUT)
+        .until(() -> database.column("SELECT reason FROM outbox_parked").contains("payload"));
+  }
+
+  private void start(Release release, Path plugins) throws Exception {
+    release.assumeBuilt();
+    Relays.installPlugin(release.pluginArchive(), plugins);
     stack =
         EmbeddedStack.builder()
             .pluginFolder(plugins)
-            .workerProperties(Release.FIRST.path("connector-configs/worker.properties"))
+            .workerProperties(release.path("connector-configs/worker.properties"))
             .workerSetting("scheduled.rebalance.max.delay.ms", "0")
             .environment("OUTBOX_DB_NAME", "shop")
             .environment("OUTBOX_DB_USER", "postgres")
@@ -86,9 +119,6 @@ class BinaryRollbackIT {
       SchemaScripts.OUTBOX.apply(connection);
       SchemaScripts.ADMIN.apply(connection);
     }
-    database.execute(
-        "SELECT outbox_allow_binary()",
-        "SELECT outbox_append_bytes('order', '1', 'Placed', '\\x00ff22')");
   }
 
   private static ConnectorFile released(String file) {

@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.UUID;
+import org.junit.jupiter.api.Assumptions;
+import org.outboxconnect.client.OutboxEvent;
 
 /** A new, empty outbox for one test, and what its writers, relays and operators can do to it. */
 @SuppressWarnings("try") // close may throw anything
@@ -64,6 +66,11 @@ public interface OutboxUnderTest extends AutoCloseable {
 
     /** Writes an event. */
     void append(TestEvent event) throws Exception;
+
+    /** Writes an event of the client's. Without it, the contract does not check explicit topics. */
+    default void append(OutboxEvent event) throws Exception {
+      Assumptions.abort("The store's writer does not take the client's events");
+    }
 
     /** Commits. */
     void commit() throws Exception;

@@ -17,6 +17,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -292,6 +293,31 @@ public abstract class StoreContract {
       assertThat(record.value()).isEqualTo(event.value());
       assertThat(Topic.headersOf(record)).isEqualTo(expected);
     }
+  }
+
+  @Test
+  final void should_publish_a_producers_records_unchanged_and_only_to_listed_topics()
+      throws Exception {
+    RecordComparison records = new RecordComparison(bootstrapServers(), type);
+    Relay relay = startRelay("explicit.topics", "contract-.*");
+    await("the relay to register", () -> outbox.status().owners() > 0);
+    writers.writeEach(
+        RecordComparison.eventsOf(
+            List.of(new ProducerRecord<>(type, 3, new byte[] {1, 2, 3}, null))));
+    writers.writeEach(records.send(1, 20));
+    await(
+        "all but the record for a missing partition",
+        () -> outbox.status().unpublished() == 1 && outbox.status().parked() == 1);
+    records.assertSame();
+
+    relay.close();
+    writers.writeEach(records.send(2, 1));
+    relay = startRelay(); // as an old instance in a rolling deployment
+    await("the record to be parked", () -> outbox.status().parked() == 2);
+    relay.close();
+    startRelay("explicit.topics", type);
+
+    records.assertSame();
   }
 
   @Test

@@ -14,6 +14,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.storecontract.OutboxUnderTest.Transaction;
 
 /** Writes the events of one test, and remembers those that have committed. */
@@ -101,5 +102,15 @@ final class Writers {
         text.getBytes(StandardCharsets.UTF_8),
         true,
         Map.of());
+  }
+
+  /** Commits each in a transaction of its own, and does not expect it on the test's topic. */
+  void writeEach(List<OutboxEvent> events) throws Exception {
+    for (OutboxEvent event : events) {
+      try (OutboxUnderTest.Transaction transaction = outbox.begin()) {
+        transaction.append(event);
+        transaction.commit();
+      }
+    }
   }
 }

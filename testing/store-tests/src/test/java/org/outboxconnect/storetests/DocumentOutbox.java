@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.UUID;
+import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.document.internal.Items;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.net.TcpProxy;
@@ -39,7 +40,12 @@ final class DocumentOutbox implements OutboxUnderTest {
     return new Transaction() {
       @Override
       public void append(TestEvent event) throws Exception {
-        open.add(store.begin(List.of(event.toOutboxEvent())));
+        append(event.toOutboxEvent());
+      }
+
+      @Override
+      public void append(OutboxEvent event) throws Exception {
+        open.add(store.begin(List.of(event)));
       }
 
       @Override

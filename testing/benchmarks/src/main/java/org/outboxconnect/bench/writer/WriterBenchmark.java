@@ -38,6 +38,7 @@ public final class WriterBenchmark implements Benchmark {
 
   private final int transactions;
   private final WriterDatabase database;
+  private final TemplateSend template;
   private final List<Series> ours;
   private final List<Series> stock;
   private final Series single;
@@ -55,6 +56,7 @@ public final class WriterBenchmark implements Benchmark {
   public WriterBenchmark(int events) throws SQLException {
     transactions = Math.max(SLICES, events / 10);
     database = new WriterDatabase();
+    template = new TemplateSend(database);
     Call transientRows = writer(OutboxMode.TRANSIENT, "outbox");
     Call retained = writer(OutboxMode.RETAINED, WriterDatabase.RETAINED);
     Call messages = writer(OutboxMode.WAL_MESSAGE, "outbox");
@@ -66,6 +68,7 @@ public final class WriterBenchmark implements Benchmark {
             single,
             series(
                 "transient_v11_1", 1, false, writer(OutboxMode.TRANSIENT, WriterDatabase.RELEASED)),
+            series("template_1", 1, false, template),
             series("transient_10", 10, false, transientRows),
             series("wal_message_1", 1, false, messages),
             series("wal_message_10", 10, false, messages),
@@ -103,6 +106,7 @@ public final class WriterBenchmark implements Benchmark {
                     micros(Side.OURS, "transient_1"),
                     micros(Side.OURS, "transient_v11_1"),
                     LOWER),
+                cost("template", "insert", "_1").withBar(1.5),
                 cost("transient", "insert", "_10").withBar(1.35),
                 cost("wal_message", "insert", "_1").withBar(1.05),
                 cost("wal_message", "insert", "_10").withBar(0.8),
@@ -199,6 +203,7 @@ public final class WriterBenchmark implements Benchmark {
 
   @Override
   public void close() {
+    template.close();
     database.close();
   }
 }

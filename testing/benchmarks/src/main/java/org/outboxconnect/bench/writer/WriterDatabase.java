@@ -39,6 +39,7 @@ final class WriterDatabase implements AutoCloseable {
     SchemaScripts.OUTBOX.apply(admin);
     SchemaScripts.ADMIN.apply(admin);
     execute("SELECT outbox_set_relay('unknown', messages => true)"); // or outbox_emit writes rows
+    execute("SELECT outbox_allow_topics('{%s}')".formatted(TemplateSend.TOPIC));
     for (String table : OTHER_OUTBOXES) {
       execute("SELECT outbox_create('public', '%s')".formatted(table));
       execute("SELECT set_config('outbox.table_name', '%s', false)".formatted(table));

@@ -75,6 +75,7 @@ class PluginDiscoveryIT {
             new FoundPlugin(HEADERS, OURS, place),
             new FoundPlugin(SMT + "OutboxGuard", OURS, place),
             new FoundPlugin(SMT + "OutboxMessage", OURS, place),
+            new FoundPlugin(SMT + "OutboxRecord", OURS, place),
             new FoundPlugin(SMT + "IsOutboxInsert", OURS, place),
             new FoundPlugin(CONNECTOR, DEBEZIUM, place),
             new FoundPlugin("io.debezium.transforms.outbox.EventRouter", DEBEZIUM, place))

@@ -10,6 +10,7 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxHousekeeping;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
@@ -77,6 +78,9 @@ public final class PostgresOutbox implements OutboxUnderTest {
               .with("database.dbname", outbox.database)
               .with("database.user", outbox.server.user())
               .with("database.password", outbox.server.password());
+      if (settings.containsKey("explicit.topics")) {
+        file = file.with("key.converter", "org.outboxconnect.connect.OutboxConverter");
+      }
       for (Map.Entry<String, String> setting : settings.entrySet()) {
         file = file.with(setting.getKey(), setting.getValue());
       }
@@ -115,7 +119,12 @@ public final class PostgresOutbox implements OutboxUnderTest {
     return new Transaction() {
       @Override
       public void append(TestEvent event) throws SQLException {
-        writer.append(connection, event.toOutboxEvent());
+        append(event.toOutboxEvent());
+      }
+
+      @Override
+      public void append(OutboxEvent event) throws SQLException {
+        writer.append(connection, event);
       }
 
       @Override

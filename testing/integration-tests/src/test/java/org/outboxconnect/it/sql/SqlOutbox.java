@@ -62,7 +62,12 @@ final class SqlOutbox implements OutboxUnderTest {
     return new Transaction() {
       @Override
       public void append(TestEvent event) throws SQLException {
-        pending.add(event.toOutboxEvent());
+        append(event.toOutboxEvent());
+      }
+
+      @Override
+      public void append(OutboxEvent event) throws SQLException {
+        pending.add(event);
         if (!isSqlite) {
           flush();
         }
@@ -147,6 +152,9 @@ final class SqlOutbox implements OutboxUnderTest {
             .named("polling-" + NUMBER.incrementAndGet())
             .with("tasks.max", "2")
             .with("database.password", SqlDatabaseServer.PASSWORD);
+    if (settings.containsKey("explicit.topics")) {
+      file = file.with("key.converter", "org.outboxconnect.connect.OutboxConverter");
+    }
     for (Map.Entry<String, String> setting : settings.entrySet()) {
       file = file.with(setting.getKey(), setting.getValue());
     }

@@ -1,0 +1,120 @@
+package org.outboxconnect.it.cdc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.header.Header;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.client.OutboxMode;
+import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.client.UnsupportedPayloadException;
+import org.outboxconnect.storecontract.RecordComparison;
+
+/** Explicit topics under CDC. The store contract covers polling. */
+@Tag("ci")
+class ExplicitTopicsIT {
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
+
+  @AfterEach
+  void removeRelay() throws SQLException {
+    PIPELINE.removeRelay();
+    PIPELINE.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"debezium", "direct"})
+  void should_publish_the_same_records_in_every_mode_and_only_to_listed_topics(String reader)
+      throws Exception {
+    RecordComparison records =
+        new RecordComparison(PIPELINE.stack().broker().bootstrapServers(), reader + "-raw");
+    PIPELINE.create(
+        PIPELINE
+            .packagedConnector("outbox-cdc-wal-message.json")
+            .with("reader", reader)
+            .with("transforms", "message,guard,headers,outbox,record")
+            .with("transforms.record.type", "org.outboxconnect.smt.OutboxRecord")
+            .with("transforms.guard.explicit.topics", reader + "-.*")
+            .with("transforms.guard.on.violation", "quarantine")
+            .with("transforms.guard.quarantine.topic", "quarantine-" + reader)
+            .with("transforms.headers.cloudevents.source", "/shop")
+            .with("key.converter", "org.outboxconnect.connect.OutboxConverter"));
+    PIPELINE.awaitStatus("messages AND problem IS NULL");
+
+    for (OutboxMode mode : OutboxMode.values()) {
+      write(mode, records.send(mode.name().hashCode(), 100));
+    }
+    records.assertSame();
+    assertThat(PIPELINE.texts("SELECT count(*) FROM outbox")).containsExactly("100");
+
+    assertOwnEventsChangeOnlyTheirTopic(reader);
+    assertOtherDestinationsAreRefused(reader);
+  }
+
+  private static void assertOwnEventsChangeOnlyTheirTopic(String prefix) throws SQLException {
+    for (String call :
+        List.of(
+            "write%s('%s', 'k', 'E', '{\"b\":1.0, \"a\":null}'%s)",
+            "emit_bytes%s('%s', 'k', 'E', '\\x00ff'%s)", "append_tombstone%s('%s', 'k', 'E'%s)")) {
+      PIPELINE.run(
+          "SELECT outbox_" + call.formatted("", prefix, ""),
+          "SELECT outbox_"
+              + call.formatted("_to", prefix, ", topic => '%s-own'".formatted(prefix)));
+    }
+    try (TopicReader ordinary = PIPELINE.reader(prefix + ".events");
+        TopicReader explicit = PIPELINE.reader(prefix + "-own")) {
+      assertThat(explicit.await(3).stream().map(ExplicitTopicsIT::content))
+          .containsExactlyElementsOf(
+              ordinary.await(3).stream().map(ExplicitTopicsIT::content).toList());
+    }
+  }
+
+  private static List<String> content(ConsumerRecord<byte[], byte[]> record) {
+    return List.of(
+        TopicReader.key(record),
+        Arrays.toString(record.value()),
+        Stream.of(record.headers().toArray()).map(Header::key).toList().toString(),
+        Arrays.toString(
+            record.headers().lastHeader("content-type") == null
+                ? null
+                : record.headers().lastHeader("content-type").value()));
+  }
+
+  private static void assertOtherDestinationsAreRefused(String prefix) throws SQLException {
+    List<OutboxEvent> unlisted =
+        RecordComparison.eventsOf(List.of(new ProducerRecord<>("connect-offsets", null)));
+    assertThatThrownBy(() -> write(OutboxMode.TRANSIENT, unlisted))
+        .isInstanceOf(UnsupportedPayloadException.class)
+        .hasMessageContaining("topic [connect-offsets]");
+
+    PIPELINE.run(
+        "SELECT outbox_write('a', 'k', 'E', '{\"topic\": \"connect-offsets\", \"value\": null}', '{\"__connect.outbox.payload\": \"bytes\"}')");
+    write(
+        OutboxMode.WAL_MESSAGE,
+        RecordComparison.eventsOf(List.of(new ProducerRecord<>(prefix + "-raw", 3, null, null))));
+
+    try (TopicReader quarantine = PIPELINE.reader("quarantine-" + prefix)) {
+      assertThat(quarantine.await(2))
+          .extracting(record -> TopicReader.header(record, "outbox.rule"))
+          .containsExactlyInAnyOrder("topic-not-listed", "partition");
+    }
+  }
+
+  private static void write(OutboxMode mode, List<OutboxEvent> events) throws SQLException {
+    try (Connection service = PIPELINE.service()) {
+      OutboxWriter.builder().mode(mode).build().appendAll(service, events);
+      service.commit();
+    }
+  }
+}
