@@ -60,7 +60,7 @@ BEGIN
       topic := members ->> '__connect.outbox.topic';
       CONTINUE WHEN topic IS NULL;
       IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
-        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+        RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
           MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
           HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
       END IF;
@@ -208,7 +208,7 @@ BEGIN
       topic := members ->> '__connect.outbox.topic';
       CONTINUE WHEN topic IS NULL;
       IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
-        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+        RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
           MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
           HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
       END IF;
@@ -313,7 +313,7 @@ BEGIN
       topic := members ->> '__connect.outbox.topic';
       CONTINUE WHEN topic IS NULL;
       IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
-        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+        RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
           MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
           HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
       END IF;
@@ -453,7 +453,7 @@ BEGIN
       topic := members ->> '__connect.outbox.topic';
       CONTINUE WHEN topic IS NULL;
       IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
-        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+        RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
           MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
           HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
       END IF;
@@ -575,7 +575,7 @@ BEGIN
       topic := members ->> '__connect.outbox.topic';
       CONTINUE WHEN topic IS NULL;
       IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
-        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+        RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
           MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
           HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
       END IF;
@@ -683,7 +683,7 @@ BEGIN
       topic := members ->> '__connect.outbox.topic';
       CONTINUE WHEN topic IS NULL;
       IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
-        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+        RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
           MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
           HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
       END IF;
@@ -750,7 +750,7 @@ BEGIN
       topic := members ->> '__connect.outbox.topic';
       CONTINUE WHEN topic IS NULL;
       IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
-        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+        RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
           MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
           HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
       END IF;
@@ -815,7 +815,7 @@ BEGIN
       topic := members ->> '__connect.outbox.topic';
       CONTINUE WHEN topic IS NULL;
       IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
-        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+        RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
           MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
           HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
       END IF;

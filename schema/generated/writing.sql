@@ -200,7 +200,7 @@ BEGIN
       topic := members ->> '__connect.outbox.topic';
       CONTINUE WHEN topic IS NULL;
       IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
-        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+        RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
           MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
           HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
       END IF;
@@ -607,7 +607,7 @@ BEGIN
       topic := members ->> '__connect.outbox.topic';
       CONTINUE WHEN topic IS NULL;
       IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
-        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+        RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
           MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
           HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
       END IF;
@@ -1171,7 +1171,7 @@ AS $function$
       topic := members ->> '__connect.outbox.topic';
       CONTINUE WHEN topic IS NULL;
       IF NOT (%1$s) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
-        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+        RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
           MESSAGE = concat(%2$L, ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
           HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
       END IF;%3$s
@@ -1358,7 +1358,7 @@ BEGIN
       topic := members ->> '__connect.outbox.topic';
       CONTINUE WHEN topic IS NULL;
       IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
-        RAISE EXCEPTION USING ERRCODE = 'feature_not_supported',
+        RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
           MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
           HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
       END IF;

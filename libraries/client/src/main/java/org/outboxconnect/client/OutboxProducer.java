@@ -122,7 +122,11 @@ public final class OutboxProducer<K, V> implements Producer<K, V> {
   private static KafkaException failure(Throwable cause) {
     return cause instanceof KafkaException known
         ? known
-        : new KafkaException(cause.getMessage(), cause);
+        : new KafkaException(
+            "The transaction cannot commit. "
+                + String.valueOf(cause.getMessage())
+                    .replace(", the transaction is still usable", ""),
+            cause);
   }
 
   private static RecordMetadata metadata(
@@ -188,6 +192,7 @@ public final class OutboxProducer<K, V> implements Producer<K, V> {
   }
 
   /** Not supported. The interface has it in Kafka 3. */
+  @SuppressWarnings("DoNotCallSuggester")
   public void sendOffsetsToTransaction(
       Map<TopicPartition, OffsetAndMetadata> offsets, String group) {
     throw noKafkaTransactions();

@@ -63,7 +63,7 @@ final class ServerRefusal {
     for (int i = 0; i < topics.size(); i++) {
       String topic = topics.get(i);
       if (topic != null
-          && (isUnsupported || refusal.is("0A000", "does not accept topic \"" + topic + '"'))) {
+          && (isUnsupported || refusal.is("55000", "does not accept topic \"" + topic + '"'))) {
         return refusal.unsupportedTopic(i, topic, isUnsupported);
       }
     }

@@ -150,11 +150,10 @@ final class DeliveryRules {
   }
 
   private void misplacedConverter() {
-    for (String key : List.of("key.converter", "header.converter")) {
-      if (converter(key).equals("Outbox")) {
-        setup.error(
-            "converter-misplaced", key, "it converts only values, so the task fails", USE_STRING);
-      }
+    String key = "header.converter";
+    if (converter(key).equals("Outbox")) {
+      setup.error(
+          "converter-misplaced", key, "it converts no headers, so the task fails", USE_STRING);
     }
   }
 

@@ -33,6 +33,7 @@ import org.outboxconnect.client.OutboxProducer;
 /**
  * Sends seeded, arbitrary records both directly and through an outbox, and compares what arrives.
  */
+@SuppressWarnings("FutureReturnValueIgnored") // the comparison misses a record that was not sent
 public final class RecordComparison {
   private static final int PARTITIONS = 3;
 

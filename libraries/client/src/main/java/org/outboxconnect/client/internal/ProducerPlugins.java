@@ -13,7 +13,6 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.Importance;
-import org.apache.kafka.common.config.ConfigDef.Type;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
@@ -29,9 +28,9 @@ public final class ProducerPlugins<K, V> implements AutoCloseable {
 
   private static final ConfigDef DEFINITION =
       new ConfigDef()
-          .define(KEY, Type.CLASS, null, Importance.HIGH, "")
-          .define(VALUE, Type.CLASS, null, Importance.HIGH, "")
-          .define(INTERCEPTORS, Type.LIST, List.of(), Importance.LOW, "");
+          .define(KEY, ConfigDef.Type.CLASS, null, Importance.HIGH, "")
+          .define(VALUE, ConfigDef.Type.CLASS, null, Importance.HIGH, "")
+          .define(INTERCEPTORS, ConfigDef.Type.LIST, List.of(), Importance.LOW, "");
 
   /** Since Kafka 4.1. */
   private static final boolean ACKNOWLEDGES_WITH_HEADERS =

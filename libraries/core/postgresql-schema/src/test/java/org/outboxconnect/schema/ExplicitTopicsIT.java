@@ -33,7 +33,7 @@ class ExplicitTopicsIT {
         database.run(WRITE.formatted("append", "'{}'", "'" + topic + "'"));
         accepted.add(topic);
       } catch (SQLException e) {
-        assertThat(e.getSQLState()).isEqualTo("0A000");
+        assertThat(e.getSQLState()).as("a pool keeps the connection").isEqualTo("55000");
       }
     }
     return accepted;

@@ -210,8 +210,8 @@ class RolesIT {
             database.texts(
                 "SELECT DISTINCT proname FROM pg_proc WHERE proname LIKE 'outbox%' AND"
                     + " has_function_privilege('service', oid, 'EXECUTE') ORDER BY 1"))
-        .hasSize(9)
-        .allMatch(name -> name.matches("outbox_(append|emit|write)(_bytes|_tombstone)?"));
+        .hasSize(18)
+        .allMatch(name -> name.matches("outbox_(append|emit|write)(_bytes|_tombstone)?(_to)?"));
   }
 
   @Test

@@ -8,8 +8,12 @@ import java.util.stream.Stream;
  * The languages that the scanner reads. Only Java is parsed; the others are matched by patterns.
  */
 enum Language {
-  JAVA("java", "OutboxWriter.append (with Spring Boot, outbox.publish)"),
-  KOTLIN("kt", "OutboxWriter.append (with Spring Boot, outbox.publish)"),
+  JAVA(
+      "java",
+      "OutboxWriter.append (with Spring Boot, outbox.publish, or list the topic in outbox.kafka.topics)"),
+  KOTLIN(
+      "kt",
+      "OutboxWriter.append (with Spring Boot, outbox.publish, or list the topic in outbox.kafka.topics)"),
   PYTHON("py", "SELECT outbox_write(…)"),
   JAVASCRIPT("[cm]?[jt]sx?", "SELECT outbox_write(…)"),
   GO("go", "SELECT outbox_write(…)");

@@ -270,6 +270,13 @@ final class Deployment {
       }
     } else {
       requireConfirmed(connector);
+      Set<String> removed = new TreeSet<>(ConnectorModel.split(connector.model().explicitTopics()));
+      removed.removeAll(ConnectorModel.split(result.model().explicitTopics()));
+      if (!removed.isEmpty()) {
+        plan.note(
+            "Connector %s will no longer list %s, so sends to those topics will fail."
+                .formatted(connector, removed));
+      }
       Set<String> keys = new TreeSet<>(result.config().keySet());
       keys.addAll(connector.config().keySet());
       keys.removeIf(key -> Objects.equals(result.config().get(key), connector.config().get(key)));

@@ -84,7 +84,9 @@ public final class Servers {
     if (!properties.containsKey("spring.r2dbc.url")) {
       excluded.add(R2DBC);
     }
-    if (properties.keySet().stream().noneMatch(key -> key.startsWith("spring.cloud"))) {
+    boolean usesCloud =
+        properties.keySet().stream().anyMatch(key -> key.startsWith("spring.cloud"));
+    if (!usesCloud) {
       ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
           .filter(name -> name.matches(".*\\.(cloud|integration)\\..*"))
           .forEach(excluded::add);
@@ -97,11 +99,14 @@ public final class Servers {
         .properties(all)
         .initializers(
             // Spring Cloud Stream on the class path would change the default serializers.
-            context ->
+            context -> {
+              if (!usesCloud) {
                 context
                     .getEnvironment()
                     .getPropertySources()
-                    .remove("kafkaBinderDefaultProperties"),
+                    .remove("kafkaBinderDefaultProperties");
+              }
+            },
             context ->
                 AutoConfigurationPackages.register(
                     (BeanDefinitionRegistry) context.getBeanFactory(),

@@ -218,7 +218,10 @@ class KafkaTemplateIT {
                   .count())
           .isEqualTo(4);
       assertThat(log.getAll())
-          .contains("KafkaTemplateIT$EarlySender.send(", "after its transaction has ended");
+          .contains(
+              "KafkaTemplateIT$EarlySender.send(",
+              "after its transaction has ended",
+              "already marked for rollback");
     }
   }
 
@@ -250,6 +253,20 @@ class KafkaTemplateIT {
                                   .isInstanceOf(RuntimeException.class);
                             }))
                 .isInstanceOf(UnexpectedRollbackException.class));
+    assertThatThrownBy(
+            () ->
+                inTransaction(
+                    () -> {
+                      assertThatThrownBy(
+                              () ->
+                                  inTransaction(
+                                      () -> {
+                                        throw new IllegalStateException("caught");
+                                      }))
+                          .hasMessage("caught");
+                      template().send(topic, 3L, "doomed");
+                    }))
+        .isInstanceOf(UnexpectedRollbackException.class);
     Parcel parcel = new Parcel(4);
     parcel.callback = () -> template().send(topic, "callback");
     inTransaction(() -> entities.persist(parcel));

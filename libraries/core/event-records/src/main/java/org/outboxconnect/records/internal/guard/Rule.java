@@ -8,7 +8,7 @@ public enum Rule {
   AGGREGATE_TYPE(Hints.COLUMN),
   AGGREGATE_TYPE_NOT_LISTED("list the type in aggregate.types"),
   TOPIC_NAME("change topic.pattern and route.topic.replacement"),
-  TOPIC_NOT_LISTED("list the topic in explicit.topics"),
+  TOPIC_NOT_LISTED("list the topic in explicit.topics, in every relay of this outbox"),
   AGGREGATE_ID(Hints.COLUMN),
   EVENT_TYPE(Hints.COLUMN),
   PAYLOAD(Hints.COLUMN),

@@ -28,9 +28,17 @@ public final class Migrations implements InitializingBean {
   /** The embedded relay needs no DBA, and checks its own privileges. */
   private final boolean hasRelay;
 
+  /** A service that only sends needs no inbox. Listeners check theirs when they start. */
+  private final boolean isInboxOptional;
+
   private volatile boolean isOtherDatabase;
 
-  Migrations(DataSource dataSource, OutboxProperties properties, boolean hasRelay) {
+  Migrations(
+      DataSource dataSource,
+      OutboxProperties properties,
+      boolean hasRelay,
+      boolean isInboxOptional) {
+    this.isInboxOptional = isInboxOptional;
     this.hasRelay = hasRelay;
     this.dataSource = dataSource;
     this.properties = properties;
@@ -94,8 +102,21 @@ public final class Migrations implements InitializingBean {
   /** Applies the inbox migrations to a database, unless they are disabled. */
   public void migrateInbox(DataSource database) {
     if (properties.getMigrations().isEnabled() && properties.getMigrations().isInbox()) {
-      migrate(
-          database, SchemaScripts.INBOX, properties.getInbox().getSchema(), "outbox.inbox.schema");
+      try {
+        migrate(
+            database,
+            SchemaScripts.INBOX,
+            properties.getInbox().getSchema(),
+            "outbox.inbox.schema");
+      } catch (IllegalStateException e) {
+        if (!(isInboxOptional
+            && e.getCause() instanceof SQLException refusal
+            && "42501".equals(refusal.getSQLState()))) {
+          throw e;
+        }
+        LOG.warn(
+            "The role may not create the inbox, which only listeners need. [Hint: run outboxctl install with --consumer, or set outbox.migrations.inbox=false]");
+      }
     }
   }
 

@@ -17,11 +17,13 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
 
 /** Migrations, housekeeping and the health indicator. They need a DataSource. */
 @AutoConfiguration(
@@ -40,8 +42,12 @@ public final class OperationsAutoConfiguration {
   @Lazy(false)
   @DependsOnDatabaseInitialization
   Migrations outboxMigrations(
-      DataSource dataSource, OutboxProperties properties, ObjectProvider<ManagedRelay> relay) {
-    return new Migrations(dataSource, properties, relay.getIfAvailable() != null);
+      DataSource dataSource,
+      OutboxProperties properties,
+      ObjectProvider<ManagedRelay> relay,
+      Environment environment) {
+    boolean sends = Binder.get(environment).bind("outbox.kafka.topics", String[].class).isBound();
+    return new Migrations(dataSource, properties, relay.getIfAvailable() != null, sends);
   }
 
   @Bean

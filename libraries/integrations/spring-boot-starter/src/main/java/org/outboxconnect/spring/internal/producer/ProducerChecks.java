@@ -39,6 +39,10 @@ record ProducerChecks(ProducerHooks hooks, ApplicationContext context) implement
         .forEach(type -> context.getBeansOfType(type).values().forEach(hooks::hookAll));
     excludeRetryTopics();
     requireUsableFactory();
+    if (!context.getEnvironment().containsProperty("outbox.relay.enabled")) {
+      LOG.warn(
+          "outbox.kafka.topics is set, but this application runs no relay, so its records wait for one. [Hint: set outbox.relay.enabled=true; if a connector or another process relays them, set it to false]");
+    }
   }
 
   private static boolean hasOwnSerializers(ProducerFactory<?, ?> factory) {

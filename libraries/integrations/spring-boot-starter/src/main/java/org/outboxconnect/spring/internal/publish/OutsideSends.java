@@ -10,7 +10,7 @@ import org.outboxconnect.spring.internal.KafkaSendProperties.OutsideTransaction;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Reports the sends that are still dual writes. Thread-safe. */
+/** Reports the sends that are still dual writes, and those that cannot commit. Thread-safe. */
 final class OutsideSends {
   private static final Log LOG = LogFactory.getLog(OutsideSends.class);
   private static final int MAX_CALL_SITES = 1_000;
@@ -32,15 +32,7 @@ final class OutsideSends {
   /** Throws if the policy is to fail. */
   void admit(String topic) {
     counter.accept(topic);
-    String site =
-        StackWalker.getInstance()
-            .walk(
-                frames ->
-                    frames
-                        .filter(frame -> !FRAMEWORK.matcher(frame.getClassName()).matches())
-                        .findFirst())
-            .map(Object::toString)
-            .orElse("Spring, for a reply, a dead letter or an asynchronous send to " + topic + ",");
+    String site = callSite(topic);
     if (policy == OutsideTransaction.FAIL) {
       throw new IllegalTransactionStateException(
           describe(site, topic, "and outbox.kafka.outside-transaction is fail"));
@@ -51,6 +43,27 @@ final class OutsideSends {
               topic,
               "so the record is stored separately from any change. This call site is logged once"));
     }
+  }
+
+  /** The caller may have caught an exception, and be sending a notice of that failure. */
+  void reportDoomed(String topic) {
+    String site = callSite(topic);
+    if (logged.size() < MAX_CALL_SITES && logged.add("doomed " + site)) {
+      LOG.error(
+          "%s sends to topic [%s] in a transaction that is already marked for rollback, so the record is discarded. This call site is logged once. [Hint: if you catch the exception of an inner @Transactional method, add noRollbackFor to that method, or send in a REQUIRES_NEW transaction]"
+              .formatted(site, topic));
+    }
+  }
+
+  private static String callSite(String topic) {
+    return StackWalker.getInstance()
+        .walk(
+            frames ->
+                frames
+                    .filter(frame -> !FRAMEWORK.matcher(frame.getClassName()).matches())
+                    .findFirst())
+        .map(Object::toString)
+        .orElse("Spring, for a reply, a dead letter or an asynchronous send to " + topic + ",");
   }
 
   private static String describe(String site, String topic, String consequence) {

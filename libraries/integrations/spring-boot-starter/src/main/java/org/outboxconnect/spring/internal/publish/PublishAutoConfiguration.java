@@ -51,6 +51,12 @@ public final class PublishAutoConfiguration {
 
   @Bean
   static TransactionTracker outboxTransactionTracker() {
+    if (!ClassUtils.isPresent(
+        "org.springframework.transaction.TransactionExecutionListener",
+        PublishAutoConfiguration.class.getClassLoader())) {
+      throw new IllegalStateException(
+          "This version of Spring is too old for the outbox starter. [Hint: use Spring Boot 3.5 or 4]");
+    }
     return new TransactionTracker();
   }
 

@@ -30,6 +30,9 @@ record SpringTransaction(Supplier<Outbox> outbox, OutsideSends outside)
     if (!(outbox.get() instanceof RecordStore store)) {
       outbox.get().publish(event); // the test kit's, or the application's own
     } else if (transaction != null) {
+      if (transaction.isRollbackOnly()) {
+        outside.reportDoomed(event.topic().orElseThrow());
+      }
       store.append(event, transaction);
     } else {
       outside.admit(event.topic().orElseThrow());

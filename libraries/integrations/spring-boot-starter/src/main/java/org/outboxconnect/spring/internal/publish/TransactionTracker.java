@@ -192,6 +192,10 @@ final class TransactionTracker implements BeanPostProcessor {
       return id;
     }
 
+    boolean isRollbackOnly() {
+      return transaction.isRollbackOnly();
+    }
+
     TransactionGuard guard() {
       return guard;
     }
