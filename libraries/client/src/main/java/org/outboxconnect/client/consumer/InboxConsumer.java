@@ -106,6 +106,8 @@ public final class InboxConsumer implements AutoCloseable {
     private @Nullable TransactionRunner transactions;
     private @Nullable String schema;
     private final Map<String, String> idSources = new HashMap<>();
+    private IdentifyBy identifyBy = IdentifyBy.EVENT_ID;
+    private IdFunction idFunction = message -> null;
     private @Nullable Function<InboxTracing, Settings.Handler> handler;
     private InboxTracing tracing = InboxTracing.global();
     private TransactionPer transactionPer = TransactionPer.BATCH;
@@ -184,6 +186,18 @@ public final class InboxConsumer implements AutoCloseable {
     public Builder idSource(String topic, String source) {
       MessageIds.of(source, ""); // checks the name
       idSources.put(requireNonNull(topic, "topic"), source);
+      return this;
+    }
+
+    /** Sets what identifies a message. The default is {@link IdentifyBy#EVENT_ID}. */
+    public Builder identifyBy(IdentifyBy identity) {
+      this.identifyBy = requireNonNull(identity, "identity");
+      return this;
+    }
+
+    /** Identifies messages by their content. Those that were applied without it look new. */
+    public Builder idFunction(IdFunction function) {
+      this.idFunction = requireNonNull(function, "function");
       return this;
     }
 
@@ -382,7 +396,7 @@ public final class InboxConsumer implements AutoCloseable {
           inbox,
           schema == null ? Inbox.forConsumer(inbox) : Inbox.forConsumer(inbox).inSchema(schema),
           schema == null ? InboxSchema.SEARCH_PATH : InboxSchema.named(schema),
-          new RecordReader(idSources, Inbox.forConsumer(inbox)),
+          new RecordReader(idSources, identifyBy, idFunction, Inbox.forConsumer(inbox)),
           payloads,
           clients,
           topics,

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.UUID;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -18,8 +19,10 @@ import org.outboxconnect.contract.internal.Utf8;
  * A record of the topic. Immutable. If the record refers to a stored payload, the handler gets that
  * payload and its content type.
  *
- * @param id the event's id, from header {@code id}, or {@code eventId} where that is missing
- * @param key the record's key; of an outbox it is the aggregate's id, and never null
+ * @param id the event's id, from header {@code id}, or {@code eventId} where that is missing;
+ *     without either, it is derived from the position
+ * @param key the record's key, which for an event is the aggregate's ID. A key that is not text is
+ *     {@code 0x} and its hexadecimal digits; see {@link #keyBytes}
  * @param value the record's value as text, null for a tombstone; see also {@link #ofBytes}
  * @param headers by name, with the last value where a name is repeated; headers without a value are
  *     left out, and bytes that are no UTF-8 are replaced
@@ -39,6 +42,8 @@ public record InboxMessage(
    * headers}. The accessors hide both. No record has this header: its name is not valid Unicode.
    */
   private static final String BINARY = "\uD800binary";
+
+  private static final String BINARY_KEY = "\uD800binary key";
 
   /** For tests of handlers; the consumer makes its own. */
   public InboxMessage {
@@ -61,6 +66,32 @@ public record InboxMessage(
     Map<String, String> marked = new HashMap<>(headers);
     marked.put(BINARY, "");
     return new InboxMessage(id, position, key, new String(value, ISO_8859_1), marked);
+  }
+
+  /** Creates a message whose key and value are any bytes. */
+  public static InboxMessage ofRecord(
+      UUID id,
+      RecordPosition position,
+      byte @Nullable [] key,
+      byte @Nullable [] value,
+      Map<String, String> headers) {
+    String text = key == null ? null : Utf8.decode(key);
+    if (key == null || (text != null && text.indexOf('\0') < 0)) { // PostgreSQL cannot store NUL
+      return ofBytes(id, position, text, value, headers);
+    }
+    Map<String, String> marked = new HashMap<>(headers);
+    marked.put(BINARY_KEY, "");
+    return ofBytes(id, position, "0x" + HexFormat.of().formatHex(key), value, marked);
+  }
+
+  /** A copy of the key's exact bytes; null if the record has no key. */
+  public byte @Nullable [] keyBytes() {
+    if (key == null) {
+      return null;
+    }
+    return headers.containsKey(BINARY_KEY)
+        ? HexFormat.of().parseHex(key, 2, key.length())
+        : key.getBytes(UTF_8);
   }
 
   /**
@@ -118,11 +149,12 @@ public record InboxMessage(
   /** The headers by name; cannot be changed. */
   @Override
   public Map<String, String> headers() {
-    if (!isBinary()) {
+    if (!isBinary() && !headers.containsKey(BINARY_KEY)) {
       return headers;
     }
     Map<String, String> unmarked = new HashMap<>(headers);
     unmarked.remove(BINARY);
+    unmarked.remove(BINARY_KEY);
     return Map.copyOf(unmarked);
   }
 

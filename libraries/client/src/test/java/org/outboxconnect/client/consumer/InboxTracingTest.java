@@ -158,6 +158,8 @@ class InboxTracingTest {
             null,
             headers,
             Optional.empty());
-    return (Received.WithMessage) new RecordReader(Map.of(), Inbox.forConsumer("c")).read(raw);
+    return (Received.WithMessage)
+        new RecordReader(Map.of(), IdentifyBy.EVENT_ID, message -> null, Inbox.forConsumer("c"))
+            .read(raw);
   }
 }

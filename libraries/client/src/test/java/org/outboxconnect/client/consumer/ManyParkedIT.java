@@ -88,7 +88,7 @@ class ManyParkedIT {
   }
 
   private static Received record(String key, long offset) {
-    return new RecordReader(Map.of(), Inbox.forConsumer("c"))
+    return new RecordReader(Map.of(), IdentifyBy.EVENT_ID, message -> null, Inbox.forConsumer("c"))
         .read(new ConsumerRecord<>("t", 0, offset, key.getBytes(UTF_8), null));
   }
 

@@ -161,9 +161,9 @@ class PoisonIT {
     scene.awaitCommitted(2);
 
     assertThat(scene.effects()).containsExactly("2");
-    assertThat(scene.parked()).containsExactly("a unreadable 0 " + problem);
+    assertThat(scene.parked()).singleElement().asString().startsWith("a unreadable 0 " + problem);
     assertThat(events).containsExactly("UNREADABLE 0");
-    assertThat(header(scene.deadLetters().get(0), "inbox.dead.error")).isEqualTo(problem);
+    assertThat(header(scene.deadLetters().get(0), "inbox.dead.error")).startsWith(problem);
   }
 
   @ParameterizedTest

@@ -6,14 +6,18 @@ import static java.util.Objects.requireNonNull;
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoCollection;
+import com.mongodb.client.model.UpdateOneModel;
 import com.mongodb.client.model.UpdateOptions;
 import com.mongodb.client.model.Updates;
-import com.mongodb.client.result.UpdateResult;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Date;
+import java.util.List;
 import java.util.UUID;
 import org.bson.Document;
+import org.bson.conversions.Bson;
 import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.mongodb.internal.MongoInboxCollection;
@@ -63,14 +67,30 @@ public final class MongoInbox {
    *     allows a rollback, or the inbox is not installed
    */
   public InboxOutcome record(ClientSession session, UUID id) {
+    return recordAll(session, List.of(requireNonNull(id, "id"))).get(0);
+  }
+
+  /** Like {@link #record} for each ID, in one round trip. A repeated ID is a duplicate. */
+  public List<InboxOutcome> recordAll(ClientSession session, List<UUID> ids) {
     check.require(session);
+    Bson expiry =
+        Updates.setOnInsert(StoredForm.EXPIRES_AT, Date.from(Instant.now().plus(retention)));
     // An insert would abort the transaction on a duplicate.
-    UpdateResult result =
-        inbox.updateOne(
-            session,
-            eq(prefix + requireNonNull(id, "id")),
-            Updates.setOnInsert(StoredForm.EXPIRES_AT, Date.from(Instant.now().plus(retention))),
-            new UpdateOptions().upsert(true));
-    return result.getUpsertedId() == null ? InboxOutcome.DUPLICATE : InboxOutcome.FIRST_TIME;
+    List<UpdateOneModel<Document>> upserts =
+        ids.stream()
+            .map(
+                id ->
+                    new UpdateOneModel<Document>(
+                        eq(prefix + id), expiry, new UpdateOptions().upsert(true)))
+            .toList();
+    List<InboxOutcome> outcomes =
+        new ArrayList<>(Collections.nCopies(ids.size(), InboxOutcome.DUPLICATE));
+    if (!ids.isEmpty()) {
+      inbox
+          .bulkWrite(session, upserts)
+          .getUpserts()
+          .forEach(inserted -> outcomes.set(inserted.getIndex(), InboxOutcome.FIRST_TIME));
+    }
+    return outcomes;
   }
 }

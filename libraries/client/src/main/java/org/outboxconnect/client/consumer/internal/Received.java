@@ -16,7 +16,7 @@ public sealed interface Received {
   /** For a dead letter, this is the position in the source topic. */
   RecordPosition position();
 
-  /** Null if the key is missing or is not text. */
+  /** As {@link InboxMessage#key}. */
   @Nullable String key();
 
   /** The partition of {@link #position}. */
@@ -30,23 +30,24 @@ public sealed interface Received {
   }
 
   /**
-   * The other ID under which the record can have a row in {@code inbox_parked}. Earlier versions
-   * dead-lettered a value that is not UTF-8 without its ID.
+   * The other ID under which the record can have a row in {@code inbox_parked}: the one that it has
+   * with the default settings. Earlier versions dead-lettered a key or value that is not text
+   * without its ID.
    */
   default @Nullable UUID formerMessageId() {
-    return this instanceof WithMessage readable
-            && !readable.message().isText()
-            && !readable.message().isTombstone()
-        ? null
-        : messageId();
+    return null;
   }
 
   /**
    * A record that a handler can process.
    *
-   * @param inboxId the message's ID, unless it is replayed for this consumer
+   * @param inboxId the message's identity, unless it is replayed for this consumer
    */
-  record WithMessage(ConsumerRecord<byte[], byte[]> raw, InboxMessage message, UUID inboxId)
+  record WithMessage(
+      ConsumerRecord<byte[], byte[]> raw,
+      InboxMessage message,
+      UUID inboxId,
+      @Nullable UUID formerMessageId)
       implements Received {
 
     @Override

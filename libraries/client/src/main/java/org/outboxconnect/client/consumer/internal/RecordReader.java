@@ -2,95 +2,137 @@ package org.outboxconnect.client.consumer.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.zip.CRC32C;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.MessageIds;
+import org.outboxconnect.client.consumer.IdFunction;
+import org.outboxconnect.client.consumer.IdentifyBy;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.RecordPosition;
-import org.outboxconnect.contract.internal.Utf8;
+import org.outboxconnect.client.internal.RecordIds;
+import org.outboxconnect.client.internal.ReusedIds;
+import org.outboxconnect.contract.internal.HeaderNames;
 
-/** Decodes records. The texts of its faults are stored in dead letters, so they must not change. */
+/** Decodes and identifies records. Thread-safe. */
 public final class RecordReader {
-
-  private static final int UUID_LENGTH = 36;
+  private static final String NO_ID_HINT =
+      ". [Hint: set identifyBy(EVENT_ID_OR_POSITION), in Spring Boot outbox.listener.identify-by=event-id-or-position, and redrive]";
 
   private final Map<String, String> idSources;
+  private final IdentifyBy identifyBy;
+  private final IdFunction idFunction;
   private final Inbox inbox;
+  private final ReusedIds reused =
+      new ReusedIds(
+          "if a producer such as Kafka Streams copies headers, set idFunction(…), or in Spring Boot declare an IdFunction bean");
 
   /** Takes the source of IDs that are not UUIDs, by topic, and the inbox that replays address. */
-  public RecordReader(Map<String, String> idSources, Inbox inbox) {
+  public RecordReader(
+      Map<String, String> idSources, IdentifyBy identifyBy, IdFunction idFunction, Inbox inbox) {
     this.idSources = Map.copyOf(idSources);
+    this.identifyBy = identifyBy;
+    this.idFunction = idFunction;
     this.inbox = inbox;
   }
 
   /** Never throws; an invalid record is {@link Received.Unreadable}. */
   public Received read(ConsumerRecord<byte[], byte[]> raw) {
     RecordPosition position = new RecordPosition(raw.topic(), raw.partition(), raw.offset());
-    String key = null;
+    UUID eventId = eventId(raw);
+    InboxMessage message =
+        InboxMessage.ofRecord(
+            eventId == null ? positionOf(raw) : eventId,
+            position,
+            raw.key(),
+            raw.value(),
+            texts(raw.headers()));
+    String chosen;
     try {
-      key = key(raw.key());
-      InboxMessage message =
-          InboxMessage.ofBytes(id(raw), position, key, raw.value(), texts(raw.headers()));
-      return new Received.WithMessage(raw, message, inbox.idFor(message.id(), message.headers()));
-    } catch (Fault fault) {
-      return new Received.Unreadable(raw, position, key, String.valueOf(fault.getMessage()));
+      chosen = idFunction.idOf(message);
+    } catch (RuntimeException e) {
+      return new Received.Unreadable(
+          raw, position, message.key(), "the ID function has thrown " + e.getClass().getName());
     }
+    if (chosen == null && eventId == null && identifyBy == IdentifyBy.EVENT_ID) {
+      boolean hasHeader =
+          message.headers().containsKey(HeaderNames.ID)
+              || message.headers().containsKey(HeaderNames.EVENT_ID);
+      return new Received.Unreadable(
+          raw,
+          position,
+          message.key(),
+          (hasHeader ? "header id is not a UUID" : "header id is missing") + NO_ID_HINT);
+    }
+    UUID id = chosen == null ? identity(raw, message) : RecordIds.ofKey(raw.topic(), chosen);
+    if (chosen == null) {
+      reused.note(id, checksum(raw), raw.topic(), raw.partition(), raw.offset());
+    }
+    UUID inboxId = inbox.idFor(id, message.headers());
+    UUID usual = eventId == null ? null : inbox.idFor(eventId, message.headers());
+    boolean wasUnreadable =
+        !Arrays.equals(raw.key(), message.key() == null ? null : message.key().getBytes(UTF_8))
+            || (!message.isText() && !message.isTombstone());
+    return new Received.WithMessage(
+        raw, message, inboxId, inboxId.equals(usual) && wasUnreadable ? null : usual);
   }
 
-  private UUID id(ConsumerRecord<byte[], byte[]> record) throws Fault {
-    Header eventId = record.headers().lastHeader("eventId");
-    Header header = record.headers().lastHeader("id");
-    if (header == null) {
-      header = eventId; // the same, for frameworks that have their own "id"
+  private UUID identity(ConsumerRecord<byte[], byte[]> raw, InboxMessage message) {
+    if (identifyBy != IdentifyBy.TOPIC_EVENT_ID_OR_POSITION) {
+      return message.id();
     }
+    UUID id = RecordIds.ofEvent(raw.topic(), raw.headers());
+    return id == null ? positionOf(raw) : id;
+  }
+
+  private static UUID positionOf(ConsumerRecord<?, ?> raw) {
+    return RecordIds.ofPosition(raw.topic(), raw.partition(), raw.offset(), raw.timestamp());
+  }
+
+  private @Nullable UUID eventId(ConsumerRecord<byte[], byte[]> record) {
+    Header header = idHeader(record.headers());
     if (header == null || header.value() == null) {
-      throw new Fault("header id is missing");
+      return null;
     }
-    UUID id = uuid(header);
+    UUID id = RecordIds.uuid(header);
     String source = idSources.get(record.topic());
     // Before eventId, so that an event has one UUID whichever relay sent it.
     if (id == null && source != null && header.value().length > 0) {
-      id = MessageIds.of(source, new String(header.value(), UTF_8));
+      return MessageIds.of(source, new String(header.value(), UTF_8));
     }
-    if (id == null) {
-      id = uuid(eventId);
-    }
-    if (id == null) {
-      throw new Fault("header id is not a UUID");
-    }
-    return id;
+    return id == null ? RecordIds.eventId(record.headers()) : id;
   }
 
-  private static @Nullable UUID uuid(@Nullable Header header) {
-    // UUID.fromString also accepts shorter texts.
-    if (header == null || header.value() == null || header.value().length != UUID_LENGTH) {
-      return null;
+  /**
+   * A relay adds {@code id} after {@code eventId}. In a record from {@code OutboxProducer}, an
+   * {@code id} is the application's own, and comes first.
+   */
+  private static @Nullable Header idHeader(Headers headers) {
+    Header id = headers.lastHeader(HeaderNames.ID);
+    Header eventId = headers.lastHeader(HeaderNames.EVENT_ID);
+    if (id == null || eventId == null || Arrays.equals(id.value(), eventId.value())) {
+      return id == null ? eventId : id;
     }
-    try {
-      return UUID.fromString(new String(header.value(), UTF_8));
-    } catch (IllegalArgumentException e) {
-      return null;
-    }
+    List<Header> all = List.of(headers.toArray());
+    boolean isProduced =
+        all.lastIndexOf(eventId) > all.lastIndexOf(id) && RecordIds.uuid(eventId) != null;
+    return isProduced && (RecordIds.uuid(id) != null || id.value() == null) ? eventId : id;
   }
 
-  private static @Nullable String key(byte @Nullable [] bytes) throws Fault {
-    if (bytes == null) {
-      return null;
+  private static int checksum(ConsumerRecord<byte[], byte[]> raw) {
+    CRC32C checksum = new CRC32C();
+    if (raw.value() != null) {
+      checksum.update(raw.value());
     }
-    String key = Utf8.decode(bytes);
-    if (key == null) {
-      throw new Fault("the key is not valid UTF-8");
-    }
-    if (key.indexOf('\0') >= 0) {
-      throw new Fault("the key contains NUL, which PostgreSQL cannot store");
-    }
-    return key;
+    return 31 * (int) checksum.getValue() + Arrays.hashCode(raw.key());
   }
 
   private static Map<String, String> texts(Headers headers) {
@@ -102,14 +144,5 @@ public final class RecordReader {
       }
     }
     return texts;
-  }
-
-  /** Without a cause, which would quote the record. */
-  private static final class Fault extends Exception {
-    private static final long serialVersionUID = 1L;
-
-    Fault(String problem) {
-      super(problem, null, false, false);
-    }
   }
 }

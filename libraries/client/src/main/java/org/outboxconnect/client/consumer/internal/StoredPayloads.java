@@ -67,9 +67,10 @@ public record StoredPayloads(@Nullable PayloadStore store, int maxBytes) {
     headers.compute(CONTENT_TYPE, (name, replaced) -> reference.contentType());
     return new Received.WithMessage(
         record.raw(),
-        InboxMessage.ofBytes(
-            message.id(), message.position(), message.key(), fetch(reference), headers),
-        record.inboxId());
+        InboxMessage.ofRecord(
+            message.id(), message.position(), message.keyBytes(), fetch(reference), headers),
+        record.inboxId(),
+        record.formerMessageId());
   }
 
   private static @Nullable String referenceIn(InboxMessage message) {

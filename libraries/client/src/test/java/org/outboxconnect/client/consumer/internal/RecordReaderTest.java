@@ -6,18 +6,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Map;
 import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.Inbox;
+import org.outboxconnect.client.consumer.IdentifyBy;
 import org.outboxconnect.client.consumer.InboxMessage;
+import org.outboxconnect.client.internal.RecordIds;
 
 /** What is read of a record, and what makes it unreadable. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class RecordReaderTest {
 
   private static final String ID = "0198f1c7-9a3e-7b60-8a52-3f0d2c4b5a69";
-  private static final RecordReader READER = new RecordReader(Map.of(), Inbox.forConsumer("c"));
+  private static final RecordReader READER = reader(Map.of());
   private static final byte[] NO_UTF_8 = {'a', (byte) 0xC3, '('};
 
   @Test
@@ -66,20 +69,15 @@ class RecordReaderTest {
   }
 
   private static UUID id(Map<String, String> sources, ConsumerRecord<byte[], byte[]> record) {
-    return ((Received.WithMessage) new RecordReader(sources, Inbox.forConsumer("c")).read(record))
-        .message()
-        .id();
+    return ((Received.WithMessage) reader(sources).read(record)).message().id();
   }
 
   @Test
   void should_say_what_can_not_be_read_and_show_none_of_it() {
-    assertThat(problem(record(NO_UTF_8, null), ID)).isEqualTo("the key is not valid UTF-8");
-    assertThat(problem(record(new byte[] {'a', 0}, null), ID))
-        .isEqualTo("the key contains NUL, which PostgreSQL cannot store");
-    assertThat(problem(record(null, null), "secret")).isEqualTo("header id is not a UUID");
+    assertThat(problem(record(null, null), "secret")).startsWith("header id is not a UUID");
     assertThat(problem(record(null, null), ID.replace('0', 'x')))
-        .isEqualTo("header id is not a UUID");
-    assertThat(problem(record(null, null))).isEqualTo("header id is missing");
+        .startsWith("header id is not a UUID");
+    assertThat(problem(record(null, null))).startsWith("header id is missing");
   }
 
   @Test
@@ -90,6 +88,33 @@ class RecordReaderTest {
   @Test
   void should_know_the_key_of_a_record_without_an_id_so_that_later_ones_can_wait() {
     assertThat(READER.read(record("a".getBytes(UTF_8), null)).key()).isEqualTo("a");
+  }
+
+  @Test
+  void should_read_the_binary_key_of_a_producer_and_ignore_its_own_id_header() {
+    ConsumerRecord<byte[], byte[]> record = record(new byte[] {0, 42}, null);
+    record
+        .headers()
+        .add("id", UUID.randomUUID().toString().getBytes(UTF_8))
+        .add("eventId", ID.getBytes(UTF_8));
+
+    Received.WithMessage read = (Received.WithMessage) READER.read(record);
+
+    assertThat(read.key()).isEqualTo("0x002a");
+    assertThat(read.message().keyBytes()).containsExactly(0, 42);
+    assertThat(read.message().headers()).containsOnlyKeys("id", "eventId");
+    assertThat(read.inboxId()).hasToString(ID);
+    assertThat(read.formerMessageId()).as("as a release has dead-lettered it").isNull();
+  }
+
+  /** Inboxes store them. */
+  @Test
+  void should_never_change_the_identities_within_a_topic() {
+    assertThat(RecordIds.ofEvent("orders", new RecordHeaders().add("eventId", ID.getBytes(UTF_8))))
+        .hasToString("0198f1c7-9a3e-3cd8-92b1-9ee5a6470839");
+    assertThat(RecordIds.ofPosition("orders", 2, 42, 0x0198f1c79a3eL))
+        .hasToString("0198f1c7-9a3e-38e2-8dc1-03f3865b0fa1");
+    assertThat(RecordIds.ofKey("orders", "42")).hasToString("d1af2e48-efa5-3647-b013-799dbd9fdc99");
   }
 
   private static String problem(ConsumerRecord<byte[], byte[]> record, String id) {
@@ -105,5 +130,9 @@ class RecordReaderTest {
 
   private static ConsumerRecord<byte[], byte[]> record(byte[] key, byte[] value) {
     return new ConsumerRecord<>("order.events", 2, 42, key, value);
+  }
+
+  private static RecordReader reader(Map<String, String> sources) {
+    return new RecordReader(sources, IdentifyBy.EVENT_ID, message -> null, Inbox.forConsumer("c"));
   }
 }

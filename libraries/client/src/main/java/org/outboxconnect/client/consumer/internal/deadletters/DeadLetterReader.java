@@ -90,7 +90,9 @@ public final class DeadLetterReader {
             topic,
             Integer.parseInt(partition),
             Long.parseLong(offset),
-            dead.timestamp(),
+            header(dead, "timestamp").matches("-?\\d{1,18}")
+                ? Long.parseLong(header(dead, "timestamp"))
+                : dead.timestamp(),
             TimestampType.CREATE_TIME,
             ConsumerRecord.NULL_SIZE,
             ConsumerRecord.NULL_SIZE,

@@ -26,6 +26,7 @@ import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
+import org.outboxconnect.client.internal.RecordIds;
 
 /** Writes dead letters, connecting on first use. Not thread-safe. */
 public final class DeadLetterTopic implements AutoCloseable {
@@ -111,6 +112,9 @@ public final class DeadLetterTopic implements AutoCloseable {
     add(headers, "topic", raw.topic());
     add(headers, "partition", Integer.toString(raw.partition()));
     add(headers, "offset", Long.toString(raw.offset()));
+    if (RecordIds.eventId(raw.headers()) == null) { // it can be part of the record's identity
+      add(headers, "timestamp", Long.toString(raw.timestamp()));
+    }
     add(headers, "attempts", Integer.toString(letter.attempts()));
     add(headers, "at", Instant.now().toString());
     return copy;

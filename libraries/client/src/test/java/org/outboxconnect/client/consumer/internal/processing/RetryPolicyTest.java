@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.client.Inbox;
+import org.outboxconnect.client.consumer.IdentifyBy;
 import org.outboxconnect.client.consumer.KeyPolicy;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.RecordReader;
@@ -89,6 +90,7 @@ class RetryPolicyTest {
   private static Received record(String key, long offset) {
     var raw = new ConsumerRecord<byte[], byte[]>("t", 0, offset, key.getBytes(UTF_8), null);
     raw.headers().add("id", UUID.randomUUID().toString().getBytes(UTF_8));
-    return new RecordReader(Map.of(), Inbox.forConsumer("c")).read(raw);
+    return new RecordReader(Map.of(), IdentifyBy.EVENT_ID, message -> null, Inbox.forConsumer("c"))
+        .read(raw);
   }
 }

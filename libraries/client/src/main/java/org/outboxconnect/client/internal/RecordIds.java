@@ -1,0 +1,71 @@
+package org.outboxconnect.client.internal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.HexFormat;
+import java.util.UUID;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.Headers;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.MessageIds;
+import org.outboxconnect.contract.internal.HeaderNames;
+
+/**
+ * The identities of Kafka records within their topic. Inboxes store them, so they must never
+ * change. They begin with a time where there is one, because a partitioned inbox is divided by it.
+ */
+public final class RecordIds {
+  private static final int UUID_LENGTH = 36;
+  private static final int BITS_AFTER_TIME = 16;
+
+  private RecordIds() {}
+
+  /** The header {@code eventId}; null unless it is a UUID. */
+  public static @Nullable UUID eventId(Headers headers) {
+    return uuid(headers.lastHeader(HeaderNames.EVENT_ID));
+  }
+
+  /** Null unless the header is a UUID. */
+  public static @Nullable UUID uuid(@Nullable Header header) {
+    // UUID.fromString also accepts shorter texts.
+    if (header == null || header.value() == null || header.value().length != UUID_LENGTH) {
+      return null;
+    }
+    try {
+      return UUID.fromString(new String(header.value(), UTF_8));
+    } catch (IllegalArgumentException e) {
+      return null;
+    }
+  }
+
+  /** From the header {@code eventId}, which can be any text; null if it is missing or empty. */
+  public static @Nullable UUID ofEvent(String topic, Headers headers) {
+    Header header = headers.lastHeader(HeaderNames.EVENT_ID);
+    UUID eventId = uuid(header);
+    if (eventId == null) {
+      return header == null || header.value() == null || header.value().length == 0
+          ? null
+          : MessageIds.of("text " + topic, HexFormat.of().formatHex(header.value()));
+    }
+    return withTime(
+        eventId.getMostSignificantBits() >>> BITS_AFTER_TIME,
+        MessageIds.of("event " + topic, eventId.toString()));
+  }
+
+  /** For a record without one. The timestamp differs when a recreated topic reuses the offset. */
+  public static UUID ofPosition(String topic, int partition, long offset, long timestamp) {
+    return withTime(
+        timestamp, MessageIds.of("position " + topic, partition + " " + offset + " " + timestamp));
+  }
+
+  /** For an identity that the application has chosen. */
+  public static UUID ofKey(String topic, String key) {
+    return MessageIds.of("key " + topic, key);
+  }
+
+  private static UUID withTime(long millis, UUID hash) {
+    return new UUID(
+        millis << BITS_AFTER_TIME | (hash.getMostSignificantBits() & 0xFFFF),
+        hash.getLeastSignificantBits());
+  }
+}
