@@ -188,6 +188,11 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>com.mysql</groupId>
+      <artifactId>mysql-connector-j</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-embedded-stack</artifactId>
       <scope>test</scope>
@@ -218,6 +223,17 @@
               <version>${spring-boot.version}</version>
             </path>
           </annotationProcessorPaths>
+        </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <configuration>
+          <!-- An application cannot start with these: one lacks its dependencies, and one is from Boot 4. -->
+          <classpathDependencyExcludes>
+            <exclude>org.springframework.cloud:spring-cloud-stream-binder-kafka</exclude>
+            <exclude>org.springframework.boot:spring-boot-health</exclude>
+          </classpathDependencyExcludes>
         </configuration>
       </plugin>
     </plugins>

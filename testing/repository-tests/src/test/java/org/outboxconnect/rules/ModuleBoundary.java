@@ -163,6 +163,8 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.postgresql..",
               SQL,
               "com.fasterxml.jackson.core..",
+              "org.apache.kafka.clients.consumer",
+              "org.apache.kafka.common.header",
               "org.opentest4j..",
               "org.testcontainers..",
               "com.github.dockerjava.api..",

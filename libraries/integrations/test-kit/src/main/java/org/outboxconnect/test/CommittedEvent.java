@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.RecordPosition;
+import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.sql.internal.Sql;
 
 /**
@@ -156,11 +157,17 @@ public record CommittedEvent(
   /** The message that a consumer reads from this topic, at offset 0 of partition 0. */
   public InboxMessage toMessage(String topic) {
     Map<String, String> all = new HashMap<>(headers);
-    all.put("id", id.toString());
     all.put("eventId", id.toString());
-    all.put("eventType", eventType);
-    return InboxMessage.ofBytes(
-        id, new RecordPosition(topic, 0, 0), aggregateId, payloadBytes(), all);
+    if (!aggregateType.startsWith(Envelope.TYPE_PREFIX)) { // OutboxProducer's records get no others
+      all.put("id", id.toString());
+      all.put("eventType", eventType);
+    }
+    return InboxMessage.ofRecord(
+        id,
+        new RecordPosition(topic, 0, 0),
+        key == null ? null : remaining(key),
+        payloadBytes(),
+        all);
   }
 
   /** Shows the value as text, or else in hexadecimal. */

@@ -16,6 +16,7 @@ import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.spring.AggregateEvent;
 import org.outboxconnect.spring.AggregateId;
+import org.outboxconnect.spring.Idempotent;
 import org.outboxconnect.spring.InboxEventListener;
 import org.outboxconnect.spring.Outbox;
 import org.outboxconnect.spring.it.MemoryStore;
@@ -28,6 +29,7 @@ import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
@@ -61,9 +63,29 @@ class OutboxTesterIT {
   @AggregateEvent(aggregate = "order")
   record OrderPaid(@AggregateId String orderId) {}
 
+  record Invoice(String orderId) {}
+
+  static class Billing {
+    @Autowired private JdbcTemplate jdbc;
+    @Autowired private Outbox outbox;
+
+    @Idempotent
+    @Transactional
+    @KafkaListener(topics = "invoices", groupId = "billing")
+    public void on(Invoice invoice) {
+      jdbc.update("INSERT INTO shipments VALUES (?)", invoice.orderId());
+      outbox.publish(
+          OutboxEvent.of(
+              "invoice",
+              invoice.orderId(),
+              "Invoice",
+              "{\"orderId\": \"" + invoice.orderId() + "\"}"));
+    }
+  }
+
   @Configuration(proxyBeanMethods = false)
   @EnableAutoConfiguration
-  @Import(MemoryStore.class)
+  @Import({MemoryStore.class, Billing.class})
   static class Application {
 
     @Autowired private JdbcTemplate jdbc;
@@ -133,6 +155,18 @@ class OutboxTesterIT {
   void should_apply_an_event_once_when_it_is_delivered_twice() throws Exception {
     tester.deliverTwice(placed);
 
+    assertThat(shipments()).isEqualTo(1);
+  }
+
+  @Test
+  void should_deliver_twice_to_an_idempotent_listener_and_read_an_unannotated_class()
+      throws Exception {
+    Invoice invoice = new Invoice(placed.orderId());
+    // sample: idempotent
+    tester.deliverTwice("invoices", invoice.orderId(), invoice);
+
+    assertThat(tester.committed(Invoice.class)).containsExactly(invoice);
+    // sample: end
     assertThat(shipments()).isEqualTo(1);
   }
 

@@ -1,6 +1,7 @@
 package org.outboxconnect.spring.internal;
 
 import java.util.Map;
+import org.outboxconnect.client.consumer.InboxListener;
 
 /** The state of the application's inbox consumers, for the health indicator. */
 public interface ConsumerStates {
@@ -12,4 +13,7 @@ public interface ConsumerStates {
 
   /** What holds up each running consumer, by name. Those that make progress are absent. */
   Map<String, String> delays();
+
+  /** The metrics of a consumer. */
+  InboxListener metrics(String consumer);
 }

@@ -133,29 +133,12 @@ public final class EventClass {
           "Cannot publish %s: it has %d members with @AggregateId. [Hint: annotate exactly one record component, field or getter]"
               .formatted(javaType.getName(), idReaders.size()));
     }
-    return key(idReaders.get(0).apply(event));
-  }
-
-  private String key(@Nullable Object id) {
+    Object id = idReaders.get(0).apply(event);
     if (id == null) {
       throw new IllegalArgumentException(
           "Cannot publish %s: its @AggregateId is null. [Hint: if the database generates the ID, save the entity before you create the event]"
               .formatted(javaType.getName()));
     }
-    String key = id.toString();
-    // A record's generated toString() has names in it, so a rename would change every key.
-    boolean generated = id instanceof Record && key.startsWith(id.getClass().getSimpleName() + "[");
-    if (generated && id.getClass().getRecordComponents().length == 1) {
-      Method value = id.getClass().getRecordComponents()[0].getAccessor();
-      ReflectionUtils.makeAccessible(value);
-      return key(ReflectionUtils.invokeMethod(value, id));
-    }
-    if (generated
-        || key.equals(id.getClass().getName() + "@" + Integer.toHexString(id.hashCode()))) {
-      throw new IllegalArgumentException(
-          "Cannot publish %s: its @AggregateId of type %s has no toString() of its own, so it is not a stable key. [Hint: override toString(), or use a String, a UUID or a number]"
-              .formatted(javaType.getName(), id.getClass().getName()));
-    }
-    return key;
+    return IdText.of(id, () -> "Cannot publish %s: its @AggregateId".formatted(javaType.getName()));
   }
 }

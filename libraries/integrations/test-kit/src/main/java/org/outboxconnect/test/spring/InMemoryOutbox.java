@@ -96,9 +96,14 @@ public final class InMemoryOutbox implements Outbox {
         StandardCharsets.UTF_8.encode(event.aggregateId()));
   }
 
-  /** The events of an {@code @AggregateEvent} class, like {@link OutboxTester#committed(Class)}. */
+  /** The events of a class, like {@link OutboxTester#committed(Class)}. */
   public <T> List<T> committed(Class<T> type) {
-    return OutboxTester.read(committed(), type, codec);
+    return TypedEvents.read(committed(), type, codec);
+  }
+
+  /** The values of all events for an explicit topic, read with the application's mapper. */
+  public <T> List<T> committed(String topic, Class<T> type) {
+    return TypedEvents.read(committed(), topic, type, codec);
   }
 
   /** All events in order, including those of a transaction that is still open. */

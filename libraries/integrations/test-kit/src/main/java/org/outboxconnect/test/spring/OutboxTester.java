@@ -1,12 +1,12 @@
 package org.outboxconnect.test.spring;
 
-import java.lang.reflect.Modifier;
-import java.util.ArrayList;
-import java.util.HashMap;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
+import java.util.function.Predicate;
 import javax.sql.DataSource;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.OutboxEvent;
@@ -15,6 +15,7 @@ import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.MessageContext;
 import org.outboxconnect.client.consumer.TransactionRunner;
 import org.outboxconnect.spring.internal.EventClass;
+import org.outboxconnect.spring.internal.IdempotentConsumers;
 import org.outboxconnect.spring.internal.JsonCodec;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.test.CommittedEvent;
@@ -44,44 +45,20 @@ public final class OutboxTester {
   }
 
   /**
-   * Returns the committed events of an {@code @AggregateEvent} class in commit order, read back
-   * with the application's mapper. A sealed type includes its subtypes. Tombstones are left out.
+   * Returns the committed events of a class in commit order, read back with the application's
+   * mapper. A class without {@code @AggregateEvent} is recognized by its simple name, in the header
+   * {@code __TypeId__} or the event type. A sealed type includes its subtypes. Tombstones are left
+   * out.
    *
    * @throws AssertionError if the test's own transaction is still open
    */
   public <T> List<T> committed(Class<T> type) {
-    return read(committed(), type, codec);
+    return TypedEvents.read(committed(), type, codec);
   }
 
-  static <T> List<T> read(List<CommittedEvent> events, Class<T> type, JsonCodec codec) {
-    Map<List<String>, Class<? extends T>> classes = new HashMap<>();
-    addWithSubtypes(type, classes);
-    List<T> found = new ArrayList<>();
-    for (CommittedEvent event : events) {
-      Class<? extends T> readAs = classes.get(List.of(event.aggregateType(), event.eventType()));
-      if (readAs != null && !event.isTombstone()) {
-        found.add(codec.read(event.payload(), readAs));
-      }
-    }
-    return List.copyOf(found);
-  }
-
-  private static <T> void addWithSubtypes(
-      Class<? extends T> type, Map<List<String>, Class<? extends T>> classes) {
-    if (!type.isSealed() || EventClass.of(type).isPresent()) {
-      EventClass event = eventClass(type);
-      if (Modifier.isAbstract(type.getModifiers())
-          && !type.isSealed()
-          && event.type().equals(type.getSimpleName())) {
-        throw new IllegalArgumentException(
-            "No event has the type of [%s], which is abstract. [Hint: ask for each subtype, or seal it]"
-                .formatted(type.getName()));
-      }
-      classes.putIfAbsent(List.of(event.aggregate(), event.type()), type);
-    }
-    for (Class<?> permitted : type.isSealed() ? type.getPermittedSubclasses() : new Class<?>[0]) {
-      addWithSubtypes(permitted.asSubclass(type), classes);
-    }
+  /** The values of all events for an explicit topic, read with the application's mapper. */
+  public <T> List<T> committed(String topic, Class<T> type) {
+    return TypedEvents.read(committed(), topic, type, codec);
   }
 
   /**
@@ -130,7 +107,7 @@ public final class OutboxTester {
     List<Listeners.Consumer> all = Listeners.of(beans);
     List<Listeners.Consumer> readers =
         all.stream().filter(consumer -> consumer.topics().contains(message.topic())).toList();
-    if (readers.isEmpty()) {
+    if (!deliverToIdempotent(consumers -> consumers.deliver(message)) && readers.isEmpty()) {
       throw new AssertionError(
           "No inbox listener reads topic [%s]. Consumers and their topics: %s"
               .formatted(
@@ -139,6 +116,32 @@ public final class OutboxTester {
     for (Listeners.Consumer consumer : readers) {
       deliver(consumer, message);
       deliver(consumer, message);
+    }
+  }
+
+  /**
+   * Delivers a record and then its duplicate to each {@code @Idempotent} listener of a topic,
+   * without serializing its key and value.
+   *
+   * @throws AssertionError if no such listener reads the topic
+   */
+  public void deliverTwice(String topic, @Nullable Object key, @Nullable Object value)
+      throws Exception {
+    ConsumerRecord<Object, Object> record = new ConsumerRecord<>(topic, 0, 0, key, value);
+    record.headers().add("eventId", UUID.randomUUID().toString().getBytes(StandardCharsets.UTF_8));
+    if (!deliverToIdempotent(consumers -> consumers.deliver(record))) {
+      throw new AssertionError("No @Idempotent listener reads topic [%s]".formatted(topic));
+    }
+  }
+
+  private boolean deliverToIdempotent(Predicate<IdempotentConsumers> delivery) throws Exception {
+    IdempotentConsumers consumers =
+        beans.getBeanProvider(IdempotentConsumers.class).getIfAvailable();
+    try {
+      return consumers != null && delivery.test(consumers) && delivery.test(consumers);
+    } catch (RuntimeException e) {
+      boolean isWrapped = e.getClass().getSimpleName().equals("ListenerExecutionFailedException");
+      throw isWrapped && e.getCause() instanceof Exception thrown ? thrown : e;
     }
   }
 
@@ -190,7 +193,7 @@ public final class OutboxTester {
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
-                    "[%s] is not an event class. [Hint: annotate it with @AggregateEvent]"
+                    "[%s] is not an event class. [Hint: annotate it with @AggregateEvent, or call deliverTwice(topic, key, value)]"
                         .formatted(type.getName())));
   }
 

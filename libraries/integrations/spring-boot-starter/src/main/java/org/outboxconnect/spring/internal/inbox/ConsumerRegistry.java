@@ -19,6 +19,7 @@ import org.outboxconnect.client.consumer.DeadLetterNotice;
 import org.outboxconnect.client.consumer.DeadLetters;
 import org.outboxconnect.client.consumer.FailureAction;
 import org.outboxconnect.client.consumer.FailurePolicy;
+import org.outboxconnect.client.consumer.IdFunction;
 import org.outboxconnect.client.consumer.InboxConsumer;
 import org.outboxconnect.client.consumer.InboxListener;
 import org.outboxconnect.client.consumer.InboxMessage;
@@ -109,6 +110,7 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
             .attempts(properties.attempts())
             .backoff(properties.firstBackoff(), properties.maxBackoff())
             .keyPolicy(properties.keyPolicy())
+            .identifyBy(properties.identifyBy())
             .failurePolicy((message, failure) -> action(dispatch, policy, message, failure))
             .maxWait(properties.maxWait())
             .slowAfter(properties.slowAfter())
@@ -122,11 +124,8 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
     if (traced.isPresent()) {
       builder.tracing(InboxTracing.off()); // or a global OpenTelemetry would add a second span
     }
-    metrics.ifAvailable(
-        meters ->
-            builder.listener(
-                listeners.computeIfAbsent(
-                    subscription.name(), name -> meters.of(name, () -> state(name)))));
+    builder.listener(metrics(subscription.name()));
+    application.getBeanProvider(IdFunction.class).ifAvailable(builder::idFunction);
     storage.accept(builder);
     return builder;
   }
@@ -171,6 +170,14 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
   /** For the test kit: the context of a consumer, or null. */
   @Nullable MessageContext context(Subscription subscription) {
     return contexts.of(subscription.dispatch());
+  }
+
+  @Override
+  public InboxListener metrics(String consumer) {
+    Metrics meters = metrics.getIfAvailable();
+    return meters == null
+        ? new InboxListener() {}
+        : listeners.computeIfAbsent(consumer, name -> meters.of(name, () -> state(name)));
   }
 
   private ConsumerState state(String name) {

@@ -137,7 +137,12 @@ final class EventRoutes {
   /** Null if the method does not take the message. */
   @Nullable Class<?> classOf(InboxMessage message) {
     Class<?> any = classes.get(new Route(message.topic(), null));
-    return any != null ? any : classes.get(new Route(message.topic(), message.eventType()));
+    String javaType = message.headers().get("__TypeId__"); // from a KafkaTemplate's JSON serializer
+    String type =
+        message.eventType() == null && javaType != null
+            ? javaType.replaceFirst(".*[.$]", "")
+            : message.eventType();
+    return any != null ? any : classes.get(new Route(message.topic(), type));
   }
 
   /** A type that one of these classes used to have, and that the other method reads as another. */

@@ -2,6 +2,7 @@ package org.outboxconnect.spring.internal.inbox;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -9,6 +10,7 @@ import javax.sql.DataSource;
 import org.outboxconnect.client.consumer.InboxPruner;
 import org.outboxconnect.client.consumer.InboxSource;
 import org.outboxconnect.spring.internal.HousekeepingTask;
+import org.outboxconnect.spring.internal.IdempotentConsumers;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.springframework.context.ApplicationContext;
 
@@ -46,6 +48,11 @@ final class InboxPruning implements HousekeepingTask {
     for (Subscription each : subscriptions) {
       sources.add(InboxSource.of(each.name(), each.kafka(), each.topics().toArray(String[]::new)));
     }
+    List<IdempotentConsumers.Reader> readers =
+        context.getBeanProvider(IdempotentConsumers.class).stream()
+            .flatMap(consumers -> consumers.readers().stream())
+            .toList();
+    readers.forEach(reader -> sources.add(reader.source()));
     context.getBeanProvider(InboxSource.class).forEach(sources::add);
     if (sources.isEmpty()) {
       return;
@@ -54,7 +61,10 @@ final class InboxPruning implements HousekeepingTask {
         InboxPruner.builder()
             .kafka(
                 subscriptions.isEmpty()
-                    ? KafkaClientSettings.of(context)
+                    ? readers.stream()
+                        .map(IdempotentConsumers.Reader::kafka)
+                        .findFirst()
+                        .orElseGet(() -> KafkaClientSettings.of(context))
                     : subscriptions.get(0).kafka("pruner"))
             .keep(properties.keep());
     sources.forEach(pruner::source);
@@ -68,7 +78,11 @@ final class InboxPruning implements HousekeepingTask {
     if (properties.acceptOffsetsExpire()) {
       pruner.acceptOffsetsExpire();
     }
-    for (DataSource database : dataSources.get()) {
+    Set<DataSource> databases =
+        new LinkedHashSet<>(
+            subscriptions.isEmpty() && !readers.isEmpty() ? Set.of() : dataSources.get());
+    readers.forEach(reader -> databases.add(reader.database()));
+    for (DataSource database : databases) {
       pruner.dataSource(database).build().prune(); // logs why, if it refuses
     }
   }

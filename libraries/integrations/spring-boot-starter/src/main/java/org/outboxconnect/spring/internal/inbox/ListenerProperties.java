@@ -3,6 +3,7 @@ package org.outboxconnect.spring.internal.inbox;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.consumer.IdentifyBy;
 import org.outboxconnect.client.consumer.KeyPolicy;
 import org.outboxconnect.client.consumer.TransactionPer;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -30,6 +31,7 @@ import org.springframework.boot.convert.DurationUnit;
  *     quote payloads.
  * @param transactionPer Whether a transaction covers one record or a whole poll.
  * @param keyPolicy Whether later events of a key wait while an earlier one is a dead letter.
+ * @param identifyBy What identifies a record. It does not apply to Idempotent listeners.
  * @param createDeadLetterTopic Whether to create a missing dead-letter topic.
  * @param pruning Pruning of the inbox table.
  */
@@ -47,6 +49,7 @@ public record ListenerProperties(
     @DefaultValue("false") boolean logExceptionMessages,
     @DefaultValue("record") TransactionPer transactionPer,
     @DefaultValue("wait") KeyPolicy keyPolicy,
+    @DefaultValue("event-id") IdentifyBy identifyBy,
     @DefaultValue("true") boolean createDeadLetterTopic,
     @DefaultValue Pruning pruning) {
 

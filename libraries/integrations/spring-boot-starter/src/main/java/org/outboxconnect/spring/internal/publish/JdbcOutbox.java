@@ -111,6 +111,7 @@ final class JdbcOutbox implements Outbox, RecordStore {
 
   private void append(List<OutboxEvent> batch, TransactionTracker.Tracked transaction) {
     onConnection(
+        dataSource,
         connection -> {
           // LazyConnectionDataSourceProxy does not mark the connections of its read-only
           // DataSource as read-only, so after the first statement the writer cannot tell.
@@ -124,7 +125,8 @@ final class JdbcOutbox implements Outbox, RecordStore {
           } else {
             writer.appendAll(connection, batch);
             // After a swallowed SQL error, the driver's commit rolls back without an exception.
-            transaction.checkAtCommit(() -> onConnection(OutboxWriter::requireCommittable));
+            transaction.checkAtCommit(
+                () -> onConnection(dataSource, OutboxWriter::requireCommittable));
           }
           if (relay != null) {
             transaction.onCommit(relay.afterCommitOn(connection));
@@ -142,7 +144,7 @@ final class JdbcOutbox implements Outbox, RecordStore {
       throws SQLException {
     guardTransactions(); // in case the database was down at the start
     TransactionGuard guard = transaction.guard();
-    transaction.checkAtCommit(() -> onConnection(same -> guard.requireIntact()));
+    transaction.checkAtCommit(() -> onConnection(dataSource, same -> guard.requireIntact()));
     try {
       writer.appendAll(connection, batch);
     } catch (InvalidEventException | PayloadStoreException nothingWasSent) {
@@ -155,7 +157,7 @@ final class JdbcOutbox implements Outbox, RecordStore {
   }
 
   /** The exception is unchecked, because Spring commits after a checked one. */
-  private void onConnection(Action action) {
+  static void onConnection(DataSource dataSource, Action action) {
     Connection connection = DataSourceUtils.getConnection(dataSource);
     try {
       action.on(connection);

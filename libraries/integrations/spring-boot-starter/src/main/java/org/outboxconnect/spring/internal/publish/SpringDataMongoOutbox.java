@@ -97,7 +97,7 @@ final class SpringDataMongoOutbox implements Outbox, RecordStore {
 
   private void write(List<OutboxEvent> batch, TransactionTracker.Tracked transaction) {
     try {
-      current().appendAll(session(), batch);
+      current().appendAll(session(databases), batch);
     } catch (MongoException e) {
       transaction.setRollbackOnly();
       throw requireNonNullElse(
@@ -107,12 +107,12 @@ final class SpringDataMongoOutbox implements Outbox, RecordStore {
   }
 
   /** Spring Data's public API binds the session to its own proxies, and does not return it. */
-  private ClientSession session() {
+  static ClientSession session(MongoDatabaseFactory databases) {
     Object holder = requireNonNull(TransactionSynchronizationManager.getResource(databases));
     Method getter = ReflectionUtils.findMethod(holder.getClass(), "getSession");
     if (getter == null) {
       throw new IllegalStateException(
-          "Cannot publish: this version of Spring Data MongoDB is not supported. [Hint: call MongoOutbox with a session of your own]");
+          "This version of Spring Data MongoDB is not supported. [Hint: call MongoOutbox with a session of your own]");
     }
     ReflectionUtils.makeAccessible(getter);
     return (ClientSession) requireNonNull(ReflectionUtils.invokeMethod(getter, holder));

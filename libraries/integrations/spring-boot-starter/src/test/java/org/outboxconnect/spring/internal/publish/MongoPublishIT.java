@@ -25,7 +25,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 @RequiredTool("mongod")
 class MongoPublishIT {
 
-  // Not all: this module has parts of two Spring Boot versions on its class path.
+  // Not all: this module lacks the dependencies of other auto-configurations.
   @ImportAutoConfiguration({
     MongoAutoConfiguration.class,
     MongoDataAutoConfiguration.class,

@@ -1,0 +1,35 @@
+package org.outboxconnect.spring;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/**
+ * Makes a {@code @Transactional} {@code @KafkaListener} or {@code @KafkaHandler} method apply each
+ * record once. The record's identity is written to the inbox in the method's transaction, and the
+ * method is not called for a duplicate. A batch listener gets its lists without the duplicates.
+ *
+ * <p>The container, its error handler and its retry topics stay as they are. Any exception rolls
+ * the transaction back, and so does {@code nack}. An acknowledgment takes effect after the commit.
+ */
+@Documented
+@Retention(RetentionPolicy.RUNTIME)
+@Target(ElementType.METHOD)
+public @interface Idempotent {
+  /**
+   * A SpEL expression over the method's parameters, such as {@code #payment.id}, that identifies a
+   * record within its topic. In a batch listener, each list parameter stands for one element.
+   *
+   * <p>By default, the identity is the header {@code eventId}. Without that, it is the record's
+   * original position and timestamp.
+   */
+  String id() default "";
+
+  /**
+   * The name in the inbox, which can contain property placeholders. The default is the listener's
+   * group. After a change, records that were applied look new.
+   */
+  String consumer() default "";
+}

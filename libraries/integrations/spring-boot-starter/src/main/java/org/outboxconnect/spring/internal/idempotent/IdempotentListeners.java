@@ -1,0 +1,239 @@
+package org.outboxconnect.spring.internal.idempotent;
+
+import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.consumer.InboxMessage;
+import org.outboxconnect.client.internal.ReusedIds;
+import org.outboxconnect.spring.Idempotent;
+import org.outboxconnect.spring.internal.IdempotentConsumers;
+import org.outboxconnect.spring.internal.inbox.ListenerProperties;
+import org.springframework.aop.framework.autoproxy.AbstractBeanFactoryAwareAdvisingPostProcessor;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.aop.support.DefaultPointcutAdvisor;
+import org.springframework.aop.support.annotation.AnnotationMatchingPointcut;
+import org.springframework.beans.factory.config.EmbeddedValueResolver;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.MethodIntrospector;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.kafka.annotation.KafkaHandler;
+import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProcessor.AnnotationEnhancer;
+import org.springframework.kafka.annotation.RetryableTopic;
+import org.springframework.kafka.config.ContainerPostProcessor;
+import org.springframework.kafka.listener.AbstractMessageListenerContainer;
+import org.springframework.kafka.retrytopic.DestinationTopic;
+import org.springframework.kafka.retrytopic.DestinationTopicResolver;
+
+/**
+ * Finds the {@link Idempotent} methods. It adds the advice after the transaction's, which an
+ * advisor bean cannot guarantee, and then gives their {@code @KafkaListener} a container
+ * post-processor.
+ */
+@SuppressWarnings("serial") // Spring never serializes a post-processor
+final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProcessor
+    implements AnnotationEnhancer, IdempotentConsumers {
+  private static final String POST_PROCESSOR = "containerPostProcessor";
+
+  private final ConfigurableApplicationContext context;
+  private final Map<Method, IdempotentMethod> lastFound = new HashMap<>();
+  private final List<Listener> listeners = new CopyOnWriteArrayList<>();
+  private final List<IdempotentContainer> containers = new CopyOnWriteArrayList<>();
+  private final Map<List<Object>, String> beanNames = new ConcurrentHashMap<>();
+  private final AtomicInteger number = new AtomicInteger();
+
+  IdempotentListeners(ConfigurableApplicationContext context) {
+    this.context = context;
+    advisor =
+        new DefaultPointcutAdvisor(
+            new AnnotationMatchingPointcut(null, Idempotent.class, true), new InboxAdvice());
+    setProxyTargetClass(true);
+    setOrder(Ordered.LOWEST_PRECEDENCE - 1); // before Spring Kafka reads the bean
+  }
+
+  @Override
+  public Object postProcessAfterInitialization(Object bean, String name) {
+    if (!isEligible(AopUtils.getTargetClass(bean))) {
+      return bean;
+    }
+    Map<Method, Idempotent> annotated =
+        MethodIntrospector.selectMethods(
+            AopUtils.getTargetClass(bean),
+            (MethodIntrospector.MetadataLookup<Idempotent>)
+                method -> AnnotatedElementUtils.findMergedAnnotation(method, Idempotent.class));
+    synchronized (lastFound) {
+      annotated.forEach(
+          (method, annotation) ->
+              lastFound.put(method, new IdempotentMethod(bean, method, annotation)));
+    }
+    return super.postProcessAfterInitialization(bean, name);
+  }
+
+  /** Spring Kafka calls it for each {@code @KafkaListener} of the bean that was just processed. */
+  @Override
+  public Map<String, Object> apply(Map<String, Object> attributes, AnnotatedElement element) {
+    List<IdempotentMethod> methods;
+    synchronized (lastFound) {
+      methods =
+          lastFound.values().stream()
+              .filter(
+                  each ->
+                      each.method.equals(element)
+                          || (each.beanClass.equals(element)
+                              && AnnotatedElementUtils.hasAnnotation(
+                                  each.method, KafkaHandler.class)))
+              .toList();
+    }
+    if ("inboxContainerFactory".equals(attributes.get("containerFactory"))
+        && (!methods.isEmpty()
+            || AnnotatedElementUtils.hasAnnotation(element, RetryableTopic.class))) {
+      throw new IllegalStateException(
+          "[%s] cannot use inboxContainerFactory, which has its own inbox and retries. [Hint: remove containerFactory, and annotate the method with @Idempotent and @Transactional]"
+              .formatted(element));
+    } else if (methods.isEmpty()) {
+      return attributes;
+    }
+    requireDistinctIds(methods);
+    // Spring Kafka asks again for each method that this one overrides.
+    String name =
+        beanNames.computeIfAbsent(
+            List.of(methods, Arrays.deepToString(attributes.values().toArray())),
+            unused ->
+                register(
+                    new Listener(methods, Objects.toString(attributes.get(POST_PROCESSOR), ""))));
+    Map<String, Object> enhanced = new HashMap<>(attributes);
+    enhanced.put(POST_PROCESSOR, name);
+    return enhanced;
+  }
+
+  private String register(Listener listener) {
+    String name = "outboxIdempotentListener" + number.incrementAndGet();
+    context.getBeanFactory().registerSingleton(name, listener);
+    listeners.add(listener);
+    return name;
+  }
+
+  private static void requireDistinctIds(List<IdempotentMethod> methods) {
+    Set<Idempotent> seen = new HashSet<>();
+    for (IdempotentMethod method : methods) {
+      if (!method.annotation.id().isEmpty() && !seen.add(method.annotation)) {
+        throw method.refusal(
+            "has the id of another handler, so each would skip the other's records. [Hint: give each a prefix, as in \"'paid:' + #event.orderId\"]");
+      }
+    }
+  }
+
+  /**
+   * Refuses a container factory that ignores post-processors. Call it once the containers exist.
+   */
+  void requireInstalled() {
+    for (Listener listener : listeners) {
+      if (listener.main == null) {
+        throw listener
+            .methods
+            .get(0)
+            .refusal(
+                "has a container factory that does not support it. [Hint: use ConcurrentKafkaListenerContainerFactory]");
+      }
+    }
+  }
+
+  /** Gets the main container first, and then those of its retry topics, which share its inbox. */
+  private final class Listener
+      implements ContainerPostProcessor<
+          Object, Object, AbstractMessageListenerContainer<Object, Object>> {
+    private final List<IdempotentMethod> methods;
+    private final String ownPostProcessor;
+    private @Nullable IdempotentContainer main;
+
+    Listener(List<IdempotentMethod> methods, String ownPostProcessor) {
+      this.methods = methods;
+      this.ownPostProcessor = ownPostProcessor;
+    }
+
+    @Override
+    @SuppressWarnings("unchecked")
+    public void postProcess(AbstractMessageListenerContainer<Object, Object> container) {
+      if (!ownPostProcessor.isEmpty()) {
+        context
+            .getBean(ownPostProcessorName(), ContainerPostProcessor.class)
+            .postProcess(container);
+      }
+      IdempotentContainer hooked =
+          new IdempotentContainer(
+              container, main == null ? bind(container.getGroupId()) : main.bindings, main);
+      hooked.install();
+      main = main == null ? hooked : main;
+      containers.add(hooked);
+      if (!context.getBean(ListenerProperties.class).autoStartup()) {
+        container.setAutoStartup(false);
+      }
+    }
+
+    private String ownPostProcessorName() {
+      return String.valueOf(
+          new EmbeddedValueResolver(context.getBeanFactory()).resolveStringValue(ownPostProcessor));
+    }
+
+    private Map<Method, InboxBinding> bind(@Nullable String group) {
+      ReusedIds reused =
+          new ReusedIds(
+              "set an id on @Idempotent that differs for each record; Kafka Streams copies eventId to the records that it derives, and so can a listener that requeues a record");
+      Map<Method, InboxBinding> bindings = new HashMap<>();
+      methods.forEach(
+          method -> bindings.put(method.method, InboxBinding.of(method, group, reused, context)));
+      return bindings;
+    }
+  }
+
+  @Override
+  public List<Reader> readers() {
+    return containers.stream()
+        .filter(each -> !readsDeadLetters(each))
+        .flatMap(each -> each.readers().stream())
+        .distinct()
+        .toList();
+  }
+
+  /** Its handler applies nothing, and its topic may keep records for ever. */
+  private boolean readsDeadLetters(IdempotentContainer each) {
+    String mainId = each.container.getMainListenerId();
+    return mainId != null
+        && context.getBeanProvider(DestinationTopicResolver.class).stream()
+            .flatMap(
+                resolver ->
+                    each.topics().stream()
+                        .map(topic -> resolver.getDestinationTopicByName(mainId, topic)))
+            .anyMatch(DestinationTopic::isDltTopic);
+  }
+
+  @Override
+  public boolean deliver(ConsumerRecord<Object, Object> record) {
+    return deliver(record.topic(), container -> record);
+  }
+
+  @Override
+  public boolean deliver(InboxMessage message) {
+    return deliver(message.topic(), container -> container.deserialize(message));
+  }
+
+  private boolean deliver(
+      String topic, Function<IdempotentContainer, ConsumerRecord<Object, Object>> records) {
+    List<IdempotentContainer> readers =
+        containers.stream().filter(each -> each.main == null && each.reads(topic)).toList();
+    readers.forEach(reader -> reader.deliver(records.apply(reader)));
+    return !readers.isEmpty();
+  }
+}

@@ -1,0 +1,173 @@
+package org.outboxconnect.spring.internal.idempotent;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import javax.sql.DataSource;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Header;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.Inbox;
+import org.outboxconnect.client.consumer.InboxListener;
+import org.outboxconnect.client.internal.RecordIds;
+import org.outboxconnect.client.internal.ReusedIds;
+import org.outboxconnect.contract.internal.HeaderNames;
+import org.outboxconnect.spring.internal.ConsumerStates;
+import org.outboxconnect.spring.internal.DataSources;
+import org.outboxconnect.spring.internal.OutboxProperties;
+import org.outboxconnect.spring.internal.inbox.ListenerProperties;
+import org.outboxconnect.spring.internal.operations.Migrations;
+import org.outboxconnect.spring.internal.publish.JdbcInbox;
+import org.outboxconnect.spring.internal.publish.SpringDataMongoInbox;
+import org.outboxconnect.spring.internal.publish.TransactionInbox;
+import org.springframework.context.ApplicationContext;
+import org.springframework.transaction.TransactionManager;
+import org.springframework.util.ClassUtils;
+
+/**
+ * The inbox of one method under one consumer name.
+ *
+ * @param replays says which replays address that name
+ */
+record InboxBinding(
+    IdempotentMethod method,
+    String consumer,
+    Inbox replays,
+    TransactionInbox inbox,
+    InboxListener metrics,
+    ReusedIds reused) {
+
+  private static final List<String> ADDED_IN_TRANSIT =
+      List.of("kafka_", "retry_topic", "outboxReplay", "trace");
+  private static final String MONGO_MANAGER =
+      "org.springframework.data.mongodb.MongoTransactionManager";
+
+  /** Installs the inbox in the database of the method's transaction manager. */
+  static InboxBinding of(
+      IdempotentMethod method,
+      @Nullable String group,
+      ReusedIds reused,
+      ApplicationContext context) {
+    String named =
+        context.getEnvironment().resolveRequiredPlaceholders(method.annotation.consumer());
+    String consumer = named.isEmpty() ? group : named;
+    if (consumer == null) {
+      throw method.refusal(
+          "has no group, which is its name in the inbox. [Hint: set groupId, or consumer on @Idempotent]");
+    }
+    return new InboxBinding(
+        method,
+        consumer,
+        Inbox.forConsumer(consumer),
+        inbox(method, consumer, context),
+        context.getBean(ConsumerStates.class).metrics(consumer),
+        reused);
+  }
+
+  private static TransactionInbox inbox(
+      IdempotentMethod method, String consumer, ApplicationContext context) {
+    OutboxProperties properties = context.getBean(OutboxProperties.class);
+    TransactionManager manager = method.manager(context);
+    Optional<DataSource> source = DataSources.of(manager);
+    if (source.isPresent()) {
+      String schema = properties.getInbox().getSchema();
+      if (context.getBeanProvider(DataSource.class).stream().count()
+          > 1) { // the primary one has its inbox
+        context
+            .getBeanProvider(Migrations.class)
+            .ifAvailable(migrations -> migrations.migrateInbox(source.get()));
+      }
+      Inbox inbox = Inbox.forConsumer(consumer);
+      JdbcInbox table =
+          new JdbcInbox(source.get(), schema == null ? inbox : inbox.inSchema(schema));
+      if (DataSources.router(source.get()).isEmpty()
+          && context.getBean(ListenerProperties.class).autoStartup()) {
+        table.requireUsable();
+      }
+      return table;
+    } else if (!isPresent("org.outboxconnect.mongodb.MongoInbox")
+        || !isPresent(MONGO_MANAGER)
+        || !ClassUtils.resolveClassName(MONGO_MANAGER, InboxBinding.class.getClassLoader())
+            .isInstance(manager)) {
+      throw method.refusal(
+          "has no inbox for its transaction manager, %s. [Hint: name a JDBC or JPA transaction manager in its @Transactional; for MongoDB's, add outbox-mongodb]"
+              .formatted(manager.getClass().getSimpleName()));
+    }
+    SpringDataMongoInbox inbox =
+        new SpringDataMongoInbox(
+            manager, context, consumer, context.getBean(ListenerProperties.class).pruning().keep());
+    if (properties.getMigrations().isEnabled() && properties.getMigrations().isInbox()) {
+      inbox.install();
+    }
+    return inbox;
+  }
+
+  private static boolean isPresent(String name) {
+    return ClassUtils.isPresent(name, InboxBinding.class.getClassLoader());
+  }
+
+  /** The ID that the inbox records. */
+  UUID identify(
+      ConsumerRecord<?, ?> record, IdempotentContainer container, @Nullable Object[] arguments) {
+    Origin origin = container.originOf(record);
+    String key = method.idOf(arguments);
+    UUID ofEvent = RecordIds.ofEvent(origin.topic(), record.headers());
+    UUID id;
+    if (key != null) {
+      id = RecordIds.ofKey(origin.topic(), key);
+    } else {
+      id =
+          ofEvent != null
+              ? ofEvent
+              : RecordIds.ofPosition(
+                  origin.topic(), origin.partition(), origin.offset(), origin.timestamp());
+    }
+    // Duplicates by a business key may differ, but they go to one method.
+    reused.note(
+        id,
+        key == null ? checksum(record) : method.method.hashCode(),
+        record.topic(),
+        record.partition(),
+        record.offset());
+    Map<String, String> replay = new HashMap<>();
+    for (String name : HeaderNames.REPLAY) {
+      Header header = record.headers().lastHeader(name);
+      if (header != null && header.value() != null) {
+        replay.put(name, new String(header.value(), UTF_8));
+      }
+    }
+    return replays.idFor(id, replay);
+  }
+
+  private static int checksum(ConsumerRecord<?, ?> record) {
+    int headerNames = 0; // a listener that requeues a record usually adds one
+    for (Header header : record.headers()) {
+      headerNames +=
+          ADDED_IN_TRANSIT.stream().anyMatch(header.key()::startsWith)
+              ? 0
+              : header.key().hashCode();
+    }
+    return Objects.hash(
+        headerNames,
+        record.serializedKeySize(),
+        record.serializedValueSize(),
+        hash(record.key()),
+        hash(record.value()));
+  }
+
+  /** The hash code of any other class may differ between two copies. */
+  private static int hash(@Nullable Object content) {
+    if (content instanceof byte[] bytes) {
+      return Arrays.hashCode(bytes);
+    }
+    return content instanceof String || content instanceof Number || content instanceof UUID
+        ? content.hashCode()
+        : 0;
+  }
+}

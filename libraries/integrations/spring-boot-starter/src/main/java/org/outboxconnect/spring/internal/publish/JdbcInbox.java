@@ -1,0 +1,68 @@
+package org.outboxconnect.spring.internal.publish;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import javax.sql.DataSource;
+import org.outboxconnect.client.Inbox;
+import org.outboxconnect.client.InboxOutcome;
+import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.sql.SqlMigrator;
+import org.springframework.transaction.IllegalTransactionStateException;
+
+/**
+ * Like an event, the inbox row keeps its transaction from committing only a part of its changes.
+ */
+public record JdbcInbox(DataSource dataSource, Inbox inbox) implements TransactionInbox {
+  @Override
+  public List<InboxOutcome> record(List<UUID> ids) {
+    TransactionTracker.Tracked transaction =
+        TransactionTracker.of(dataSource).orElseThrow(JdbcInbox::otherTransaction);
+    List<InboxOutcome> outcomes = new ArrayList<>(ids.size());
+    JdbcOutbox.Action insert =
+        connection -> {
+          JdbcOutbox.Action check = OutboxWriter::requireCommittable;
+          if (SqlMigrator.supports(connection)) {
+            transaction.guard().mark(connection);
+            check = same -> transaction.guard().requireIntact();
+          }
+          JdbcOutbox.Action atCommit = check;
+          transaction.checkAtCommit(() -> JdbcOutbox.onConnection(dataSource, atCommit));
+          outcomes.addAll(
+              ids.size() == 1
+                  ? List.of(inbox.record(connection, ids.get(0)))
+                  : inbox.recordAll(connection, ids));
+        };
+    transaction.runOwn(() -> JdbcOutbox.onConnection(dataSource, insert));
+    return outcomes;
+  }
+
+  /**
+   * Throws if the table or a privilege is missing, because Spring Kafka's default error handler
+   * would drop every record. An unavailable database passes.
+   */
+  public void requireUsable() {
+    try (Connection connection = dataSource.getConnection()) {
+      boolean autoCommit = connection.getAutoCommit();
+      connection.setAutoCommit(false);
+      try {
+        inbox.record(connection, UUID.randomUUID());
+      } finally {
+        connection.rollback();
+        connection.setAutoCommit(autoCommit);
+      }
+    } catch (SQLException e) {
+      if (String.valueOf(e.getSQLState()).startsWith("42")) {
+        throw new IllegalStateException(
+            "An @Idempotent method cannot write its inbox. " + e.getMessage(), e);
+      }
+    }
+  }
+
+  static IllegalTransactionStateException otherTransaction() {
+    return new IllegalTransactionStateException(
+        "The transaction of an @Idempotent method is not on the database of its inbox. [Hint: name the transaction manager bean in its @Transactional]");
+  }
+}

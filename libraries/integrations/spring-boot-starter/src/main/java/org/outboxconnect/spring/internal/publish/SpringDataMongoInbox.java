@@ -1,0 +1,56 @@
+package org.outboxconnect.spring.internal.publish;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
+import com.mongodb.MongoException;
+import com.mongodb.client.MongoClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.outboxconnect.client.InboxOutcome;
+import org.outboxconnect.mongodb.MongoInbox;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.data.mongodb.MongoDatabaseFactory;
+import org.springframework.data.mongodb.MongoTransactionManager;
+import org.springframework.transaction.TransactionManager;
+
+/** Records IDs in the session of a {@link MongoTransactionManager}'s current transaction. */
+public final class SpringDataMongoInbox implements TransactionInbox {
+  private final MongoDatabaseFactory databases;
+  private final Function<String, MongoInbox> create;
+
+  /** By database, because a factory can choose one for each tenant. */
+  private final Map<String, MongoInbox> inboxes = new ConcurrentHashMap<>();
+
+  /** Entries expire after the retention. */
+  public SpringDataMongoInbox(
+      TransactionManager manager, BeanFactory beans, String consumer, Duration retention) {
+    MongoClient client = beans.getBean(MongoClient.class);
+    this.databases = requireNonNull(((MongoTransactionManager) manager).getDatabaseFactory());
+    this.create = database -> MongoInbox.of(client, database, consumer, retention);
+  }
+
+  private MongoInbox current() {
+    return inboxes.computeIfAbsent(databases.getMongoDatabase().getName(), create);
+  }
+
+  /** Creates the collection and its index. */
+  public void install() {
+    current().install();
+  }
+
+  @Override
+  public List<InboxOutcome> record(List<UUID> ids) {
+    var unused = TransactionTracker.of(databases).orElseThrow(JdbcInbox::otherTransaction);
+    try {
+      return current().recordAll(SpringDataMongoOutbox.session(databases), ids);
+    } catch (MongoException e) {
+      throw requireNonNullElse(
+          databases.getExceptionTranslator().translateExceptionIfPossible(e), e);
+    }
+  }
+}

@@ -1,0 +1,12 @@
+package org.outboxconnect.spring.internal.publish;
+
+import java.util.List;
+import java.util.UUID;
+import org.outboxconnect.client.InboxOutcome;
+
+/** One consumer's inbox, written in Spring's current transaction. Thread-safe. */
+@FunctionalInterface
+public interface TransactionInbox {
+  /** Returns an outcome for each ID. */
+  List<InboxOutcome> record(List<UUID> ids);
+}
