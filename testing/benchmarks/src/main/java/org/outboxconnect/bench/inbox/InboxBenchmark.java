@@ -40,6 +40,13 @@ public final class InboxBenchmark implements Benchmark {
   private static final Figure WITHOUT_POISON =
       new Figure("healthy_without_poison_events_per_s", Side.STOCK, FIVE_PARTITIONS, RATE);
 
+  private static final String LISTENER = "listener";
+  private static final Figure IDEMPOTENT =
+      new Figure("idempotent_listener_events_per_s", Side.OURS, LISTENER, RATE);
+  private static final Figure PLAIN =
+      new Figure("plain_listener_events_per_s", Side.STOCK, LISTENER, RATE);
+  private static final double HIGHEST_COST_OF_ANNOTATION = 1.3;
+
   /** With fewer, the healthy partitions can be finished before the sixth is read. */
   private static final int SMOKE_TEST_EVENTS = 20_000;
 
@@ -71,6 +78,9 @@ public final class InboxBenchmark implements Benchmark {
         cost("inbox_vs_none_record_handler", INBOX_RECORD, NONE_RECORD),
         INBOX_RECORD,
         NONE_RECORD,
+        cost("idempotent_vs_plain_listener", IDEMPOTENT, PLAIN).withBar(HIGHEST_COST_OF_ANNOTATION),
+        IDEMPOTENT,
+        PLAIN,
         cost("healthy_with_poison_vs_without", WITH_POISON, WITHOUT_POISON)
             .withBar(HIGHEST_COST_OF_POISON),
         WITH_POISON,
@@ -88,7 +98,21 @@ public final class InboxBenchmark implements Benchmark {
     values.put(BATCH_HANDLER, drain(side, Shipments::insertTogether));
     values.put(RECORD_HANDLER, drain(side, Shipments::insertOneByOne));
     values.put(FIVE_PARTITIONS, drainFivePartitions(side == Side.OURS));
+    values.put(LISTENER, drainWithListener(side == Side.OURS));
     return values;
+  }
+
+  private double drainWithListener(boolean isIdempotent) throws Exception {
+    servers.reset();
+    int records = events / InboxServers.SHORT_DIVISOR;
+    Drain drain = new Drain(records);
+    SpringListeners.run(servers, "drain-" + ++runs, drain, isIdempotent);
+    if (servers.effects() != records || servers.inboxRows() != (isIdempotent ? records : 0)) {
+      throw new VoidRunException(
+          "%d effects and %d inbox rows for %d records"
+              .formatted(servers.effects(), servers.inboxRows(), records));
+    }
+    return drain.eventsPerSecond();
   }
 
   private double drainFivePartitions(boolean hasPoison) throws Exception {

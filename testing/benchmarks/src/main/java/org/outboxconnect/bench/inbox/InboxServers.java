@@ -37,6 +37,10 @@ final class InboxServers implements AutoCloseable {
   /** The same with an empty sixth partition. */
   static final String HEALTHY = "healthy.events";
 
+  /** A tenth of the backlog, for listeners that commit each record. */
+  static final String SHORT = "short.events";
+
+  static final int SHORT_DIVISOR = 10;
   static final int SIXTH = 5;
 
   private static final int PARTITIONS = 3;
@@ -65,6 +69,8 @@ final class InboxServers implements AutoCloseable {
     broker.createTopic(DEAD_LETTERS, 1);
     broker.createTopic(MIXED, SIXTH + 1);
     broker.createTopic(HEALTHY, SIXTH + 1);
+    broker.createTopic(SHORT, PARTITIONS);
+    produce(events / SHORT_DIVISOR, SHORT, number -> null);
     produce(events, HEALTHY, number -> number % SIXTH);
     produce(events, TOPIC, number -> null);
     produce(events + events / SIXTH, MIXED, number -> number % (SIXTH + 1));
@@ -155,9 +161,18 @@ final class InboxServers implements AutoCloseable {
 
   /** How many effects there are. */
   long effects() throws SQLException {
+    return count("SELECT count(DISTINCT event_id) FROM shipments");
+  }
+
+  /** How many messages the inbox has recorded. */
+  long inboxRows() throws SQLException {
+    return count("SELECT count(*) FROM inbox");
+  }
+
+  private long count(String query) throws SQLException {
     try (Connection admin = postgres.connect();
         Statement statement = admin.createStatement();
-        var row = statement.executeQuery("SELECT count(DISTINCT event_id) FROM shipments")) {
+        var row = statement.executeQuery(query)) {
       row.next();
       return row.getLong(1);
     }
