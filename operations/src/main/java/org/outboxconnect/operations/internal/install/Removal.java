@@ -38,7 +38,7 @@ final class Removal {
                 SELECT relnamespace, (relname || suffix)::name FROM pg_class, unnest('{_write,_append,_emit}'::text[]) AS suffix
                 WHERE oid = ANY (outboxes))
               OR starts_with(prosrc, '-- Made by outbox_create')
-                AND (pronamespace, substring(proname FROM '^(.*)_(?:write|append|emit)_(?:bytes|tombstone)$')::name) IN (
+                AND (pronamespace, substring(proname FROM '^(.*)_(?:write|append|emit)(?:_bytes|_tombstone)?(?:_to)?$')::name) IN (
                   SELECT relnamespace, relname FROM pg_class WHERE oid = ANY (outboxes))));
         -- These depend on tables, and tables depend on the other routines.
         early CONSTANT oid[] := ARRAY(

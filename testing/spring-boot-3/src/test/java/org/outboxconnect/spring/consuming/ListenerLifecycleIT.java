@@ -181,7 +181,8 @@ class ListenerLifecycleIT {
     properties.put("spring.data.jpa.repositories.enabled", false);
     properties.put(
         "spring.autoconfigure.exclude",
-        List.of(
+        String.join(
+            ",",
             "org.springframework.boot.autoconfigure.kafka.KafkaAutoConfiguration",
             "org.springframework.boot.kafka.autoconfigure.KafkaAutoConfiguration",
             "org.springframework.boot.autoconfigure.orm.jpa.HibernateJpaAutoConfiguration",
