@@ -3,16 +3,30 @@ package org.outboxconnect.storetests;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,10 +34,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.document.internal.Items;
+import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.storeadmin.Finding;
+import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ParkedEvents;
+import org.springframework.kafka.listener.MessageListenerContainer;
 
 /** What every document store does beyond the store contract. */
 @SuppressWarnings("try")
@@ -128,8 +145,7 @@ abstract class DocumentStoreIT<S extends TestStore> {
     }
   }
 
-  private Map<String, Object> item(
-      String aggregateId, Number sequence, Integer bucket, Object payload) {
+  Map<String, Object> item(String aggregateId, Number sequence, Integer bucket, Object payload) {
     Map<String, Object> fields =
         new HashMap<>(
             Map.of(
@@ -145,6 +161,155 @@ abstract class DocumentStoreIT<S extends TestStore> {
                 payload));
     fields.compute("pending", (name, none) -> bucket);
     return fields;
+  }
+
+  /** Seeded. Each event is of its own aggregate. */
+  @Test
+  @Tag("ci")
+  void should_refuse_deliver_or_park_each_event_with_one_wrong_field() {
+    store.install();
+    Object absent = new Object();
+    List<Object> values =
+        Arrays.asList(
+            null, "", "7", 7, -1, 1.5, 1e30, true, List.of(1), Map.of("a", 1), Instant.EPOCH);
+    Random random = new Random(54_321);
+    try (OutboxRelay relay = relay().start()) {
+      store.write(List.of(received.event("healthy")));
+      received.await(1);
+      int stored = 0;
+      for (String field :
+          List.of(
+              "id",
+              "aggregate_type",
+              "aggregate_id",
+              "sequence",
+              "event_type",
+              "payload",
+              "headers",
+              "pending",
+              "created_at",
+              "size")) {
+        List<Object> chosen = new ArrayList<>(values);
+        chosen.removeIf(
+            value -> field.equals("aggregate_type") && "7".equals(value)); // a valid one
+        Collections.shuffle(chosen, random);
+        chosen.set(0, absent);
+        for (Object value : chosen.subList(0, 7)) {
+          String aggregate = "wrong-" + stored;
+          Map<String, Object> event = item(aggregate, 1, StoredForm.bucketOf(aggregate), "{}");
+          event.putAll(Map.of("id", UUID.randomUUID().toString(), "created_at", Instant.now()));
+          event.put(field, value);
+          event.values().remove(absent);
+          try {
+            store.insert(event, true);
+            stored++;
+          } catch (RuntimeException refused) {
+            // The writer knows.
+          }
+        }
+      }
+      OutboxEvent last = received.event("healthy");
+      store.write(List.of(last));
+
+      assertThat(stored).isGreaterThan(5);
+      Wait.until(Duration.ofSeconds(80), () -> withoutVerdict().size() == foundOnlyByDoctor());
+      assertThat(withoutVerdict()).as(relay.health().toString()).hasSize(foundOnlyByDoctor());
+      assertThat(received.all()).contains(last.id());
+    }
+  }
+
+  /** Events without an aggregate ID count as one aggregate, and can wait for a parked one. */
+  private List<String> withoutVerdict() {
+    List<String> parked =
+        store.outbox().parked().list(null, 999).stream().map(ParkedEvents.Parked::id).toList();
+    return store
+        .events()
+        .scan(new OutboxAdmin.Selection(null, null, null, null, null, null))
+        .stream()
+        .filter(item -> item.isUnpublished() && !parked.contains(item.event().id()))
+        .filter(item -> item.event().aggregateId() != null || !item.isHeld())
+        .map(item -> item.event().aggregate() + " " + item.invalidField())
+        .toList();
+  }
+
+  /** How many of those events no relay can find. */
+  int foundOnlyByDoctor() {
+    return 0;
+  }
+
+  @Test
+  void should_find_the_oldest_event_by_an_index() {
+    store.install();
+    List<String> aggregates = List.of("replayed", "parked", "oldest", "new");
+    for (String aggregate : aggregates) {
+      Map<String, Object> event =
+          item(aggregate, 9 - aggregates.indexOf(aggregate), StoredForm.bucketOf(aggregate), "{}");
+      event.put(
+          "created_at", Instant.now().minusSeconds(900 - 100L * aggregates.indexOf(aggregate)));
+      event.compute("replay", (name, none) -> aggregate.equals("replayed") ? "{}" : null);
+      store.insert(UUID.randomUUID().toString(), event);
+    }
+
+    Wait.require("all events", TestStore.PATIENCE, () -> store.outbox().status().waiting() == 4);
+    assertThat(
+            store
+                .events()
+                .oldest(item -> !"parked".equals(item.event().aggregateId()))
+                .orElseThrow()
+                .event()
+                .aggregateId())
+        .isEqualTo("oldest");
+  }
+
+  @Test
+  @Tag("ci")
+  void should_consume_earlier_events_once_and_dead_letter_a_failure_with_the_guides_code()
+      throws Exception {
+    store.install();
+    String topic = received.type + ".in";
+    TestStore.broker().createTopic(topic, 1);
+    TestStore.broker().createTopic(topic + "-dlt", 1);
+    String servers = TestStore.broker().bootstrapServers();
+    try (var producer =
+        new KafkaProducer<>(
+            Map.of("bootstrap.servers", servers), new StringSerializer(), new StringSerializer())) {
+      producer.send(new ProducerRecord<>(topic, "without an ID", "{}")).get();
+      for (int i = 0; i < 30; i++) {
+        var record = new ProducerRecord<>(topic, "o-" + i % 25, "{}");
+        record
+            .headers()
+            .add("eventId", new UUID(1, i % 25).toString().getBytes(StandardCharsets.UTF_8));
+        producer.send(record).get();
+      }
+    }
+
+    MessageListenerContainer container =
+        GuideSamples.consume(servers, topic, store.guideListener());
+    try (Admin kafka = Admin.create(Map.of("bootstrap.servers", servers))) {
+      Wait.require(
+          "all offsets",
+          TestStore.PATIENCE,
+          () -> {
+            OffsetAndMetadata committed =
+                kafka
+                    .listConsumerGroupOffsets("shipping")
+                    .partitionsToOffsetAndMetadata()
+                    .get()
+                    .get(new TopicPartition(topic, 0));
+            return committed != null && committed.offset() == 31;
+          });
+      TopicPartition deadLetters = new TopicPartition(topic + "-dlt", 0);
+      assertThat(
+              kafka
+                  .listOffsets(Map.of(deadLetters, OffsetSpec.latest()))
+                  .partitionResult(deadLetters)
+                  .get()
+                  .offset())
+          .isOne();
+    } finally {
+      container.stop();
+    }
+    assertThat(store.shipments()).isEqualTo(25);
   }
 
   @Test

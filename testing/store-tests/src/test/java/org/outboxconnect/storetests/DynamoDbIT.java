@@ -4,20 +4,35 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static software.amazon.awssdk.services.dynamodb.model.AttributeValue.fromS;
 
+import com.sun.net.httpserver.HttpServer;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.document.internal.EventCollection;
+import org.outboxconnect.document.internal.Items;
 import org.outboxconnect.documentdemo.DynamoDbShop;
 import org.outboxconnect.dynamodb.DynamoDbInbox;
 import org.outboxconnect.relay.OutboxRelay;
+import org.outboxconnect.stack.document.MotoServer;
 import org.outboxconnect.stack.process.Wait;
+import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.testing.RequiredTool;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
 import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
@@ -128,6 +143,115 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
       store.write(List.of(received.event("a")));
 
       assertThat(received.await(1)).containsOnlyKeys("a");
+    }
+  }
+
+  @Test
+  @Tag("ci")
+  void should_send_nothing_twice_while_marks_are_throttled() throws Exception {
+    store.install();
+    List<OutboxEvent> events =
+        IntStream.range(0, 80).mapToObj(number -> received.event("a" + number % 40)).toList();
+    Items.chunks(events, 40).forEach(store::write);
+    int before = DynamoDbTestStore.SERVER.throttledUpdates();
+
+    try (AutoCloseable throttled = DynamoDbTestStore.SERVER.throttleUpdates(5);
+        OutboxRelay relay = relay().start()) {
+      awaitNoBacklog();
+    }
+
+    assertThat(DynamoDbTestStore.SERVER.throttledUpdates() - before).isGreaterThan(events.size());
+    assertThat(received.all()).hasSameSizeAs(events).doesNotHaveDuplicates();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"Query", "None"})
+  void should_continue_after_the_events_of_a_backup_whose_counter_is_behind(String denied)
+      throws Exception {
+    store.install();
+    store.write(List.of(received.event("a")));
+    List.of(2, 3)
+        .forEach(
+            sequence -> store.insert(UUID.randomUUID().toString(), item("a", sequence, 3, "{}")));
+    OutboxEvent next = received.event("a");
+
+    try (AutoCloseable policy = DynamoDbTestStore.SERVER.deny(denied)) {
+      store.write(List.of(next));
+    }
+
+    assertThat(store.events().fetch(List.of("4 %s a".formatted(received.type)), false))
+        .extracting(item -> item.event().id())
+        .containsExactly(next.id().toString());
+  }
+
+  @Test
+  void should_replay_one_aggregate_without_a_scan() throws Exception {
+    store.install();
+    store.write(List.of(received.event("a"), received.event("a"), received.event("b")));
+    EventCollection events = store.events();
+    events.mark(
+        events.backlog().stream().toList(), Instant.now(), Instant.now().plusSeconds(600), false);
+
+    try (AutoCloseable policy = DynamoDbTestStore.SERVER.deny("Scan")) {
+      var selection = new OutboxAdmin.Selection(null, received.type, "a", null, null, null);
+      assertThat(store.outbox().replay(selection, UUID.randomUUID(), null).advance(9)).isEqualTo(2);
+    }
+  }
+
+  @Test
+  @Tag("ci")
+  void should_get_credentials_for_an_sso_profile_with_only_its_archive(@TempDir Path home)
+      throws Exception {
+    store.install();
+    Path cache = Files.createDirectories(home.resolve(".aws/sso/cache"));
+    Files.writeString(
+        home.resolve(".aws/config"),
+        """
+     [default]
+     sso_session = a
+     sso_account_id = 1
+     sso_role_name = relay
+     [sso-session a]
+     sso_region = eu-west-1
+     sso_start_url = http://127.0.0.1/start
+     """);
+    HttpServer portal =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1);
+    portal.createContext(
+        "/",
+        exchange -> {
+          try (exchange) {
+            exchange.sendResponseHeaders(200, 0);
+            exchange
+                .getResponseBody()
+                .write(
+                    """
+       {"roleCredentials": {"accessKeyId": "dummy", "secretAccessKey": "dummy", "sessionToken": "dummy", "expiration": 4102444800000}}"""
+                        .getBytes(StandardCharsets.UTF_8));
+          }
+        });
+    portal.start();
+    Map<String, String> environment =
+        Map.of(
+            "HOME",
+            home.toString(),
+            "AWS_EC2_METADATA_DISABLED",
+            "true",
+            "AWS_ENDPOINT_URL",
+            MotoServer.endpoint(portal.getAddress().getPort()).toString());
+    Tools tools = new Tools(store, home);
+    try {
+      assertThat(tools.outboxctl(3, "status", environment))
+          .contains("SSO session", "aws sso login");
+
+      // The file's name is the SHA-1 of the session's.
+      Files.writeString(
+          cache.resolve("86f7e437faa5a7fce15d1ddcb9eaeaea377667b8.json"),
+          """
+      {"accessToken": "dummy", "expiresAt": "2100-01-01T00:00:00Z"}""");
+      assertThat(tools.outboxctl(1, "status", environment)).contains("No relay is polling");
+    } finally {
+      portal.stop(0);
     }
   }
 }

@@ -3,19 +3,27 @@ package org.outboxconnect.storetests;
 import static software.amazon.awssdk.services.dynamodb.model.AttributeValue.fromN;
 import static software.amazon.awssdk.services.dynamodb.model.AttributeValue.fromS;
 
+import java.math.BigDecimal;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.documentdemo.DynamoDbShop;
 import org.outboxconnect.dynamodb.DynamoDbInbox;
 import org.outboxconnect.dynamodb.DynamoDbOutbox;
+import org.outboxconnect.dynamodb.internal.DynamoDbStore;
 import org.outboxconnect.stack.document.MotoServer;
+import org.springframework.kafka.listener.MessageListener;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
 import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
+import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
 import software.amazon.awssdk.services.dynamodb.model.TransactWriteItemsRequest;
 
 final class DynamoDbTestStore extends TestStore {
@@ -69,23 +77,59 @@ final class DynamoDbTestStore extends TestStore {
   }
 
   @Override
-  void insert(String id, Map<String, Object> fields) {
+  void insert(Map<String, Object> fields, boolean isValidated) {
     Map<String, AttributeValue> item = new HashMap<>();
-    fields.forEach(
-        (field, value) ->
-            item.put(
-                field,
-                value instanceof Number
-                    ? fromN(value.toString())
-                    : value instanceof Map
-                        ? AttributeValue.fromM(Map.of())
-                        : fromS(value.toString())));
+    fields.forEach((field, value) -> item.put(field, attribute(value)));
     item.put(
         "aggregate",
-        fromS(item.remove("aggregate_type").s() + " " + item.remove("aggregate_id").s()));
-    item.putAll(
-        Map.of("id", fromS(id), "created_at", fromN(Long.toString(System.currentTimeMillis()))));
+        fromS(
+            Stream.of("aggregate_type", "aggregate_id")
+                .map(item::remove)
+                .filter(part -> part != null && part.s() != null)
+                .map(AttributeValue::s)
+                .collect(Collectors.joining(" "))));
+    if (Stream.of("sequence", "pending", "created_at")
+        .map(item::get)
+        .anyMatch(key -> key != null && key.n() == null)) {
+      throw new IllegalArgumentException(
+          "DynamoDB refuses a key of another type; the emulator would store it");
+    }
     CLIENT.putItem(put -> put.tableName(table).item(item));
+  }
+
+  private static AttributeValue attribute(Object value) {
+    if (value instanceof Number number) {
+      return fromN(new BigDecimal(number.toString()).toPlainString());
+    } else if (value instanceof Instant time) {
+      return fromN(Long.toString(time.toEpochMilli()));
+    } else if (value instanceof String text) {
+      return fromS(text);
+    }
+    return value == null ? AttributeValue.fromNul(true) : AttributeValue.fromM(Map.of());
+  }
+
+  @Override
+  EventCollection events() {
+    return new DynamoDbStore(CLIENT, () -> null, name + ".").outbox("outbox");
+  }
+
+  @Override
+  MessageListener<String, byte[]> guideListener() {
+    DynamoDbShop.createTable(CLIENT, name);
+    return GuideSamples.consumeDynamoDb(
+        CLIENT,
+        name + ".inbox",
+        key ->
+            TransactWriteItem.builder()
+                .put(
+                    put ->
+                        put.tableName(name).item(Map.of("entry", fromS(key + UUID.randomUUID()))))
+                .build());
+  }
+
+  @Override
+  long shipments() {
+    return CLIENT.scan(scan -> scan.tableName(name)).count();
   }
 
   @Override

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.cloud.firestore.DocumentReference;
+import com.google.cloud.firestore.DocumentSnapshot;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.firestore.internal.Calls;
 import org.outboxconnect.firestore.internal.FirestoreStore;
 
@@ -64,5 +66,30 @@ class FirestoreIT extends DocumentStoreIT<FirestoreTestStore> {
                     .get())
         .hasMessageContaining("read first, then append");
     assertThat(Calls.await(order.get()).exists()).isFalse();
+  }
+
+  /** The one without {@code pending} is in no index. */
+  @Override
+  int foundOnlyByDoctor() {
+    return 1;
+  }
+
+  @Test
+  void should_spread_new_keys_and_refuse_an_id_that_is_stored_in_either_form() {
+    OutboxEvent plain = received.event("a");
+    OutboxEvent spread = received.event("b");
+    store.insert(plain.id().toString(), item("a", 1, 3, "{}"));
+    store.install();
+
+    store.write(List.of(spread));
+
+    assertThat(Calls.await(store.firestore.collection("outbox").get()).getDocuments())
+        .extracting(DocumentSnapshot::getId)
+        .hasSize(2)
+        .anyMatch(key -> key.matches("[0-9a-f]{4}_" + spread.id()));
+    for (OutboxEvent duplicate : List.of(plain, spread)) {
+      assertThatThrownBy(() -> store.write(List.of(duplicate)))
+          .hasStackTraceContaining("ALREADY_EXISTS");
+    }
   }
 }

@@ -7,6 +7,7 @@ import com.google.cloud.firestore.FieldValue;
 import com.google.cloud.firestore.Firestore;
 import com.google.cloud.firestore.Transaction;
 import com.google.cloud.firestore.TransactionOptions;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,12 +19,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.documentdemo.FirestoreShop;
 import org.outboxconnect.firestore.FirestoreInbox;
 import org.outboxconnect.firestore.FirestoreOutbox;
 import org.outboxconnect.firestore.internal.Calls;
+import org.outboxconnect.firestore.internal.EventKeys;
 import org.outboxconnect.firestore.internal.FirestoreProvider;
+import org.outboxconnect.firestore.internal.FirestoreStore;
 import org.outboxconnect.stack.document.FirestoreEmulator;
+import org.springframework.kafka.listener.MessageListener;
 
 final class FirestoreTestStore extends TestStore {
 
@@ -106,15 +111,36 @@ final class FirestoreTestStore extends TestStore {
   }
 
   @Override
-  void insert(String id, Map<String, Object> fields) {
+  void insert(Map<String, Object> fields, boolean isValidated) {
     Map<String, Object> document = new HashMap<>(fields);
-    document.put("created_at", FieldValue.serverTimestamp());
-    Calls.await(firestore.collection("outbox").document(id).create(document));
+    document.replaceAll(
+        (field, value) -> value instanceof Instant time ? Calls.timestamp(time) : value);
+    Calls.await(
+        firestore
+            .collection("outbox")
+            .document(String.valueOf(document.remove("id")))
+            .create(document));
+  }
+
+  @Override
+  EventCollection events() {
+    return new FirestoreStore(firestore, PATIENCE).outbox("outbox");
+  }
+
+  @Override
+  MessageListener<String, byte[]> guideListener() {
+    return GuideSamples.consumeFirestore(firestore);
+  }
+
+  @Override
+  long shipments() {
+    return Calls.await(firestore.collection("shipments").get()).size();
   }
 
   @Override
   Set<String> fieldsOf(OutboxEvent event) {
-    return Calls.await(firestore.collection("outbox").document(event.id().toString()).get())
+    return Calls.await(
+            firestore.collection("outbox").document(EventKeys.of(event.id().toString())).get())
         .getData()
         .keySet();
   }

@@ -2,6 +2,7 @@ package org.outboxconnect.storetests;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.api.gax.rpc.ApiExceptions;
 import com.google.cloud.firestore.DocumentReference;
 import com.google.cloud.firestore.Firestore;
 import com.google.cloud.firestore.Transaction;
@@ -13,9 +14,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.bson.Document;
 import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.OutboxEvent;
@@ -26,14 +30,22 @@ import org.outboxconnect.firestore.FirestoreOutbox;
 import org.outboxconnect.mongodb.MongoInbox;
 import org.outboxconnect.mongodb.MongoOutbox;
 import org.outboxconnect.relay.OutboxRelay;
+import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
+import org.springframework.kafka.core.DefaultKafkaProducerFactory;
+import org.springframework.kafka.core.KafkaTemplate;
+import org.springframework.kafka.listener.ContainerProperties;
+import org.springframework.kafka.listener.DeadLetterPublishingRecoverer;
+import org.springframework.kafka.listener.DefaultErrorHandler;
+import org.springframework.kafka.listener.KafkaMessageListenerContainer;
+import org.springframework.kafka.listener.MessageListener;
+import org.springframework.kafka.listener.MessageListenerContainer;
+import org.springframework.util.backoff.FixedBackOff;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
 import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
 import software.amazon.awssdk.services.dynamodb.model.TransactWriteItemsRequest;
 
-/** The Java code of the guides, so that it compiles. */
-abstract class GuideSamples {
-
-  abstract TransactWriteItem shipmentFor(ConsumerRecord<String, String> record);
+/** The Java code of the guides, so that it compiles. {@link DocumentStoreIT} runs the consumers. */
+final class GuideSamples {
 
   void relay(Map<String, String> kafka, CountDownLatch stopped) throws InterruptedException {
     // sample: relay
@@ -66,28 +78,48 @@ abstract class GuideSamples {
     // sample: end
   }
 
-  void consumeMongo(
-      MongoClient client,
-      MongoCollection<Document> shipments,
-      KafkaConsumer<String, String> consumer,
-      AtomicBoolean running) {
+  // sample: container
+  static MessageListenerContainer consume(
+      String servers, String topic, MessageListener<String, byte[]> listener) {
+    Map<String, Object> settings =
+        Map.of("bootstrap.servers", servers, "auto.offset.reset", "earliest");
+    var properties = new ContainerProperties(topic);
+    properties.setGroupId("shipping");
+    properties.setMessageListener(listener);
+    var consumers =
+        new DefaultKafkaConsumerFactory<>(
+            settings, new StringDeserializer(), new ByteArrayDeserializer());
+    var producers =
+        new DefaultKafkaProducerFactory<>(
+            settings, new StringSerializer(), new ByteArraySerializer());
+    var deadLetters = new DeadLetterPublishingRecoverer(new KafkaTemplate<>(producers));
+    var container = new KafkaMessageListenerContainer<>(consumers, properties);
+    container.setCommonErrorHandler(
+        new DefaultErrorHandler(deadLetters, new FixedBackOff(1_000, 4)));
+    container.start();
+    return container;
+  }
+
+  // sample: end
+
+  static MessageListener<String, byte[]> consumeMongo(
+      MongoClient client, String database, MongoCollection<Document> shipments) {
     // sample: mongodb-consume
-    MongoInbox inbox = MongoInbox.of(client, "shop", "shipping", Duration.ofDays(14));
-    while (running.get()) {
-      for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofSeconds(1))) {
-        try (ClientSession session = client.startSession()) {
-          session.withTransaction(
-              () -> {
-                if (inbox.record(session, eventId(record)) == InboxOutcome.FIRST_TIME) {
-                  shipments.insertOne(session, new Document("order", record.key()));
-                }
-                return null;
-              });
-        }
-      }
-      consumer.commitSync();
-    }
+    MongoInbox inbox = MongoInbox.of(client, database, "shipping", Duration.ofDays(14));
+    MessageListener<String, byte[]> listener =
+        record -> {
+          try (ClientSession session = client.startSession()) {
+            session.withTransaction(
+                () -> {
+                  if (inbox.record(session, eventId(record)) == InboxOutcome.FIRST_TIME) {
+                    shipments.insertOne(session, new Document("order", record.key()));
+                  }
+                  return null;
+                });
+          }
+        };
     // sample: end
+    return listener;
   }
 
   void writeDynamoDb(DynamoDbClient client, TransactWriteItem putOrder) {
@@ -99,18 +131,18 @@ abstract class GuideSamples {
     // sample: end
   }
 
-  void consumeDynamoDb(
-      DynamoDbClient client, KafkaConsumer<String, String> consumer, AtomicBoolean running) {
+  static MessageListener<String, byte[]> consumeDynamoDb(
+      DynamoDbClient client, String inboxTable, Function<String, TransactWriteItem> shipment) {
     // sample: dynamodb-consume
-    DynamoDbInbox inbox = DynamoDbInbox.of("shop.inbox", "shipping", Duration.ofDays(14));
-    while (running.get()) {
-      for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofSeconds(1))) {
-        var request = TransactWriteItemsRequest.builder().transactItems(shipmentFor(record));
-        inbox.apply(eventId(record), request.build(), client::transactWriteItems);
-      }
-      consumer.commitSync();
-    }
+    DynamoDbInbox inbox = DynamoDbInbox.of(inboxTable, "shipping", Duration.ofDays(14));
+    MessageListener<String, byte[]> listener =
+        record -> {
+          var request =
+              TransactWriteItemsRequest.builder().transactItems(shipment.apply(record.key()));
+          inbox.apply(eventId(record), request.build(), client::transactWriteItems);
+        };
     // sample: end
+    return listener;
   }
 
   void writeFirestore(Firestore firestore) throws Exception {
@@ -127,20 +159,18 @@ abstract class GuideSamples {
     // sample: end
   }
 
-  void consumeFirestore(
-      Firestore firestore, KafkaConsumer<String, String> consumer, AtomicBoolean running)
-      throws Exception {
+  static MessageListener<String, byte[]> consumeFirestore(Firestore firestore) {
     // sample: firestore-consume
     FirestoreInbox inbox = FirestoreInbox.of(firestore, "shipping", Duration.ofDays(14));
-    while (running.get()) {
-      for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofSeconds(1))) {
-        DocumentReference shipment = firestore.collection("shipments").document();
-        Map<String, Object> fields = Map.of("order", record.key());
-        UUID id = eventId(record);
-        firestore.runTransaction(tx -> inbox.apply(tx, id, () -> tx.set(shipment, fields))).get();
-      }
-      consumer.commitSync();
-    }
+    MessageListener<String, byte[]> listener =
+        record -> {
+          DocumentReference shipment = firestore.collection("shipments").document();
+          Map<String, Object> fields = Map.of("order", record.key());
+          UUID id = eventId(record);
+          ApiExceptions.callAndTranslateApiException(
+              firestore.runTransaction(tx -> inbox.apply(tx, id, () -> tx.set(shipment, fields))));
+        };
     // sample: end
+    return listener;
   }
 }

@@ -15,13 +15,24 @@ import com.mongodb.client.model.Updates;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.bson.BsonBinary;
 import org.bson.Document;
+import org.bson.UuidRepresentation;
+import org.bson.types.ObjectId;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.client.InboxOutcome;
+import org.outboxconnect.document.internal.Item;
+import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.process.FreePorts;
 import org.outboxconnect.stack.process.Wait;
+import org.outboxconnect.storeadmin.ParkedEvents;
 import org.outboxconnect.storeadmin.StoreAdmin;
 import org.outboxconnect.storeadmin.StoreUrl;
 import org.outboxconnect.testing.RequiredTool;
@@ -172,7 +183,10 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
     store.write(List.of(received.event("a"), received.event("b")));
     events.updateOne(
         Filters.eq("aggregate_id", "a"),
-        Updates.combine(Updates.set("relay_held", true), Updates.unset("pending")));
+        Updates.combine(
+            Updates.set("relay_held", true),
+            Updates.unset("pending"),
+            Updates.currentDate("published_at")));
 
     try (OutboxRelay relay = relay().start()) {
       awaitNoBacklog();
@@ -180,5 +194,77 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
 
       assertThat(received.await(2)).containsOnlyKeys("a", "b");
     }
+  }
+
+  @Test
+  void should_deliver_a_binary_uuid_and_park_other_ids_without_stopping() {
+    store.install();
+    UUID binary = UUID.randomUUID();
+    Map<String, Object> event = item("a", 1, 3, "{}");
+    event.putAll(Map.of("id", new BsonBinary(binary), "created_at", Instant.now()));
+    store.insert(event, true);
+    assertThatThrownBy(() -> store.insert(Map.of("id", UUID.randomUUID().toString()), true))
+        .hasMessageContaining("failed validation");
+    List<Object> ids =
+        List.of(
+            new BsonBinary(binary, UuidRepresentation.JAVA_LEGACY),
+            new ObjectId(),
+            7L,
+            "{",
+            new Document("a", 1));
+    ids.forEach(id -> store.insert(id, item("b", 1, 57, "{}")));
+
+    try (OutboxRelay relay = relay().start()) {
+      assertThat(received.await(1)).isEqualTo(Map.of("a", List.of(binary)));
+      Wait.require(
+          "parked events",
+          TestStore.PATIENCE,
+          () -> store.outbox().status().parked() == ids.size());
+      ParkedEvents parked = store.outbox().parked();
+      parked.discard(parked.list(null, 9).stream().map(ParkedEvents.Parked::id).toList());
+      awaitNoBacklog();
+    }
+  }
+
+  @Test
+  void should_report_and_list_an_old_event_behind_many_new_aggregates() {
+    store.install();
+    store
+        .database
+        .getCollection("outbox")
+        .insertMany(
+            IntStream.range(0, 12_000)
+                .mapToObj(
+                    number ->
+                        new Document(item("new-" + number, 1, 0, "{}"))
+                            .append("_id", UUID.randomUUID().toString())
+                            .append("created_at", Instant.now()))
+                .toList());
+    Map<String, Object> old = item("a", 500, 3, "{}");
+    old.put("created_at", Instant.now().minusSeconds(3_600));
+    store.insert(UUID.randomUUID().toString(), old);
+
+    assertThat(store.outbox().status().delay()).isGreaterThanOrEqualTo(Duration.ofHours(1));
+    try (Stream<Item> oldest =
+        store.events().pendingOfOldest(StoredForm.ALL_BUCKETS, false).stream()) {
+      assertThat(oldest.map(item -> item.event().aggregateId())).hasSize(10_000).contains("a");
+    }
+  }
+
+  @Test
+  void should_recognize_its_documents_and_restore_the_indexes() {
+    store.insert(UUID.randomUUID().toString(), item("a", 1, 3, "{}"));
+    store.install();
+    UUID applied = UUID.randomUUID();
+    store.consume("shipping", applied, received.event("b"));
+    Stream.of("outbox", "inbox").forEach(name -> store.database.getCollection(name).dropIndexes());
+
+    store.install();
+
+    assertThat(store.admin().check()).isEmpty();
+    assertThat(store.admin().inspect()).isEmpty();
+    assertThat(store.outbox().status().waiting()).isEqualTo(2);
+    assertThat(store.consume("shipping", applied, received.event("b")))
+        .isEqualTo(InboxOutcome.DUPLICATE);
   }
 }

@@ -1,24 +1,27 @@
 package org.outboxconnect.storetests;
 
+import com.mongodb.ReadConcern;
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoDatabase;
 import com.mongodb.client.model.Filters;
+import com.mongodb.client.model.InsertOneOptions;
 import com.mongodb.client.model.Updates;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import org.bson.Document;
-import org.bson.types.ObjectId;
 import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.mongodb.MongoInbox;
 import org.outboxconnect.mongodb.MongoOutbox;
+import org.outboxconnect.mongodb.internal.MongoEvents;
 import org.outboxconnect.stack.document.MongoServer;
+import org.springframework.kafka.listener.MessageListener;
 
 final class MongoTestStore extends TestStore {
 
@@ -93,13 +96,29 @@ final class MongoTestStore extends TestStore {
   }
 
   @Override
-  void insert(String id, Map<String, Object> fields) {
+  void insert(Map<String, Object> fields, boolean isValidated) {
+    Document document = new Document(fields);
+    if (document.containsKey("id")) {
+      document.put("_id", document.remove("id"));
+    }
     database
         .getCollection("outbox")
-        .insertOne(
-            new Document(fields)
-                .append("_id", id.length() == 36 ? id : new ObjectId())
-                .append("created_at", Instant.now()));
+        .insertOne(document, new InsertOneOptions().bypassDocumentValidation(!isValidated));
+  }
+
+  @Override
+  EventCollection events() {
+    return new MongoEvents(CLIENT, database.withReadConcern(ReadConcern.MAJORITY), "outbox");
+  }
+
+  @Override
+  MessageListener<String, byte[]> guideListener() {
+    return GuideSamples.consumeMongo(CLIENT, name, database.getCollection("shipments"));
+  }
+
+  @Override
+  long shipments() {
+    return database.getCollection("shipments").countDocuments();
   }
 
   @Override

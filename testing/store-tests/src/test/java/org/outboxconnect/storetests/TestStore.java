@@ -1,6 +1,8 @@
 package org.outboxconnect.storetests;
 
 import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -10,12 +12,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.process.WorkFolder;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.StoreAdmin;
 import org.outboxconnect.storeadmin.StoreUrl;
+import org.springframework.kafka.listener.MessageListener;
 
 /**
  * A new database of a store, and what only its own client can do. Servers start on first use, and
@@ -66,8 +70,23 @@ abstract class TestStore implements OperatedStore {
   /** Records an ID, and writes an event if it is new. */
   abstract InboxOutcome consume(String consumer, UUID id, OutboxEvent effect);
 
-  /** Writes an event as another language would, from the guide's table. */
-  abstract void insert(String id, Map<String, Object> fields);
+  /** Writes an event as another language would, from the guide's table. No validator stops it. */
+  void insert(Object id, Map<String, Object> fields) {
+    Map<String, Object> all = new HashMap<>(fields);
+    all.put("id", id);
+    all.putIfAbsent("created_at", Instant.now());
+    insert(all, false);
+  }
+
+  /** The same with any values, or without some. */
+  abstract void insert(Map<String, Object> fields, boolean isValidated);
+
+  abstract EventCollection events();
+
+  /** The guide's listener, which stores a shipment for each record. */
+  abstract MessageListener<String, byte[]> guideListener();
+
+  abstract long shipments();
 
   /** The names of an event's fields. */
   abstract Set<String> fieldsOf(OutboxEvent event);

@@ -51,9 +51,14 @@ final class Tools {
   }
 
   String outboxctl(int exitCode, String arguments) throws Exception {
+    return outboxctl(exitCode, arguments, store.environment());
+  }
+
+  String outboxctl(int exitCode, String arguments, Map<String, String> environment)
+      throws Exception {
     return java(
         exitCode,
-        store.environment(),
+        environment,
         "-jar",
         folder.resolve("outboxctl.jar").toString(),
         arguments + " --url " + store.url());

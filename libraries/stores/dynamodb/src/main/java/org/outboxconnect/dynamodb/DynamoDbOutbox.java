@@ -1,5 +1,6 @@
 package org.outboxconnect.dynamodb;
 
+import static java.util.Objects.requireNonNull;
 import static org.outboxconnect.dynamodb.internal.Attributes.action;
 import static org.outboxconnect.dynamodb.internal.Attributes.number;
 import static software.amazon.awssdk.services.dynamodb.model.AttributeValue.fromS;
@@ -10,10 +11,13 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.document.internal.StoredForm;
@@ -21,6 +25,7 @@ import org.outboxconnect.dynamodb.internal.Attributes;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
 import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 import software.amazon.awssdk.services.dynamodb.model.CancellationReason;
+import software.amazon.awssdk.services.dynamodb.model.DynamoDbException;
 import software.amazon.awssdk.services.dynamodb.model.GetItemResponse;
 import software.amazon.awssdk.services.dynamodb.model.Put;
 import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
@@ -46,6 +51,11 @@ public final class DynamoDbOutbox {
   private final DynamoDbClient client;
   private final String table;
   private final OutboxWriter rules;
+
+  /**
+   * The aggregates whose counter is below a stored event, with the sequence number of that event.
+   */
+  private final Map<String, Long> behind = new ConcurrentHashMap<>();
 
   private DynamoDbOutbox(DynamoDbClient client, String table, OutboxWriter rules) {
     this.client = client;
@@ -121,6 +131,11 @@ public final class DynamoDbOutbox {
             .filter(index -> Attributes.hasFailed(reasons.get(index)))
             .boxed()
             .toList();
+    noteCountersBehind(
+        sent,
+        failed.stream()
+            .filter(index -> Attributes.CONDITION_FAILED.equals(reasons.get(index).code()))
+            .toList());
     return !failed.isEmpty()
         && failed.stream()
             .allMatch(
@@ -131,6 +146,48 @@ public final class DynamoDbOutbox {
                   return Attributes.isTemporary(reasons.get(index))
                       || (isOurs && code.equals(Attributes.CONDITION_FAILED));
                 });
+  }
+
+  /** A backup can hold an event without the change of its counter. A faster writer changes both. */
+  private void noteCountersBehind(TransactWriteItemsRequest sent, List<Integer> refused) {
+    refused.stream()
+        .flatMap(index -> Stream.ofNullable(sent.transactItems().get(index).put()))
+        .filter(put -> put.tableName().equals(table))
+        .map(Put::item)
+        .collect(
+            Collectors.groupingBy(
+                item -> requireNonNull(item.get(Attributes.AGGREGATE)).s(),
+                Collectors.summarizingLong(item -> Attributes.whole(item, StoredForm.SEQUENCE))))
+        .forEach(
+            (aggregate, sequences) -> {
+              if (sequences.getMin() != Attributes.COUNTER) {
+                behind.put(aggregate, sequences.getMax());
+              }
+            });
+  }
+
+  /** Without the privilege to query, each attempt passes the events that it has collided with. */
+  private long highestStored(String aggregate, long known) {
+    try {
+      return client
+          .query(
+              query ->
+                  query
+                      .tableName(table)
+                      .consistentRead(true)
+                      .scanIndexForward(false)
+                      .limit(1)
+                      .keyConditionExpression("#aggregate = :aggregate")
+                      .expressionAttributeNames(Map.of("#aggregate", Attributes.AGGREGATE))
+                      .expressionAttributeValues(Map.of(":aggregate", fromS(aggregate))))
+          .items()
+          .stream()
+          .mapToLong(item -> Attributes.whole(item, StoredForm.SEQUENCE))
+          .max()
+          .orElse(known);
+    } catch (DynamoDbException denied) {
+      return known;
+    }
   }
 
   private TransactWriteItemsRequest withRows(
@@ -187,7 +244,9 @@ public final class DynamoDbOutbox {
     }
     GetItemResponse stored =
         client.getItem(get -> get.tableName(table).key(key).consistentRead(true));
-    long last = stored.item().isEmpty() ? 0 : Attributes.whole(stored.item(), StoredForm.LAST);
+    long counted = stored.item().isEmpty() ? 0 : Attributes.whole(stored.item(), StoredForm.LAST);
+    Long collided = behind.remove(aggregate);
+    long last = collided == null ? counted : Math.max(counted, highestStored(aggregate, collided));
     Put.Builder put =
         Put.builder()
             .tableName(table)
@@ -198,7 +257,7 @@ public final class DynamoDbOutbox {
             (stored.item().isEmpty()
                     ? put.conditionExpression("attribute_not_exists(#last)")
                     : put.conditionExpression("#last = :last")
-                        .expressionAttributeValues(Map.of(":last", number(last))))
+                        .expressionAttributeValues(Map.of(":last", number(counted))))
                 .build()));
     return last;
   }

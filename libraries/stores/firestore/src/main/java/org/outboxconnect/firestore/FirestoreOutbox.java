@@ -9,13 +9,20 @@ import com.google.cloud.firestore.FieldValue;
 import com.google.cloud.firestore.Firestore;
 import com.google.cloud.firestore.Transaction;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.contract.internal.Hex;
 import org.outboxconnect.document.internal.StoredForm;
+import org.outboxconnect.firestore.internal.Calls;
+import org.outboxconnect.firestore.internal.EventKeys;
 import org.outboxconnect.firestore.internal.FirestoreCollections;
 
 /**
@@ -37,9 +44,13 @@ public final class FirestoreOutbox {
   private final CollectionReference events;
   private final CollectionReference counters;
   private final Reads reads;
+  private final DocumentReference keySwitch;
+  private volatile @Nullable DocumentSnapshot keys;
+  private volatile long keysValidUntilNanos;
 
   private FirestoreOutbox(Firestore firestore, String name, OutboxWriter rules) {
     this.rules = rules;
+    this.keySwitch = EventKeys.switchOf(firestore, name);
     this.events = firestore.collection(name);
     this.counters = firestore.collection(name + StoredForm.COUNTERS_SUFFIX);
     this.reads =
@@ -93,20 +104,43 @@ public final class FirestoreOutbox {
               .formatted(bytes));
     }
     Map<String, List<OutboxWriter.Row>> aggregates = StoredForm.byAggregate(all);
-    Iterator<DocumentSnapshot> stored =
-        reads
-            .of(transaction, aggregates.keySet().stream().map(this::counterOf).toList())
-            .iterator();
+    DocumentSnapshot setting = keySetting();
+    List<DocumentReference> wanted =
+        new ArrayList<>(aggregates.keySet().stream().map(this::counterOf).toList());
+    if (Boolean.TRUE.equals(setting.get(EventKeys.HAS_PLAIN_KEYS))) {
+      all.forEach(row -> wanted.add(events.document(row.id())));
+    }
+    List<DocumentSnapshot> found = reads.of(transaction, wanted);
+    Set<String> taken =
+        found.stream()
+            .filter(DocumentSnapshot::exists)
+            .map(DocumentSnapshot::getId)
+            .collect(Collectors.toSet());
+    Iterator<DocumentSnapshot> stored = found.iterator();
     for (List<OutboxWriter.Row> rows : aggregates.values()) {
       DocumentSnapshot counter = stored.next();
       long sequence = requireNonNullElse(counter.getLong(StoredForm.LAST), 0L);
       for (OutboxWriter.Row row : rows) {
         Map<String, Object> fields = StoredForm.fieldsOf(row, ++sequence);
         fields.put(StoredForm.CREATED_AT, FieldValue.serverTimestamp());
-        transaction.create(events.document(row.id()), fields);
+        // A key that is taken fails the commit, as for any duplicate.
+        String key =
+            setting.exists() && !taken.contains(row.id()) ? EventKeys.of(row.id()) : row.id();
+        transaction.create(events.document(key), fields);
       }
       transaction.set(counter.getReference(), Map.<String, Object>of(StoredForm.LAST, sequence));
     }
+  }
+
+  /** Read outside the transaction, which would lock it. */
+  private DocumentSnapshot keySetting() {
+    DocumentSnapshot known = keys;
+    if (known == null || System.nanoTime() - keysValidUntilNanos >= 0) {
+      known = Calls.await(keySwitch.get());
+      keysValidUntilNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+      keys = known;
+    }
+    return known;
   }
 
   /** Hashed, because a document's ID is short and cannot contain a slash. */

@@ -38,10 +38,19 @@ public final class MongoServer implements AutoCloseable {
 
   /** Starts the members with these options of mongod, and waits for a primary. */
   public static MongoServer start(int members, String... options) {
+    return start(members, false, options);
+  }
+
+  /** Starts a primary, a secondary and an arbiter. */
+  public static MongoServer startWithArbiter(String... options) {
+    return start(3, true, options);
+  }
+
+  private static MongoServer start(int members, boolean hasArbiter, String... options) {
     MongoServer server = new MongoServer(members, List.of(options));
     try {
       server.ports.forEach(server::restart);
-      server.initiate();
+      server.initiate(hasArbiter);
       return server;
     } catch (RuntimeException e) {
       server.close();
@@ -49,7 +58,7 @@ public final class MongoServer implements AutoCloseable {
     }
   }
 
-  private void initiate() {
+  private void initiate(boolean hasArbiter) {
     Document config =
         new Document("_id", "rs0")
             .append(
@@ -58,6 +67,9 @@ public final class MongoServer implements AutoCloseable {
                     .map(
                         port ->
                             new Document("_id", ports.indexOf(port))
+                                .append(
+                                    "arbiterOnly",
+                                    hasArbiter && ports.indexOf(port) == ports.size() - 1)
                                 .append("host", Listeners.HOST + ":" + port))
                     .toList())
             .append(

@@ -17,6 +17,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.outboxconnect.stack.process.ChildProcess;
 import org.outboxconnect.stack.process.FreePorts;
 import org.outboxconnect.stack.process.Programs;
@@ -52,6 +54,9 @@ public final class MotoServer implements AutoCloseable {
           .proxy(HttpClient.Builder.NO_PROXY)
           .build();
   private final ExecutorService thread = Executors.newSingleThreadExecutor();
+  private final AtomicInteger throttledUpdates = new AtomicInteger();
+  private volatile long updateIntervalNanos;
+  private long nextUpdateNanos = System.nanoTime();
   private final Map<String, String> denied = new ConcurrentHashMap<>();
 
   private MotoServer() throws IOException {
@@ -109,6 +114,12 @@ public final class MotoServer implements AutoCloseable {
             400,
             "{\"__type\":\"AccessDeniedException\",\"message\":\"Denied\"}"
                 .getBytes(StandardCharsets.UTF_8));
+      } else if (operation.equals("UpdateItem") && isThrottled()) {
+        answer(
+            exchange,
+            400,
+            "{\"__type\":\"ProvisionedThroughputExceededException\",\"message\":\"Throttled\"}"
+                .getBytes(StandardCharsets.UTF_8));
       } else {
         HttpResponse<byte[]> response =
             client.send(request.build(), HttpResponse.BodyHandlers.ofByteArray());
@@ -117,6 +128,16 @@ public final class MotoServer implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  private boolean isThrottled() {
+    long now = System.nanoTime();
+    if (updateIntervalNanos > 0 && now - nextUpdateNanos < 0) {
+      throttledUpdates.incrementAndGet();
+      return true;
+    }
+    nextUpdateNanos = now + updateIntervalNanos;
+    return false;
   }
 
   private static void answer(HttpExchange exchange, int status, byte[] body) throws IOException {
@@ -134,6 +155,17 @@ public final class MotoServer implements AutoCloseable {
   public AutoCloseable deny(String operation, String text) {
     denied.put(operation, text);
     return () -> denied.remove(operation);
+  }
+
+  /** Allows only so many {@code UpdateItem} calls a second, until the result is closed. */
+  public AutoCloseable throttleUpdates(int perSecond) {
+    updateIntervalNanos = TimeUnit.SECONDS.toNanos(1) / perSecond;
+    return () -> updateIntervalNanos = 0;
+  }
+
+  /** How many calls it has throttled. */
+  public int throttledUpdates() {
+    return throttledUpdates.get();
   }
 
   /** Where clients connect. */

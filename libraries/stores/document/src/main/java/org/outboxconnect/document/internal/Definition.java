@@ -1,5 +1,8 @@
 package org.outboxconnect.document.internal;
 
+import java.util.List;
+import org.outboxconnect.storeadmin.Finding;
+
 /** The collections, tables and indexes of an outbox or inbox. */
 public interface Definition {
 
@@ -11,9 +14,14 @@ public interface Definition {
     return exists();
   }
 
-  /** False if an index is missing that only limits the cost of polls. */
-  default boolean canHold() {
-    return true;
+  /** What {@link #create} would add, although events are delivered without it. */
+  default List<Finding> shortcomings() {
+    return List.of();
+  }
+
+  /** What endangers delivery, and is beyond {@link #create}. */
+  default List<Finding> risks() {
+    return List.of();
   }
 
   /** Creates what is missing. */

@@ -66,7 +66,9 @@ final class DocumentAdmin implements StoreAdmin {
   @Override
   public List<Finding> check() {
     List<Finding> findings = new ArrayList<>(call(DocumentDatabase::check));
+    findings.addAll(call(store -> store.inbox().risks()));
     for (String name : outboxes()) {
+      findings.addAll(call(store -> store.outbox(name).risks()));
       if (!call(store -> store.outbox(name).isComplete())) {
         findings.add(
             new Finding(
@@ -99,22 +101,13 @@ final class DocumentAdmin implements StoreAdmin {
   public List<Finding> inspect() {
     List<Finding> findings = new ArrayList<>();
     for (String name : outboxes()) {
-      if (!call(store -> store.outbox(name).canHold())) {
-        findings.add(
-            new Finding(
-                false,
-                "index-missing",
-                name,
-                "Outbox %s lacks the index that excludes held events".formatted(name),
-                "Each poll reads all events that wait, which is slow while many do",
-                "run outboxctl install --outbox " + name));
-      }
+      findings.addAll(call(store -> store.outbox(name).shortcomings()));
       List<Item> unindexed =
           call(
               store -> {
                 try (Stream<Item> all =
                     store.outbox(name).scan(DocumentOutboxAdmin.EVERYTHING).stream()) {
-                  return all.filter(item -> missingField(item) != null).limit(1_000).toList();
+                  return all.filter(item -> item.missingField() != null).limit(1_000).toList();
                 }
               });
       if (!unindexed.isEmpty()) {
@@ -125,24 +118,12 @@ final class DocumentAdmin implements StoreAdmin {
                 name,
                 "At least %d unpublished event(s) lack an indexed field. The item with the key [%s] has no valid %s"
                     .formatted(
-                        unindexed.size(), unindexed.get(0).key(), missingField(unindexed.get(0))),
+                        unindexed.size(), unindexed.get(0).key(), unindexed.get(0).missingField()),
                 "The relay may never see them",
                 "correct them and their writer; docs/guides/document-stores.md has the stored form"));
       }
     }
     return findings;
-  }
-
-  /** The indexed field that an unpublished event lacks, if any. */
-  private static @Nullable String missingField(Item item) {
-    if (item.publishedAt() != null) {
-      return null;
-    } else if (!item.isPending()) {
-      return StoredForm.PENDING;
-    } else if (item.event().position() < 1) {
-      return StoredForm.SEQUENCE;
-    }
-    return item.createdAt() == null ? StoredForm.CREATED_AT : null;
   }
 
   @Override

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -74,7 +75,7 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
             return 0L;
           }
           try (Stream<Item> all = outbox.scan(EVERYTHING).stream()) {
-            return all.filter(item -> item.isPending() || item.publishedAt() == null).count();
+            return all.filter(Item::isUnpublished).count();
           }
         });
   }
@@ -82,6 +83,7 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
   List<Item> backlog() {
     return call(
         outbox -> {
+          outbox.requireDurable();
           try (Stream<Item> waiting = outbox.backlog().stream()) {
             return waiting.limit(MAX_COUNTED).toList();
           }
@@ -96,10 +98,13 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
         state.entriesVersion == 0 ? List.of() : parked().list(null, Long.MAX_VALUE);
     Set<String> parkedIds =
         parked.stream().map(ParkedEvents.Parked::id).collect(Collectors.toSet());
+    Duration oldest = oldestAge(waiting, item -> true);
     return new Status(
         waiting.size(),
-        oldestAge(waiting.stream()),
-        oldestAge(waiting.stream().filter(item -> !parkedIds.contains(item.event().id()))),
+        oldest,
+        parked.isEmpty()
+            ? oldest
+            : oldestAge(waiting, item -> !parkedIds.contains(item.event().id())),
         parked.size(),
         parked.isEmpty() ? null : parked.get(0),
         state.publishErrors,
@@ -123,8 +128,16 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
         .toList();
   }
 
-  private static Duration oldestAge(Stream<Item> items) {
-    return items
+  /**
+   * A list that was cut off is in the order of the sequence numbers, and so says nothing about it.
+   */
+  private Duration oldestAge(List<Item> waiting, Predicate<Item> counts) {
+    Stream<Item> candidates =
+        waiting.size() < MAX_COUNTED
+            ? waiting.stream()
+            : call(outbox -> outbox.oldest(counts)).stream();
+    return candidates
+        .filter(counts)
         .filter(item -> item.replay() == null)
         .flatMap(item -> Stream.ofNullable(item.createdAt()))
         .min(Comparator.naturalOrder())

@@ -38,6 +38,7 @@ final class DocumentSession implements StoreSession {
   private final Renewal renewal;
   private final Retention retention;
   private final Fence fence;
+  private final Inspection inspection;
   private @Nullable ParkedView parked;
   private List<Item> parkedItems = List.of();
   private boolean hasFailed;
@@ -57,9 +58,11 @@ final class DocumentSession implements StoreSession {
             System::nanoTime);
     this.feed = new Feed(outbox);
     this.fence = new Fence(outbox, lease);
+    this.inspection = new Inspection(outbox, lease);
     this.retention = new Retention(outbox, store.address);
     this.reader = new EventReader(outbox, store.settings, feed, database.isMetered());
     SharedState.read(outbox); // it has the better message if the outbox is missing
+    outbox.requireDurable();
     outbox.rehearse();
     Set<String> abandoned = Set.copyOf(store.abandoned);
     store.abandoned.add(lease.id); // it may join although the answer is lost
@@ -113,6 +116,9 @@ final class DocumentSession implements StoreSession {
   public Optional<Batch> read(Query query) throws StoreException {
     return call(
         () -> {
+          if (inspection.runIfDue(query.buckets(), firstParked.keySet())) {
+            return Optional.empty(); // the engine then reloads the parked events
+          }
           Batch batch = reader.read(query);
           if (query.waiting().isEmpty() && query.suspendedTypes().isEmpty()) {
             fence.lower(query.buckets());
@@ -229,7 +235,7 @@ final class DocumentSession implements StoreSession {
     ParkedEntry entry =
         new ParkedEntry(
             item.key(),
-            item.bucket(),
+            item.isPending() ? item.bucket() : item.homeBucket(),
             event.state(),
             event.attempts(),
             reason,

@@ -29,6 +29,8 @@ final class DocumentStore implements OutboxStore {
   private final Supplier<DocumentDatabase> clients;
   private final PendingErrors pending = new PendingErrors();
 
+  private volatile boolean hasWorked;
+
   /** For what happens outside a session. */
   private final AtomicReference<@Nullable DocumentDatabase> shared = new AtomicReference<>();
 
@@ -62,7 +64,9 @@ final class DocumentStore implements OutboxStore {
                     Failure.MISSING, finding.problem() + ". " + finding.impact(), finding.fix());
               }
             }
-            return new DocumentSession(this, database);
+            DocumentSession session = new DocumentSession(this, database);
+            hasWorked = true;
+            return session;
           });
     } catch (StoreException e) {
       database.close();
@@ -74,7 +78,9 @@ final class DocumentStore implements OutboxStore {
     try {
       return work.get();
     } catch (RuntimeException e) {
-      throw provider.failureOf(e).forRelay(provider.describe(e));
+      Failure failure = provider.failureOf(e);
+      throw (hasWorked && failure == Failure.LOGIN ? Failure.LOGIN_LOST : failure)
+          .forRelay(provider.describe(e));
     }
   }
 

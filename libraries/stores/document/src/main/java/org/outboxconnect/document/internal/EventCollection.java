@@ -1,5 +1,6 @@
 package org.outboxconnect.document.internal;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,33 @@ public interface EventCollection extends Definition {
    * @param wanted the cursor may omit other events, unless they precede a wanted one
    */
   Cursor pending(Set<Integer> buckets, boolean includesHeld, Predicate<Item> wanted);
+
+  /** How long a cursor of {@link #pending} stays valid. */
+  default Duration maxPass() {
+    return Duration.ofMinutes(50);
+  }
+
+  /**
+   * Like {@link #pending}, but only for the aggregates with the oldest events. It follows a pass
+   * that was cut short, and so never reached the high sequence numbers.
+   */
+  default Cursor pendingOfOldest(Set<Integer> buckets, boolean includesHeld) {
+    return () -> null;
+  }
+
+  /** The oldest unpublished event that is no replay and matches, by an index. */
+  Optional<Item> oldest(Predicate<Item> matches);
+
+  /**
+   * Events of these buckets that may be absent from {@link #pending}, as far as that is cheap to
+   * tell.
+   */
+  default List<Item> suspects(Set<Integer> buckets) {
+    return List.of();
+  }
+
+  /** Throws if new events cannot become durable, and so are invisible to reads. */
+  default void requireDurable() {}
 
   /**
    * Marks those that are still unpublished as held. It may leave any of them unchanged.

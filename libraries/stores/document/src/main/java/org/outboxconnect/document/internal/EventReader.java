@@ -23,12 +23,10 @@ import org.outboxconnect.relay.store.StoreSettings;
  * Reads the unpublished events in passes. A pass is one {@link EventCollection#pending} cursor,
  * which can span many reads, so a backlog is listed once. Content that it lacks is fetched for each
  * batch, which also drops what has been published meanwhile. Only the first complete pass after a
- * rescan lists held events.
+ * rescan lists held events. A pass that outlives its snapshot is followed by one for the oldest
+ * events.
  */
 final class EventReader implements AutoCloseable {
-
-  /** Stores keep a snapshot for at least a minute. */
-  private static final long MAX_PASS_NANOS = TimeUnit.SECONDS.toNanos(45);
 
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long IDLE_WITHOUT_FEED_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -56,6 +54,8 @@ final class EventReader implements AutoCloseable {
   private long passStartNanos = System.nanoTime();
   private boolean expectsEvents = true;
   private boolean includesHeld = true;
+  private boolean isCutShort;
+  private boolean isForOldest;
 
   EventReader(EventCollection outbox, StoreSettings settings, Feed feed, boolean isMetered) {
     this.outbox = outbox;
@@ -70,8 +70,9 @@ final class EventReader implements AutoCloseable {
     reached.retainAll(known);
     heldBack.clear();
     List<EventRow> retries = content(limited(itemsOf(query.retries())));
-    if (System.nanoTime() - passStartNanos > MAX_PASS_NANOS && pass != null) {
+    if (pass != null && System.nanoTime() - passStartNanos > outbox.maxPass().toNanos()) {
       close();
+      isCutShort = !isForOldest;
       expectsEvents = true;
     }
     boolean isContinued = pass != null;
@@ -88,16 +89,24 @@ final class EventReader implements AutoCloseable {
         };
     if (!isContinued) {
       passStartNanos = System.nanoTime();
-      expectsEvents = false;
+      isForOldest = isCutShort;
+      isCutShort = false;
+      expectsEvents = isForOldest;
       knownAtStart = known;
-      pass = outbox.pending(query.buckets(), includesHeld, item -> wanted.test(item));
+      pass =
+          isForOldest
+              ? outbox.pendingOfOldest(query.buckets(), includesHeld)
+              : outbox.pending(query.buckets(), includesHeld, item -> wanted.test(item));
     }
     List<Item> batch = take(query.limit(), known);
     expectsEvents |= !batch.isEmpty();
     heldBack.values().forEach(this::remember);
     // A continued pass has not seen what was committed after its start.
     return new StoreSession.Batch(
-        retries, content(batch), pass == null && !isContinued, List.copyOf(heldBack.keySet()));
+        retries,
+        content(batch),
+        pass == null && !isContinued && !isForOldest,
+        List.copyOf(heldBack.keySet()));
   }
 
   /** Where reads cost money, an idle relay skips most polls. */
@@ -128,7 +137,7 @@ final class EventReader implements AutoCloseable {
       List<Item> next = pass.nextPage();
       if (next == null) {
         close();
-        includesHeld = false;
+        includesHeld &= isForOldest;
       } else {
         page.addAll(next);
       }

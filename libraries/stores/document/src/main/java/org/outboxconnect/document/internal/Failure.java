@@ -11,6 +11,11 @@ public enum Failure {
       StoreAdminException.Kind.UNREACHABLE,
       "check that the server runs, and its address in the URL"),
   LOGIN(StoreException.Kind.PERMANENT, StoreAdminException.Kind.LOGIN, "check the credentials"),
+  /** A login that has worked can fail briefly, as when a token or a clock is being corrected. */
+  LOGIN_LOST(
+      StoreException.Kind.TRANSIENT,
+      StoreAdminException.Kind.LOGIN,
+      "if this repeats, check the credentials and the clock"),
   NO_CREDENTIALS(
       StoreException.Kind.TRANSIENT,
       StoreAdminException.Kind.LOGIN,
@@ -69,7 +74,7 @@ public enum Failure {
     return new Known(
         OTHER,
         "[%s] exists, but Outbox Connect has not created it".formatted(name),
-        "rename it, or choose another database or outbox name");
+        "if it is your own, rename it, or choose another database or outbox name");
   }
 
   StoreException forRelay(Hinted cause) {

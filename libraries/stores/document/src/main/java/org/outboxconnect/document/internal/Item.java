@@ -44,8 +44,7 @@ public record Item(
   /** A wrong {@code size} must not get an event parked. */
   private static final long MAX_CLAIMED_SIZE = 1024 * 1024;
 
-  private static final Pattern UUID_TEXT =
-      Pattern.compile("[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}");
+  private static final Pattern UUID_TEXT = Pattern.compile(StoredForm.UUID_FORM);
 
   /** The values of an item: a String, a Number, an Instant, any other object, or null. */
   public interface Fields {
@@ -69,7 +68,7 @@ public record Item(
     return new Item(
         key,
         event,
-        bucket < StoreSession.BUCKETS ? (int) bucket : NOT_PENDING,
+        bucket >= 0 && bucket < StoreSession.BUCKETS ? (int) bucket : NOT_PENDING,
         Boolean.TRUE.equals(fields.get(StoredForm.HELD)),
         whole(
             fields,
@@ -104,9 +103,8 @@ public record Item(
     }
     // In another bucket, another relay would send it, out of order.
     String aggregateId = event.aggregateId();
-    return aggregateId == null
-            || bucket == NOT_PENDING
-            || bucket == StoredForm.bucketOf(aggregateId)
+    boolean isPublished = bucket == NOT_PENDING && time(fields, StoredForm.PUBLISHED_AT) != null;
+    return aggregateId == null || isPublished || bucket == StoredForm.bucketOf(aggregateId)
         ? null
         : StoredForm.PENDING;
   }
@@ -135,6 +133,26 @@ public record Item(
   /** Whether it waits for the relay. */
   public boolean isPending() {
     return bucket != NOT_PENDING;
+  }
+
+  /** Whether it is pending, or would be if its writer had set the bucket. */
+  public boolean isUnpublished() {
+    return isPending() || publishedAt == null;
+  }
+
+  /**
+   * The field for whose lack an unpublished event can be absent from an index; null if there is
+   * none.
+   */
+  @Nullable String missingField() {
+    if (publishedAt != null) {
+      return null;
+    } else if (!isPending()) {
+      return StoredForm.PENDING;
+    } else if (event.position() < 1) {
+      return StoredForm.SEQUENCE;
+    }
+    return createdAt == null ? StoredForm.CREATED_AT : null;
   }
 
   /** Whether it was marked because Kafka had acknowledged it. */

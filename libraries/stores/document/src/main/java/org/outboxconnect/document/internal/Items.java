@@ -22,7 +22,7 @@ public final class Items {
     Map<String, Item> found = new HashMap<>();
     for (List<String> chunk : chunks(keys, 10_000)) {
       outbox.fetch(chunk, withContent).stream()
-          .filter(Item::isPending)
+          .filter(Item::isUnpublished)
           .forEach(item -> found.put(item.key(), item));
     }
     return found;

@@ -39,7 +39,7 @@ public enum Metadata {
   /** Whether nothing is missing, and the stored version is at least this release's. */
   public static boolean isCurrent(EventCollection outbox) {
     return outbox.isComplete()
-        && outbox.canHold()
+        && outbox.shortcomings().isEmpty()
         && VERSION.read(outbox).map(Integer::parseInt).orElse(1) >= StoredForm.VERSION;
   }
 

@@ -78,6 +78,12 @@ public final class StoredForm {
   public static final Set<Integer> ALL_BUCKETS =
       IntStream.range(0, StoreSession.BUCKETS).boxed().collect(Collectors.toUnmodifiableSet());
 
+  /** A regular expression for an event's ID. */
+  public static final String UUID_FORM = "[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}";
+
+  /** A regular expression for the key of an inbox entry. */
+  public static final String INBOX_KEY_FORM = "[^:]+:" + UUID_FORM;
+
   private StoredForm() {}
 
   /** The CRC-32 of the ID in UTF-8, modulo the number of buckets. */

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -34,6 +36,9 @@ class EventReaderTest {
                     signals.add((Runnable) arguments[0]);
                     new CountDownLatch(1).await();
                   }
+                  if (method.getName().equals("maxPass")) {
+                    return Duration.ofHours(1);
+                  }
                   passes.incrementAndGet();
                   return (Cursor) () -> null;
                 });
@@ -53,5 +58,36 @@ class EventReaderTest {
         assertThat(passes).hasValue(expected);
       }
     }
+  }
+
+  @Test
+  void should_alternate_with_the_oldest_events_while_no_pass_reaches_its_end() {
+    List<String> passes = new ArrayList<>();
+    EventCollection outbox =
+        (EventCollection)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {EventCollection.class},
+                (proxy, method, arguments) -> {
+                  if (method.getName().equals("maxPass")) {
+                    return Duration.ofNanos(-1);
+                  }
+                  passes.add(method.getName());
+                  return (Cursor)
+                      () ->
+                          List.of(
+                              Item.of(UUID.randomUUID().toString(), Map.of("payload", "{}")::get));
+                });
+    try (Feed feed = new Feed(outbox);
+        EventReader reader =
+            new EventReader(
+                outbox,
+                new StoreSettings("outbox", Duration.ofSeconds(25), false, false, 1_000),
+                feed,
+                false)) {
+      IntStream.range(0, 4).forEach(poll -> reader.read(QUERY));
+    }
+
+    assertThat(passes).containsExactly("pending", "pendingOfOldest", "pending", "pendingOfOldest");
   }
 }

@@ -137,6 +137,9 @@ public final class Attributes {
       return requireNonNullElse(value.s(), value);
     }
     BigDecimal number = new BigDecimal(value.n());
+    if (name.equals(StoredForm.SEQUENCE) && number.toBigInteger().bitLength() >= Long.SIZE) {
+      return value;
+    }
     return name.equals(StoredForm.CREATED_AT) || name.equals(StoredForm.PUBLISHED_AT)
         ? Instant.ofEpochMilli(number.longValue())
         : number;

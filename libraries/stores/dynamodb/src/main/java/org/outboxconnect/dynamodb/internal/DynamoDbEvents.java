@@ -11,6 +11,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -30,15 +31,13 @@ import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
 import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 import software.amazon.awssdk.services.dynamodb.model.BatchGetItemRequest;
 import software.amazon.awssdk.services.dynamodb.model.BatchGetItemResponse;
-import software.amazon.awssdk.services.dynamodb.model.ConditionalCheckFailedException;
 import software.amazon.awssdk.services.dynamodb.model.KeysAndAttributes;
-import software.amazon.awssdk.services.dynamodb.model.ScanRequest;
+import software.amazon.awssdk.services.dynamodb.model.QueryResponse;
 import software.amazon.awssdk.services.dynamodb.model.ScanResponse;
 import software.amazon.awssdk.services.dynamodb.model.TableDescription;
-import software.amazon.awssdk.services.dynamodb.model.TransactionConflictException;
 import software.amazon.awssdk.services.dynamodb.streams.DynamoDbStreamsClient;
 
-/** An outbox in DynamoDB. The SDK retries throttled requests, except transactions. */
+/** An outbox in DynamoDB. */
 final class DynamoDbEvents extends DynamoDbState {
 
   static final String SUMMARY =
@@ -47,12 +46,13 @@ final class DynamoDbEvents extends DynamoDbState {
   /** No aggregate has this key, because it lacks the space. */
   private static final String REHEARSAL = "rehearsal";
 
-  private static final int MAX_CONFLICTS = 5;
   private static final int MAX_KEYS = 100;
 
   private final Supplier<DynamoDbStreamsClient> streams;
   private final String table;
   private final PendingIndex index;
+  private final ConditionalWrites writes = new ConditionalWrites();
+  private final Insertions insertions = new Insertions();
 
   DynamoDbEvents(DynamoDbClient client, Supplier<DynamoDbStreamsClient> streams, String table) {
     super(client, table);
@@ -76,6 +76,19 @@ final class DynamoDbEvents extends DynamoDbState {
   }
 
   @Override
+  public Optional<Item> oldest(Predicate<Item> matches) {
+    return index.oldest(matches);
+  }
+
+  /**
+   * An item without {@code pending} or {@code created_at} is in the stream, but not in the index.
+   */
+  @Override
+  public List<Item> suspects(Set<Integer> buckets) {
+    return fetch(insertions.takeOverdue(buckets), false);
+  }
+
+  @Override
   public void hold(List<Item> items, long stateVersion) {
     Parallel.map(
         items,
@@ -91,7 +104,7 @@ final class DynamoDbEvents extends DynamoDbState {
   /** DynamoDB checks the privilege before the condition, which no item meets. */
   @Override
   public void rehearse() {
-    succeeds(
+    writes.succeeds(
         () ->
             client.updateItem(
                 request ->
@@ -105,19 +118,42 @@ final class DynamoDbEvents extends DynamoDbState {
 
   @Override
   public Cursor scan(OutboxAdmin.Selection selection) {
-    return cursor(
-        ScanRequest.builder()
-            .tableName(table)
-            .consistentRead(true)
-            .projectionExpression(SUMMARY)
-            .filterExpression("attribute_not_exists(#last)")
-            .expressionAttributeNames(Attributes.names(SUMMARY + " #last")));
-  }
-
-  private Cursor cursor(ScanRequest.Builder request) {
-    Iterator<ScanResponse> pages = client.scanPaginator(request.build()).iterator();
-    return () ->
-        pages.hasNext() ? pages.next().items().stream().map(Attributes::item).toList() : null;
+    Map<String, String> names = Attributes.names(SUMMARY + " #last");
+    String isEvent = "attribute_not_exists(#last)";
+    Iterator<List<Map<String, AttributeValue>>> pages =
+        selection.aggregateType() == null || selection.aggregateId() == null
+            ? client
+                .scanPaginator(
+                    scan ->
+                        scan.tableName(table)
+                            .consistentRead(true)
+                            .projectionExpression(SUMMARY)
+                            .filterExpression(isEvent)
+                            .expressionAttributeNames(names))
+                .stream()
+                .map(ScanResponse::items)
+                .iterator()
+            : client
+                .queryPaginator(
+                    query ->
+                        query
+                            .tableName(table)
+                            .consistentRead(true)
+                            .projectionExpression(SUMMARY)
+                            .filterExpression(isEvent)
+                            .expressionAttributeNames(names)
+                            .keyConditionExpression("#aggregate = :aggregate")
+                            .expressionAttributeValues(
+                                Map.of(
+                                    ":aggregate",
+                                    fromS(
+                                        selection.aggregateType()
+                                            + " "
+                                            + selection.aggregateId()))))
+                .stream()
+                .map(QueryResponse::items)
+                .iterator();
+    return () -> pages.hasNext() ? pages.next().stream().map(Attributes::item).toList() : null;
   }
 
   @Override
@@ -163,6 +199,7 @@ final class DynamoDbEvents extends DynamoDbState {
    */
   @Override
   public void mark(List<Item> items, Instant now, Instant expiresAt, boolean isDiscarded) {
+    insertions.removeAll(items);
     Map<String, AttributeValue> values =
         new HashMap<>(
             Map.of(
@@ -225,7 +262,7 @@ final class DynamoDbEvents extends DynamoDbState {
               ":upper",
               fromS(item.event().id().toUpperCase(Locale.ROOT))));
     }
-    return succeeds(
+    return writes.succeeds(
         () ->
             client.updateItem(
                 request ->
@@ -238,23 +275,6 @@ final class DynamoDbEvents extends DynamoDbState {
                         .expressionAttributeValues(values)));
   }
 
-  /** A writer that loses the race for a sequence number briefly locks the winner's item. */
-  private static boolean succeeds(Runnable conditionalWrite) {
-    for (int attempt = 1; ; attempt++) {
-      try {
-        conditionalWrite.run();
-        return true;
-      } catch (ConditionalCheckFailedException e) {
-        return false;
-      } catch (TransactionConflictException e) {
-        if (attempt == MAX_CONFLICTS) {
-          throw e;
-        }
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5L << attempt));
-      }
-    }
-  }
-
   @Override
   public int delete(List<Item> items) {
     String condition = "attribute_exists(#published_at) AND attribute_not_exists(#pending)";
@@ -262,7 +282,7 @@ final class DynamoDbEvents extends DynamoDbState {
         Parallel.map(
             items,
             item ->
-                succeeds(
+                writes.succeeds(
                     () ->
                         client.deleteItem(
                             request ->
@@ -283,7 +303,7 @@ final class DynamoDbEvents extends DynamoDbState {
             .orElseThrow(() -> new IllegalStateException("The table has no stream"));
     try (DynamoDbStreamsClient reader = streams.get()) {
       index.setFollowing(true);
-      new Shards(reader, stream, index::inserted).follow(signal);
+      new Shards(reader, stream, index::inserted, insertions).follow(signal);
     } finally {
       index.setFollowing(false);
     }

@@ -6,6 +6,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.document.internal.Address;
 import org.outboxconnect.document.internal.DocumentDatabase;
 import org.outboxconnect.document.internal.DocumentProvider;
@@ -25,6 +26,10 @@ public final class DynamoDbProvider extends DocumentProvider {
   private static final Pattern FORM =
       Pattern.compile(
           "dynamodb://([a-z]+(?:-[a-z]+)+-\\d+)/([\\w-]{1,100})(?:\\?endpoint=(https?://[^&?#\\s]+))?");
+
+  private static final Pattern PROFILE_REASON =
+      Pattern.compile(
+          "(?s)Unable to load credentials.*? : \\[.*?\\bProfileCredentialsProvider\\(.*?\\): (.*?)(?:, ContainerCredentialsProvider\\(.*)?");
 
   /** Called by {@link java.util.ServiceLoader}. */
   public DynamoDbProvider() {
@@ -54,6 +59,17 @@ public final class DynamoDbProvider extends DocumentProvider {
                     .overrideConfiguration(limits)
                     .build(),
             url.group(2) + ".");
+  }
+
+  /** The SDK's message lists all providers before their reasons, and the profile's comes late. */
+  @Override
+  protected Hinted describe(RuntimeException failure) {
+    Matcher profile = PROFILE_REASON.matcher(String.valueOf(failure.getMessage()));
+    return profile.matches()
+        ? new Hinted(
+            "AWS has no credentials. The profile provider says: %.500s".formatted(profile.group(1)),
+            "set AWS_PROFILE, and for SSO run aws sso login; or provide other credentials of the default chain")
+        : super.describe(failure);
   }
 
   @Override

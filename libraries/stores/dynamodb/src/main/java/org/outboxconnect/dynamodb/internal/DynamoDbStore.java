@@ -14,7 +14,8 @@ import software.amazon.awssdk.services.dynamodb.streams.DynamoDbStreamsClient;
  *
  * @param streams creates a client that its caller closes
  */
-record DynamoDbStore(DynamoDbClient client, Supplier<DynamoDbStreamsClient> streams, String prefix)
+public record DynamoDbStore(
+    DynamoDbClient client, Supplier<DynamoDbStreamsClient> streams, String prefix)
     implements DocumentDatabase {
 
   @Override

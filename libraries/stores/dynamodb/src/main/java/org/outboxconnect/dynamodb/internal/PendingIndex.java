@@ -1,12 +1,18 @@
 package org.outboxconnect.dynamodb.internal;
 
+import static java.util.Objects.requireNonNull;
+
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.outboxconnect.document.internal.Cursor;
 import org.outboxconnect.document.internal.Item;
 import org.outboxconnect.document.internal.Parallel;
@@ -16,6 +22,7 @@ import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 import software.amazon.awssdk.services.dynamodb.model.DynamoDbException;
 import software.amazon.awssdk.services.dynamodb.model.QueryResponse;
 import software.amazon.awssdk.services.dynamodb.model.ScanResponse;
+import software.amazon.awssdk.services.dynamodb.paginators.QueryIterable;
 
 /**
  * Reads the sparse index of unpublished events. While none is held, one scan costs less than a
@@ -103,23 +110,7 @@ final class PendingIndex {
   private Cursor query(List<Integer> buckets) {
     int limit = Math.max(PAGE / 10, PAGE / Math.max(1, buckets.size()));
     List<Iterator<QueryResponse>> queries =
-        buckets.stream()
-            .map(
-                bucket ->
-                    client
-                        .queryPaginator(
-                            query ->
-                                query
-                                    .tableName(table)
-                                    .indexName(Tables.PENDING_INDEX)
-                                    .limit(limit)
-                                    .keyConditionExpression("#pending = :bucket")
-                                    .expressionAttributeNames(
-                                        Attributes.names("#" + StoredForm.PENDING))
-                                    .expressionAttributeValues(
-                                        Map.of(":bucket", Attributes.number(bucket))))
-                        .iterator())
-            .toList();
+        buckets.stream().map(bucket -> lane(Attributes.number(bucket), limit).iterator()).toList();
     return () -> {
       List<Iterator<QueryResponse>> open = queries.stream().filter(Iterator::hasNext).toList();
       try {
@@ -141,6 +132,37 @@ final class PendingIndex {
         return null;
       }
     };
+  }
+
+  /** Each lane is in the order of age, so its first match is enough. */
+  Optional<Item> oldest(Predicate<Item> matches) {
+    List<AttributeValue> lanes =
+        StoredForm.ALL_BUCKETS.stream()
+            .flatMap(bucket -> Stream.of(Attributes.number(bucket), Attributes.held(bucket)))
+            .toList();
+    return Parallel.map(
+            lanes,
+            value ->
+                lane(value, PAGE / 10).items().stream()
+                    .map(Attributes::item)
+                    .filter(item -> item.replay() == null)
+                    .filter(matches)
+                    .findFirst())
+        .stream()
+        .flatMap(Optional::stream)
+        .min(Comparator.comparing(item -> requireNonNull(item.createdAt())));
+  }
+
+  private QueryIterable lane(AttributeValue pending, int limit) {
+    return client.queryPaginator(
+        query ->
+            query
+                .tableName(table)
+                .indexName(Tables.PENDING_INDEX)
+                .limit(limit)
+                .keyConditionExpression("#pending = :bucket")
+                .expressionAttributeNames(Attributes.names("#" + StoredForm.PENDING))
+                .expressionAttributeValues(Map.of(":bucket", pending)));
   }
 
   private static List<Item> items(List<Map<String, AttributeValue>> page) {

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
+import org.outboxconnect.document.internal.Item;
 import org.outboxconnect.document.internal.StoredForm;
 import software.amazon.awssdk.services.dynamodb.model.DescribeStreamRequest;
 import software.amazon.awssdk.services.dynamodb.model.GetRecordsResponse;
@@ -36,6 +37,7 @@ final class Shards {
   private final DynamoDbStreamsClient client;
   private final String stream;
   private final IntConsumer onInsert;
+  private final Insertions insertions;
   private final Set<String> known = new HashSet<>();
   private final Map<String, String> iterators = new HashMap<>();
 
@@ -45,7 +47,8 @@ final class Shards {
   private int rounds;
 
   /** It reports the bucket of each new event, and all buckets after a gap. */
-  Shards(DynamoDbStreamsClient client, String stream, IntConsumer onInsert) {
+  Shards(DynamoDbStreamsClient client, String stream, IntConsumer onInsert, Insertions insertions) {
+    this.insertions = insertions;
     this.onInsert = onInsert;
     this.client = client;
     this.stream = stream;
@@ -81,7 +84,9 @@ final class Shards {
       for (Record change : response.records()) {
         if (change.eventName() == OperationType.INSERT) {
           hasNews = true;
-          onInsert.accept(Attributes.item(change.dynamodb().keys()).homeBucket());
+          Item key = Attributes.item(change.dynamodb().keys());
+          insertions.add(key);
+          onInsert.accept(key.homeBucket());
         }
       }
       if (iterators.compute(shard.getKey(), (same, former) -> response.nextShardIterator())

@@ -10,6 +10,7 @@ import java.util.stream.IntStream;
 import org.outboxconnect.document.internal.Definition;
 import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.document.internal.StoredForm;
+import org.outboxconnect.storeadmin.Finding;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
 import software.amazon.awssdk.services.dynamodb.model.AttributeDefinition;
 import software.amazon.awssdk.services.dynamodb.model.BillingMode;
@@ -162,6 +163,23 @@ class Tables implements Definition {
                                     && (wanted.streamSpecification() == null || hasStream(table)))
                         .isPresent())
         && expires();
+  }
+
+  @Override
+  public List<Finding> risks() {
+    return tables.stream()
+        .flatMap(wanted -> describe(wanted.tableName()).stream())
+        .filter(table -> table.globalTableVersion() != null || !table.replicas().isEmpty())
+        .map(
+            table ->
+                new Finding(
+                    false,
+                    "global-table",
+                    table.tableName(),
+                    "Table %s is a global table".formatted(table.tableName()),
+                    "Transactions and conditions hold in one region only, so writers or relays in another can lose or repeat events",
+                    "remove its replicas, or write and relay in one region; docs/guides/document-stores.md explains a failover"))
+        .toList();
   }
 
   private void awaitActive(String table) {

@@ -278,7 +278,8 @@ class DynamoDbReadsTest {
               public void close() {}
             },
             "stream",
-            bucket -> {});
+            bucket -> {},
+            new Insertions());
     assertThat(List.of(shards.poll(), shards.poll())).containsExactly(true, false);
 
     ended.add("a");

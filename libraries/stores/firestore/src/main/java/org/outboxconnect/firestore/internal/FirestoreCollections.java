@@ -7,6 +7,7 @@ import com.google.cloud.firestore.Firestore;
 import com.google.cloud.firestore.WriteBatch;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.outboxconnect.document.internal.Definition;
 import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.document.internal.StoredForm;
@@ -20,6 +21,8 @@ public class FirestoreCollections implements Definition {
   static final String VERSION = "version";
   static final String TEXT = "text";
 
+  private static final int SAMPLE = 100;
+
   private static final String EXPIRY =
       """
       gcloud firestore fields ttls update expires_at --collection-group=%1$s --project='%3$s' --database='%2$s' --enable-ttl
@@ -32,6 +35,8 @@ public class FirestoreCollections implements Definition {
         --field-config=field-path=pending,order=ascending --field-config=field-path=sequence,order=ascending
       gcloud firestore indexes composite create --collection-group=%1$s --project='%3$s' --database='%2$s' \\
         --field-config=field-path=pending,order=ascending --field-config=field-path=created_at,order=descending
+      gcloud firestore indexes composite create --collection-group=%1$s --project='%3$s' --database='%2$s' \\
+        --field-config=field-path=pending,order=ascending --field-config=field-path=created_at,order=ascending
       """;
 
   final FirestoreStore store;
@@ -61,12 +66,30 @@ public class FirestoreCollections implements Definition {
 
   @Override
   public void create() {
-    for (String name : names) {
-      if (!store.await(store.firestore().collection(name).limit(1).get()).isEmpty()) {
+
+    for (String name : names) { // a writer can have been faster than the installation
+      if (!store
+          .await(store.firestore().collection(name).limit(SAMPLE).get())
+          .getDocuments()
+          .stream()
+          .allMatch(this::isOurs)) {
         throw Failure.foreign(name);
       }
     }
     store.await(marker.create(Map.<String, Object>of(VERSION, 0, TEXT, "")));
+  }
+
+  private boolean isOurs(DocumentSnapshot document) {
+    String collection = document.getReference().getParent().getId();
+    if (collection.equals(StoredForm.INBOX)) {
+      return document.getId().matches(StoredForm.INBOX_KEY_FORM);
+    } else if (collection.endsWith(StoredForm.COUNTERS_SUFFIX)) {
+      return document.contains(StoredForm.LAST) || document.contains(EventKeys.HAS_PLAIN_KEYS);
+    }
+    return collection.endsWith(StoredForm.STATE_SUFFIX)
+        ? document.contains(TEXT)
+        : Stream.of(StoredForm.AGGREGATE_ID, StoredForm.SEQUENCE, StoredForm.PAYLOAD)
+            .allMatch(document::contains);
   }
 
   /** The marker goes last, so that an interrupted removal can be repeated. */

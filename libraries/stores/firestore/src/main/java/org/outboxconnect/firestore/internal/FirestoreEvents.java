@@ -17,10 +17,12 @@ import com.google.cloud.firestore.Transaction;
 import com.google.cloud.firestore.WriteBatch;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -47,6 +49,7 @@ final class FirestoreEvents extends FirestoreState {
   private static final int MAX_BUCKETS = 30;
 
   private static final int PAGE = 500;
+  private static final int SMALL_PAGE = 20;
   private static final int HELD = 64;
   private static final String[] SUMMARY = StoredForm.SUMMARY.toArray(String[]::new);
 
@@ -78,6 +81,40 @@ final class FirestoreEvents extends FirestoreState {
   @Override
   public Cursor held(Set<Integer> buckets) {
     return inTurns(inGroups(buckets, List.of(HELD)), 1);
+  }
+
+  @Override
+  public Optional<Item> oldest(Predicate<Item> matches) {
+    return inGroups(StoredForm.ALL_BUCKETS, List.of(0, HELD))
+        .flatMap(
+            group ->
+                new Pages(store, group.orderBy(StoredForm.CREATED_AT), false, SMALL_PAGE)
+                    .stream()
+                        .filter(item -> item.createdAt() != null && item.replay() == null)
+                        .filter(matches)
+                        .findFirst()
+                        .stream())
+        .min(Comparator.comparing(item -> requireNonNull(item.createdAt())));
+  }
+
+  /**
+   * The listeners' index also has the events without a sequence number, and those whose {@code
+   * pending} is no bucket. Values of other types sort before or after the numbers.
+   */
+  @Override
+  public List<Item> suspects(Set<Integer> buckets) {
+    Query indexed =
+        events
+            .orderBy(StoredForm.PENDING)
+            .orderBy(StoredForm.CREATED_AT, Query.Direction.DESCENDING)
+            .select(SUMMARY)
+            .limit(PAGE);
+    return buckets.isEmpty()
+        ? List.of()
+        : Stream.of(indexed.endBefore(HELD), indexed.startAt(2 * HELD))
+            .flatMap(query -> store.await(query.get()).getDocuments().stream())
+            .map(FirestoreEvents::item)
+            .toList();
   }
 
   @Override
@@ -144,7 +181,8 @@ final class FirestoreEvents extends FirestoreState {
           } else if (isHeld && name.equals(StoredForm.PENDING)) {
             return lane - HELD;
           }
-          Object value = name.equals(StoredForm.ID) ? document.getId() : document.get(name);
+          Object value =
+              name.equals(StoredForm.ID) ? EventKeys.eventId(document.getId()) : document.get(name);
           return value instanceof Timestamp time
               ? Instant.ofEpochSecond(time.getSeconds(), time.getNanos())
               : value;

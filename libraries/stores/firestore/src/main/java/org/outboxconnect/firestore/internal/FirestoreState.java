@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.document.internal.StoredForm;
+import org.outboxconnect.storeadmin.Finding;
 
 /**
  * The leases and parked entries of an outbox: the marker, and the other documents of its
@@ -20,11 +21,40 @@ import org.outboxconnect.document.internal.StoredForm;
  */
 abstract class FirestoreState extends FirestoreCollections implements EventCollection {
 
+  private final String name;
+
   FirestoreState(FirestoreStore store, String name) {
     super(
         store,
         markerOfOutbox(store.firestore(), name),
         List.of(name, name + StoredForm.COUNTERS_SUFFIX, name + StoredForm.STATE_SUFFIX));
+    this.name = name;
+  }
+
+  @Override
+  public List<Finding> risks() {
+    return store.await(EventKeys.switchOf(store.firestore(), name).get()).exists()
+        ? List.of()
+        : List.of(
+            new Finding(
+                false,
+                "sequential-keys",
+                name,
+                "The documents of outbox %s get increasing IDs".formatted(name),
+                "Firestore can then slow down its writes",
+                "upgrade all relays, and then create the document %s_counters/spread-keys with the Boolean has_plain_keys set to true"
+                    .formatted(name)));
+  }
+
+  @Override
+  public void create() {
+    if (!exists()) {
+      super.create();
+      boolean hasEvents = !store.await(store.firestore().collection(name).limit(1).get()).isEmpty();
+      store.await(
+          EventKeys.switchOf(store.firestore(), name)
+              .set(Map.<String, Object>of(EventKeys.HAS_PLAIN_KEYS, hasEvents)));
+    }
   }
 
   @Override

@@ -3,6 +3,8 @@ package org.outboxconnect.mongodb.internal;
 import static com.mongodb.client.model.Filters.and;
 import static com.mongodb.client.model.Filters.eq;
 import static com.mongodb.client.model.Filters.in;
+import static org.outboxconnect.mongodb.internal.Documents.cursor;
+import static org.outboxconnect.mongodb.internal.Documents.withKeys;
 
 import com.mongodb.MongoServerException;
 import com.mongodb.ReadConcern;
@@ -18,6 +20,7 @@ import com.mongodb.client.model.Sorts;
 import com.mongodb.client.model.UpdateOneModel;
 import com.mongodb.client.model.UpdateOptions;
 import com.mongodb.client.model.Updates;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Date;
@@ -27,11 +30,10 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.bson.BsonDocument;
+import org.bson.BsonType;
 import org.bson.Document;
 import org.bson.conversions.Bson;
-import org.bson.json.JsonMode;
-import org.bson.json.JsonWriterSettings;
-import org.jspecify.annotations.Nullable;
 import org.outboxconnect.document.internal.Cursor;
 import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.document.internal.Item;
@@ -47,7 +49,10 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
  */
 public final class MongoEvents extends MongoState {
 
-  private static final int PAGE = 2_000;
+  private static final int OLDEST_AT_ONCE = 10_000;
+
+  /** The primary writes at least every ten seconds, so a smaller lag proves nothing. */
+  private static final Duration MAX_MAJORITY_LAG = Duration.ofSeconds(25);
 
   /**
    * Fewer events are marked without a transaction, whose locks a frozen relay keeps for a minute.
@@ -70,9 +75,6 @@ public final class MongoEvents extends MongoState {
   private static final long INDEX_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final UpdateOptions BY_ID = new UpdateOptions().hintString("_id_");
-  private static final JsonWriterSettings EXACT =
-      JsonWriterSettings.builder().outputMode(JsonMode.EXTENDED).build();
-
   private volatile long nextIndexAttemptNanos = System.nanoTime();
 
   /** It does not own the client. */
@@ -104,6 +106,66 @@ public final class MongoEvents extends MongoState {
     return byPendingIndex(inBuckets, WITH_SHORT_CONTENT);
   }
 
+  /**
+   * The server keeps a snapshot for five minutes by default, and for less if it is configured so.
+   */
+  @Override
+  public Duration maxPass() {
+    return Duration.ofSeconds(45);
+  }
+
+  @Override
+  public Cursor pendingOfOldest(Set<Integer> buckets, boolean includesHeld) {
+    Bson inBuckets = and(IS_PENDING, in(StoredForm.PENDING, buckets));
+    Bson isPolled = and(inBuckets, eq(StoredForm.HELD, null));
+    try (Stream<Item> oldest = cursor(byAge(isPolled).limit(OLDEST_AT_ONCE)).stream()) {
+      List<String> aggregates =
+          oldest.flatMap(item -> Stream.ofNullable(item.event().aggregateId())).distinct().toList();
+      return byPendingIndex(
+          and(includesHeld ? inBuckets : isPolled, in(StoredForm.AGGREGATE_ID, aggregates)),
+          WITH_SHORT_CONTENT);
+    }
+  }
+
+  @Override
+  public Optional<Item> oldest(Predicate<Item> matches) {
+    try (Stream<Item> all = cursor(byAge(IS_PENDING)).stream()) {
+      return all.filter(matches).findFirst();
+    }
+  }
+
+  /** It has no hint, so that it also works before {@code install} has added its index. */
+  private FindIterable<BsonDocument> byAge(Bson filter) {
+    return events
+        .find(
+            and(
+                filter,
+                eq(StoredForm.REPLAY, null),
+                Filters.type(StoredForm.CREATED_AT, BsonType.DATE_TIME)),
+            BsonDocument.class)
+        .sort(AGE.keys())
+        .projection(Projections.include(StoredForm.SUMMARY));
+  }
+
+  /** Reads return only what a majority has, so without one the outbox would look empty. */
+  @Override
+  public void requireDurable() {
+    Document written =
+        client
+            .getDatabase("admin")
+            .runCommand(new Document("hello", 1))
+            .get("lastWrite", new Document());
+    if (written.get("lastWriteDate") instanceof Date last
+        && written.get("majorityWriteDate") instanceof Date durable
+        && last.toInstant().isAfter(durable.toInstant().plus(MAX_MAJORITY_LAG))) {
+      throw new Failure.Known(
+          Failure.UNAVAILABLE,
+          "No write has reached a majority of the replica set since %s, so later events cannot be relayed"
+              .formatted(durable.toInstant()),
+          "restore the members that rs.status() shows as down or lagging; an arbiter stores nothing, and does not count");
+    }
+  }
+
   private Cursor byPendingIndex(Bson filter, Bson projection) {
     try {
       return inOrder(filter, PENDING, projection);
@@ -119,7 +181,7 @@ public final class MongoEvents extends MongoState {
     return cursor(
         events
             .withReadConcern(ReadConcern.SNAPSHOT)
-            .find(filter)
+            .find(filter, BsonDocument.class)
             .hint(index.keys())
             .sort(Sorts.ascending(StoredForm.SEQUENCE))
             .projection(projection));
@@ -161,59 +223,16 @@ public final class MongoEvents extends MongoState {
         .ifPresent(type -> filter.put(StoredForm.AGGREGATE_TYPE, type));
     Optional.ofNullable(selection.aggregateId())
         .ifPresent(id -> filter.put(StoredForm.AGGREGATE_ID, id));
-    return cursor(events.find(filter).projection(SUMMARY));
-  }
-
-  private static Cursor cursor(FindIterable<Document> query) {
-    MongoCursor<Document> documents = query.batchSize(PAGE).cursor();
-    return new Cursor() {
-      @Override
-      public @Nullable List<Item> nextPage() {
-        if (!documents.hasNext()) {
-          return null;
-        }
-        List<Item> page = new ArrayList<>();
-        do {
-          page.add(item(documents.next()));
-        } while (documents.available() > 0);
-        return page;
-      }
-
-      @Override
-      public void close() {
-        documents.close();
-      }
-    };
-  }
-
-  /** The key of an ID that is no plain string is its extended JSON. */
-  private static Item item(Document document) {
-    Object id = document.get("_id");
-    return Item.of(
-        id instanceof String text && !text.startsWith("{")
-            ? text
-            : new Document("_id", id).toJson(EXACT),
-        name -> {
-          Object value = name.equals(StoredForm.ID) ? id : document.get(name);
-          return value instanceof Date date ? date.toInstant() : value;
-        });
-  }
-
-  private static @Nullable Object idOf(String key) {
-    return key.startsWith("{") ? Document.parse(key).get("_id") : key;
-  }
-
-  private static Bson withKeys(Stream<String> keys) {
-    return in("_id", keys.map(MongoEvents::idOf).toList());
+    return cursor(events.find(filter, BsonDocument.class).projection(SUMMARY));
   }
 
   @Override
   public List<Item> fetch(List<String> keys, boolean withContent) {
     return events
-        .find(withKeys(keys.stream()))
+        .find(withKeys(keys.stream()), BsonDocument.class)
         .projection(withContent ? null : SUMMARY)
         .batchSize(keys.size() + 1)
-        .map(MongoEvents::item)
+        .map(Documents::item)
         .into(new ArrayList<>());
   }
 
@@ -237,7 +256,7 @@ public final class MongoEvents extends MongoState {
     // Marking takes the server longer than all the rest. A transaction has one oplog entry, and two
     // use two cores.
     Parallel.map(
-        Items.chunks(items, Math.min(PAGE, (items.size() + 1) / 2)),
+        Items.chunks(items, Math.min(Documents.PAGE, (items.size() + 1) / 2)),
         chunk -> {
           try (ClientSession session = client.startSession()) {
             return session.withTransaction(
@@ -254,7 +273,9 @@ public final class MongoEvents extends MongoState {
                 .map(
                     item ->
                         new UpdateOneModel<Document>(
-                            and(eq(idOf(item.key())), Filters.ne(StoredForm.REPLAY, replayHeaders)),
+                            and(
+                                withKeys(Stream.of(item.key())),
+                                Filters.ne(StoredForm.REPLAY, replayHeaders)),
                             Updates.combine(
                                 Updates.set(StoredForm.PENDING, item.homeBucket()),
                                 Updates.set(StoredForm.REPLAY, replayHeaders),

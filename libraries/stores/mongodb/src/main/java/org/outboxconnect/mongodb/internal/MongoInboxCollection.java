@@ -1,15 +1,15 @@
 package org.outboxconnect.mongodb.internal;
 
 import com.mongodb.client.MongoCollection;
+import com.mongodb.client.model.Filters;
 import com.mongodb.client.model.IndexOptions;
 import com.mongodb.client.model.Indexes;
 import java.util.concurrent.TimeUnit;
 import org.bson.Document;
 import org.outboxconnect.document.internal.Definition;
-import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.document.internal.StoredForm;
 
-/** The collection {@code inbox}. Its index shows that it is ours. */
+/** The collection {@code inbox}. Its index shows that it is installed. */
 public record MongoInboxCollection(MongoCollection<Document> inbox) implements Definition {
 
   private static final String INDEX = "outbox_connect_expiry";
@@ -23,9 +23,12 @@ public record MongoInboxCollection(MongoCollection<Document> inbox) implements D
   public void create() {
     if (exists()) { // a consumer may lack the privilege createIndex
       return;
-    } else if (inbox.find().first() != null) {
-      throw Failure.foreign(StoredForm.INBOX);
     }
+    MongoStore.requireOurs(
+        inbox,
+        Filters.and(
+            Filters.regex("_id", "^%s$".formatted(StoredForm.INBOX_KEY_FORM)),
+            Filters.exists(StoredForm.EXPIRES_AT)));
     inbox.createIndex(
         Indexes.ascending(StoredForm.EXPIRES_AT),
         new IndexOptions().name(INDEX).expireAfter(0L, TimeUnit.SECONDS));

@@ -16,8 +16,8 @@ import org.bson.Document;
 import org.bson.conversions.Bson;
 import org.outboxconnect.document.internal.Definition;
 import org.outboxconnect.document.internal.EventCollection;
-import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.document.internal.StoredForm;
+import org.outboxconnect.storeadmin.Finding;
 
 /** The three collections of an outbox. */
 class MongoOutboxCollections implements Definition {
@@ -41,6 +41,9 @@ class MongoOutboxCollections implements Definition {
       new Index(
           "outbox_connect_held", Indexes.ascending(StoredForm.HELD, StoredForm.PENDING), IS_HELD);
 
+  static final Index AGE =
+      new Index("outbox_connect_age", Indexes.ascending(StoredForm.CREATED_AT), IS_PENDING);
+
   static final String VERSION = "version";
   static final String TEXT = "text";
   private static final String EXPIRY_INDEX = "outbox_connect_expiry";
@@ -49,10 +52,12 @@ class MongoOutboxCollections implements Definition {
   final MongoCollection<Document> state;
   private final MongoDatabase database;
   private final String name;
+  private final Validator validator;
 
   MongoOutboxCollections(MongoDatabase database, String name) {
     this.database = database;
     this.name = name;
+    this.validator = new Validator(database, name);
     this.events = database.getCollection(name);
     this.state = database.getCollection(name + StoredForm.STATE_SUFFIX);
   }
@@ -80,8 +85,30 @@ class MongoOutboxCollections implements Definition {
   }
 
   @Override
-  public boolean canHold() {
-    return missing(POLL, HELD).isEmpty();
+  public List<Finding> shortcomings() {
+    List<Finding> findings = new ArrayList<>();
+    String fix = "run outboxctl install --outbox " + name;
+    for (Index index : missing(POLL, HELD, AGE)) {
+      findings.add(
+          new Finding(
+              false,
+              "index-missing",
+              name,
+              "Outbox %s lacks the index %s".formatted(name, index.name),
+              "Polls or checks read all events that wait, which is slow while many do",
+              fix));
+    }
+    if (validator.isMissing()) {
+      findings.add(
+          new Finding(
+              false,
+              "validator-missing",
+              name,
+              "Outbox %s has no validator".formatted(name),
+              "A writer in another language can store an event that no relay finds",
+              fix + ", with the privilege collMod"));
+    }
+    return findings;
   }
 
   private List<Index> missing(Index... indexes) {
@@ -98,24 +125,34 @@ class MongoOutboxCollections implements Definition {
   @Override
   public void create() {
     MongoCollection<Document> counters = database.getCollection(name + StoredForm.COUNTERS_SUFFIX);
-    for (MongoCollection<Document> collection :
-        exists() ? List.<MongoCollection<Document>>of() : List.of(events, counters, state)) {
-      if (collection.find().first() != null) {
-        throw Failure.foreign(collection.getNamespace().getCollectionName());
-      }
+    boolean isInstalled = state().isPresent();
+    if (!exists()) { // a writer can have been faster than the installation
+      MongoStore.requireOurs(
+          events,
+          Filters.and(
+              Filters.exists(StoredForm.AGGREGATE_ID),
+              Filters.exists(StoredForm.SEQUENCE),
+              Filters.exists(StoredForm.PAYLOAD)));
+      MongoStore.requireOurs(counters, Filters.exists(StoredForm.LAST));
+      MongoStore.requireOurs(state, Filters.exists(TEXT));
     }
-    for (Index index : missing(PENDING, POLL, HELD)) {
+    validator.install();
+    for (Index index : missing(PENDING, POLL, HELD, AGE)) {
       events.createIndex(
           index.keys, new IndexOptions().name(index.name).partialFilterExpression(index.filter));
     }
-    events.createIndex(
-        Indexes.ascending(StoredForm.EXPIRES_AT),
-        new IndexOptions().name(EXPIRY_INDEX).sparse(true).expireAfter(0L, TimeUnit.SECONDS));
-    counters.createIndex(Indexes.ascending("_id")); // creates the collection if it is missing
-    state.updateOne(
-        Filters.eq(StoredForm.STATE_KEY),
-        Updates.setOnInsert(new Document(VERSION, 0L).append(TEXT, "")),
-        new UpdateOptions().upsert(true));
+    if (!MongoStore.indexesOf(events).contains(EXPIRY_INDEX)) {
+      events.createIndex(
+          Indexes.ascending(StoredForm.EXPIRES_AT),
+          new IndexOptions().name(EXPIRY_INDEX).sparse(true).expireAfter(0L, TimeUnit.SECONDS));
+    }
+    if (!isInstalled) {
+      counters.createIndex(Indexes.ascending("_id")); // creates the collection if it is missing
+      state.updateOne(
+          Filters.eq(StoredForm.STATE_KEY),
+          Updates.setOnInsert(new Document(VERSION, 0L).append(TEXT, "")),
+          new UpdateOptions().upsert(true));
+    }
   }
 
   @Override
@@ -127,7 +164,8 @@ class MongoOutboxCollections implements Definition {
 
   @Override
   public String summary() {
-    return "the collections %1$s, %1$s_counters and %1$s_state with their indexes".formatted(name);
+    return "the collections %1$s, %1$s_counters and %1$s_state with their indexes and validator"
+        .formatted(name);
   }
 
   @Override
@@ -136,14 +174,17 @@ class MongoOutboxCollections implements Definition {
         // For mongosh. Writers need insert and listIndexes on %1$s; find, insert and update on %1$s_counters; and find on %1$s_state.
         // Relays need find, update and changeStream on %1$s; and find, insert, update and remove on %1$s_state.
         // outboxctl and the monitor also need listIndexes on %1$s and inbox, and cleanup needs remove on %1$s.
-        // install needs createCollection and createIndex, and uninstall dropCollection, on all collections.
+        // install needs createCollection, createIndex, listCollections and collMod, and uninstall dropCollection, on all collections.
         db["%1$s"].createIndex({sequence: 1, pending: 1}, {name: "%2$s", partialFilterExpression: {pending: {$gte: 0}}});
         db["%1$s"].createIndex({relay_held: 1, sequence: 1, pending: 1}, {name: "%4$s", partialFilterExpression: {pending: {$gte: 0}}});
         db["%1$s"].createIndex({relay_held: 1, pending: 1}, {name: "%5$s", partialFilterExpression: {relay_held: true}});
         db["%1$s"].createIndex({expires_at: 1}, {name: "%3$s", sparse: true, expireAfterSeconds: 0});
+        db["%1$s"].createIndex({created_at: 1}, {name: "%6$s", partialFilterExpression: {pending: {$gte: 0}}});
+        db.runCommand({collMod: "%1$s", %7$s});
         db.createCollection("%1$s_counters");
         db["%1$s_state"].updateOne({_id: "state"}, {$setOnInsert: {version: 0, text: ""}}, {upsert: true});
         """
-        .formatted(name, PENDING.name, EXPIRY_INDEX, POLL.name, HELD.name);
+        .formatted(
+            name, PENDING.name, EXPIRY_INDEX, POLL.name, HELD.name, AGE.name, Validator.OPTIONS);
   }
 }

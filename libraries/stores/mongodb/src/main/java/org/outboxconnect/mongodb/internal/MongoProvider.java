@@ -14,14 +14,18 @@ import com.mongodb.ReadConcern;
 import com.mongodb.ReadPreference;
 import com.mongodb.WriteConcern;
 import com.mongodb.client.MongoClients;
+import com.mongodb.spi.dns.DnsClient;
+import com.mongodb.spi.dns.DnsException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.InvalidInputException;
 import org.outboxconnect.document.internal.Address;
@@ -40,37 +44,48 @@ public final class MongoProvider extends DocumentProvider {
   private static final Pattern LAST_CAUSE =
       Pattern.compile("(?s).*(?:caused by |exception=)\\{[\\w.]+: ([^{}]+)}.*");
 
+  private final @Nullable DnsClient dns;
+
   /** Called by {@link java.util.ServiceLoader}. */
   public MongoProvider() {
+    this(null);
+  }
+
+  /** With the driver's own DNS client for null. */
+  MongoProvider(@Nullable DnsClient dns) {
     super("mongodb", "mongodb+srv");
+    this.dns = dns;
   }
 
   @Override
   protected Supplier<DocumentDatabase> clients(Address address, Duration timeout) {
-    ConnectionString url = parse(address.url());
-    String database = url.getDatabase();
+    String database = parse(address.url(), (name, type) -> List.of()).getDatabase();
     if (database == null) {
       throw new InvalidInputException(
           "The MongoDB URL names no database", "use the form mongodb://host:27017/shop");
     }
-    long millis = timeout.toMillis();
-    MongoClientSettings settings =
-        MongoClientSettings.builder()
-            .applicationName("outbox-connect")
-            .applyToClusterSettings(
-                cluster ->
-                    cluster.serverSelectionTimeout(Math.min(millis, 15_000), TimeUnit.MILLISECONDS))
-            .applyToSocketSettings(socket -> socket.readTimeout(millis, TimeUnit.MILLISECONDS))
-            .applyConnectionString(url)
-            .readPreference(ReadPreference.primary())
-            .readConcern(ReadConcern.MAJORITY)
-            .writeConcern(WriteConcern.MAJORITY)
-            .build();
-    return () -> new MongoStore(MongoClients.create(settings), database);
+    return () ->
+        new MongoStore(
+            MongoClients.create(settings(parse(address.url(), dns), timeout.toMillis())), database);
   }
 
-  /** The driver's errors can quote the text. */
-  private static ConnectionString parse(StoreUrl url) {
+  private MongoClientSettings settings(ConnectionString url, long millis) {
+    return MongoClientSettings.builder()
+        .dnsClient(dns)
+        .applicationName("outbox-connect")
+        .applyToClusterSettings(
+            cluster ->
+                cluster.serverSelectionTimeout(Math.min(millis, 15_000), TimeUnit.MILLISECONDS))
+        .applyToSocketSettings(socket -> socket.readTimeout(millis, TimeUnit.MILLISECONDS))
+        .applyConnectionString(url)
+        .readPreference(ReadPreference.primary())
+        .readConcern(ReadConcern.MAJORITY)
+        .writeConcern(WriteConcern.MAJORITY)
+        .build();
+  }
+
+  /** It asks DNS for the options of an SRV name. The driver's errors can quote the text. */
+  private static ConnectionString parse(StoreUrl url, @Nullable DnsClient dns) {
     String login =
         url.user() == null
             ? ""
@@ -78,8 +93,14 @@ public final class MongoProvider extends DocumentProvider {
                 + (url.password() == null ? "" : ":" + encode(url.password()))
                 + "@";
     try {
-      return new ConnectionString(url.url().replaceFirst("//", "//" + login));
+      return new ConnectionString(url.url().replaceFirst("//", "//" + login), dns);
     } catch (IllegalArgumentException | MongoException e) {
+      if (e.getCause() instanceof DnsException lookup) {
+        throw new Failure.Known(
+            Failure.UNAVAILABLE,
+            "DNS has not resolved the MongoDB URL: " + lookup.getMessage(),
+            "if this repeats, check the host name and the DNS servers");
+      }
       String reason = String.valueOf(e.getMessage());
       throw new InvalidInputException(
           "The MongoDB URL is invalid%s"
@@ -118,7 +139,9 @@ public final class MongoProvider extends DocumentProvider {
 
   @Override
   protected Failure classify(RuntimeException failure) {
-    if (failure instanceof MongoSecurityException
+    if (failure.getCause() instanceof MongoSocketException) { // also during a login
+      return Failure.UNAVAILABLE;
+    } else if (failure instanceof MongoSecurityException
         || (failure instanceof MongoServerException
             && String.valueOf(failure.getMessage()).contains("requires authentication"))) {
       return Failure.LOGIN;

@@ -5,15 +5,19 @@ import com.mongodb.ReadPreference;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoCollection;
 import com.mongodb.client.MongoDatabase;
+import com.mongodb.client.model.CountOptions;
+import com.mongodb.client.model.Filters;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.bson.Document;
+import org.bson.conversions.Bson;
 import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.document.internal.Definition;
 import org.outboxconnect.document.internal.DocumentDatabase;
 import org.outboxconnect.document.internal.EventCollection;
+import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.storeadmin.Finding;
 
@@ -37,6 +41,13 @@ public final class MongoStore implements DocumentDatabase {
         .getDatabase(database)
         .withCodecRegistry(MongoClientSettings.getDefaultCodecRegistry())
         .withReadPreference(ReadPreference.primary());
+  }
+
+  /** Refuses a collection with any other document, because an installation could expire it. */
+  static void requireOurs(MongoCollection<Document> collection, Bson ours) {
+    if (collection.countDocuments(Filters.nor(ours), new CountOptions().limit(1)) > 0) {
+      throw Failure.foreign(collection.getNamespace().getCollectionName());
+    }
   }
 
   static Set<String> indexesOf(MongoCollection<Document> collection) {

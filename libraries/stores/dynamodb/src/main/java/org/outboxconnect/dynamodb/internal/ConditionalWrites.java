@@ -1,0 +1,57 @@
+package org.outboxconnect.dynamodb.internal;
+
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
+import software.amazon.awssdk.core.exception.SdkServiceException;
+import software.amazon.awssdk.services.dynamodb.model.ConditionalCheckFailedException;
+import software.amazon.awssdk.services.dynamodb.model.TransactionConflictException;
+
+/**
+ * Retries the writes to one table while it is throttled. The relay waits for its marks, and so
+ * sends no faster than the table allows. Thread-safe.
+ */
+final class ConditionalWrites {
+  private static final int MAX_CONFLICTS = 5;
+  private static final long MAX_STANDSTILL_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final int MAX_DOUBLINGS = 8;
+
+  private volatile long lastSuccessNanos = System.nanoTime();
+
+  /** Whether its condition held. It gives up once no write at all has passed for a minute. */
+  boolean succeeds(Runnable write) {
+    long start = System.nanoTime();
+    int conflicts = 0;
+    for (int attempt = 1; ; attempt++) {
+      try {
+        write.run();
+        lastSuccessNanos = System.nanoTime();
+        return true;
+      } catch (ConditionalCheckFailedException e) {
+        return false;
+      } catch (TransactionConflictException e) {
+        // A writer that loses the race for a sequence number briefly locks the winner's item.
+        if (++conflicts == MAX_CONFLICTS) {
+          throw e;
+        }
+      } catch (SdkServiceException e) {
+        long now = System.nanoTime();
+        if (!e.isThrottlingException()
+            || Thread.currentThread().isInterrupted()
+            || Math.min(now - start, now - lastSuccessNanos) > MAX_STANDSTILL_NANOS) {
+          throw e;
+        }
+      } catch (ApiCallTimeoutException e) {
+        if (lastSuccessNanos - start < 0
+            || System.nanoTime() - lastSuccessNanos
+                > MAX_STANDSTILL_NANOS) { // else the SDK's own retries took that long
+          throw e;
+        }
+      }
+      long millis = 5L << Math.min(attempt, MAX_DOUBLINGS);
+      LockSupport.parkNanos(
+          TimeUnit.MILLISECONDS.toNanos(ThreadLocalRandom.current().nextLong(millis, 2 * millis)));
+    }
+  }
+}

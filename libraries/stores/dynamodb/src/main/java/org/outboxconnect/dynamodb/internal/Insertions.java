@@ -1,0 +1,43 @@
+package org.outboxconnect.dynamodb.internal;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.outboxconnect.document.internal.Item;
+
+/** The events that the stream has reported, and this relay has not marked. Thread-safe. */
+final class Insertions {
+  private static final int MAX_KEYS = 10_000;
+  private static final long INDEX_LAG_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private record Insertion(int bucket, long nanos) {}
+
+  private final Map<String, Insertion> unseen = new ConcurrentHashMap<>();
+
+  /** Counters are in the stream too. */
+  void add(Item key) {
+    if (unseen.size() < MAX_KEYS && !key.key().startsWith(Attributes.COUNTER + " ")) {
+      unseen.put(key.key(), new Insertion(key.homeBucket(), System.nanoTime()));
+    }
+  }
+
+  void removeAll(List<Item> indexed) {
+    indexed.forEach(item -> unseen.remove(item.key()));
+  }
+
+  /** Forgets the overdue keys, and returns those of these buckets. */
+  List<String> takeOverdue(Set<Integer> buckets) {
+    long now = System.nanoTime();
+    List<Map.Entry<String, Insertion>> overdue =
+        unseen.entrySet().stream()
+            .filter(each -> now - each.getValue().nanos > INDEX_LAG_NANOS)
+            .toList();
+    overdue.forEach(each -> unseen.remove(each.getKey()));
+    return overdue.stream()
+        .filter(each -> buckets.contains(each.getValue().bucket))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+}

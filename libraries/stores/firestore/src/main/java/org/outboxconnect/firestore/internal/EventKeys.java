@@ -1,0 +1,36 @@
+package org.outboxconnect.firestore.internal;
+
+import com.google.cloud.firestore.DocumentReference;
+import com.google.cloud.firestore.Firestore;
+import java.nio.charset.StandardCharsets;
+import java.util.regex.Pattern;
+import org.outboxconnect.contract.internal.Hex;
+import org.outboxconnect.document.internal.StoredForm;
+
+/**
+ * The IDs of event documents. Event IDs rise with time, which would send all writes to one of
+ * Firestore's key ranges, so a hash precedes them. Earlier releases cannot relay such a document,
+ * and so writers need a switch, which only a new installation gets by itself.
+ */
+public final class EventKeys {
+  /** A field of the switch: whether a writer has to look for its event ID without the hash. */
+  public static final String HAS_PLAIN_KEYS = "has_plain_keys";
+
+  private static final Pattern HASH = Pattern.compile("^[0-9a-f]{4}_");
+
+  private EventKeys() {}
+
+  /** It is among the counters, whose IDs are hashes. */
+  public static DocumentReference switchOf(Firestore firestore, String outbox) {
+    return firestore.collection(outbox + StoredForm.COUNTERS_SUFFIX).document("spread-keys");
+  }
+
+  /** The key of a new event. */
+  public static String of(String eventId) {
+    return Hex.sha256(eventId.getBytes(StandardCharsets.UTF_8)).substring(0, 4) + "_" + eventId;
+  }
+
+  static String eventId(String key) {
+    return HASH.matcher(key).replaceFirst("");
+  }
+}

@@ -1,0 +1,66 @@
+package org.outboxconnect.mongodb.internal;
+
+import com.mongodb.MongoCommandException;
+import com.mongodb.client.MongoDatabase;
+import com.mongodb.client.model.Filters;
+import org.bson.Document;
+import org.outboxconnect.document.internal.StoredForm;
+
+/**
+ * Fails the transaction of a writer whose event could not be delivered. Its level is moderate, so a
+ * relay can still update an invalid event that is older than it.
+ */
+record Validator(MongoDatabase database, String collection) {
+  /** Another instance has just created it. */
+  private static final int NAMESPACE_EXISTS = 48;
+
+  static final String OPTIONS =
+      """
+    validationLevel: "moderate", validator: {$jsonSchema: {title: "Outbox Connect event", anyOf: [
+      {required: ["aggregate_type", "aggregate_id", "event_type", "sequence", "payload", "pending", "created_at"], properties: {
+        _id: {bsonType: ["string", "binData"], pattern: "^%s$"},
+        aggregate_type: {bsonType: "string"}, aggregate_id: {bsonType: "string"}, event_type: {bsonType: "string"},
+        payload: {bsonType: "string"}, headers: {bsonType: ["string", "null"]}, created_at: {bsonType: "date"},
+        sequence: {bsonType: "number", minimum: 1, multipleOf: 1}, pending: {bsonType: "number", minimum: 0, maximum: 63, multipleOf: 1}}},
+      {required: ["published_at"], properties: {published_at: {bsonType: "date"}}}]}}"""
+          .formatted(StoredForm.UUID_FORM);
+
+  /** False also if the collection has another validator, or the user may not ask. */
+  boolean isMissing() {
+    try {
+      Document found = database.listCollections().filter(Filters.eq("name", collection)).first();
+      return found == null
+          || found.get("options", new Document()).get("validator", new Document()).isEmpty();
+    } catch (MongoCommandException e) {
+      throwUnlessDenied(e);
+      return false;
+    }
+  }
+
+  /**
+   * An application's user may create a collection, but seldom change one. Then {@code doctor} asks
+   * for it.
+   */
+  void install() {
+    if (!isMissing()) {
+      return;
+    }
+    boolean exists =
+        database.listCollections().filter(Filters.eq("name", collection)).first() != null;
+    Document command = new Document(exists ? "collMod" : "create", collection);
+    command.putAll(Document.parse("{" + OPTIONS + "}"));
+    try {
+      database.runCommand(command);
+    } catch (MongoCommandException e) {
+      if (e.getErrorCode() != NAMESPACE_EXISTS) {
+        throwUnlessDenied(e);
+      }
+    }
+  }
+
+  private static void throwUnlessDenied(MongoCommandException failure) {
+    if (!MongoStore.DENIED.contains(failure.getErrorCode())) {
+      throw failure;
+    }
+  }
+}
