@@ -25,6 +25,7 @@ import org.bson.Document;
 import org.bson.UuidRepresentation;
 import org.bson.types.ObjectId;
 import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.document.internal.Item;
@@ -254,7 +255,13 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
   @Test
   void should_recognize_its_documents_and_restore_the_indexes() {
     store.insert(UUID.randomUUID().toString(), item("a", 1, 3, "{}"));
+    store.insert(UUID.randomUUID().toString(), item("c", 1, null, "{}"));
     store.install();
+    ParkedEvents parked = store.outbox().parked();
+    assertThat(parked.list(null, 9))
+        .extracting(ParkedEvents.Parked::reason)
+        .containsExactly("invalid-pending");
+    parked.discard(List.of(parked.list(null, 1).get(0).id()));
     UUID applied = UUID.randomUUID();
     store.consume("shipping", applied, received.event("b"));
     Stream.of("outbox", "inbox").forEach(name -> store.database.getCollection(name).dropIndexes());
@@ -266,5 +273,40 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
     assertThat(store.outbox().status().waiting()).isEqualTo(2);
     assertThat(store.consume("shipping", applied, received.event("b")))
         .isEqualTo(InboxOutcome.DUPLICATE);
+  }
+
+  /** The bucket of "a" is 3, and that of "b" 57. */
+  @Test
+  @Tag("ci")
+  void should_hold_an_aggregate_whose_parked_event_is_in_the_bucket_of_another_relay() {
+    store.install();
+    for (int bucket : List.of(3, 58)) {
+      store.insert(UUID.randomUUID().toString(), item(bucket == 3 ? "b" : "a", 1, bucket, "{}"));
+    }
+    try (OutboxRelay relay = relay().start()) {
+      Wait.require(
+          "parked events", TestStore.PATIENCE, () -> store.outbox().status().parked() == 2);
+    }
+
+    try (OutboxRelay first = relay().start();
+        OutboxRelay second = relay().start()) {
+      Wait.require(
+          "two owners",
+          TestStore.PATIENCE,
+          () -> first.health().buckets() == 32 && second.health().buckets() == 32);
+      store.insert(UUID.randomUUID().toString(), item("a", 2, 3, "{}"));
+      store.insert(UUID.randomUUID().toString(), item("b", 2, 57, "{}"));
+      Map<String, Object> withDefault = item("c", 1, StoredForm.bucketOf("c"), "{}");
+      withDefault.put("relay_held", false);
+      store.insert(UUID.randomUUID().toString(), withDefault);
+
+      Wait.require(
+          "four held events",
+          TestStore.PATIENCE,
+          () ->
+              store.database.getCollection("outbox").countDocuments(Filters.eq("relay_held", true))
+                  == 4);
+      assertThat(received.await(1)).containsOnlyKeys("c");
+    }
   }
 }

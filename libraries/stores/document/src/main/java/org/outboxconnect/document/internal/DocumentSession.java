@@ -117,7 +117,8 @@ final class DocumentSession implements StoreSession {
     return call(
         () -> {
           if (inspection.runIfDue(query.buckets(), firstParked.keySet())) {
-            return Optional.empty(); // the engine then reloads the parked events
+            return Optional
+                .empty(); // the engine then reloads the parked events, also other relays'
           }
           Batch batch = reader.read(query);
           if (query.waiting().isEmpty() && query.suspendedTypes().isEmpty()) {
@@ -199,7 +200,16 @@ final class DocumentSession implements StoreSession {
     ParkedView view = parked;
     if (view == null || view.version != version || !view.buckets.equals(buckets) || isOneGone()) {
       Map<ParkedEntry, Item> loaded =
-          ParkedEntry.load(outbox, entry -> buckets.contains(entry.bucket()));
+          ParkedEntry.load(
+              outbox, entry -> buckets.contains(entry.bucket()) || entry.hasWrongBucket());
+      // Its aggregate's owner has to hold back the later events.
+      loaded
+          .entrySet()
+          .removeIf(
+              each ->
+                  each.getKey().hasWrongBucket()
+                      && !buckets.contains(each.getValue().homeBucket())
+                      && !buckets.contains(each.getValue().bucket()));
       List<Parked> events = new ArrayList<>();
       firstParked.clear();
       loaded.forEach(

@@ -5,6 +5,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.outboxconnect.relay.store.Parked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,7 +26,7 @@ final class Inspection {
 
   /**
    * Parks the events that no poll can find, which alerts an operator and holds back later ones.
-   * Returns whether there were any.
+   * Returns whether it was due.
    */
   boolean runIfDue(Set<Integer> buckets, Set<String> parkedKeys) {
     if (System.nanoTime() - nextNanos < 0) {
@@ -51,7 +52,21 @@ final class Inspection {
                   item.event().id(),
                   item.missingField()));
     }
-    return !unindexed.isEmpty();
+    return true;
+  }
+
+  /**
+   * The same for the events that were written before the installation, when nothing checked them.
+   */
+  static void parkEarlierEvents(EventCollection outbox) {
+    try (Stream<Item> all = outbox.scan(DocumentOutboxAdmin.EVERYTHING).stream()) {
+      for (List<Item> chunk :
+          Items.chunks(
+              all.filter(item -> item.missingField() != null).toList(),
+              SharedState.MAX_ENTRY_CHANGES)) {
+        SharedState.update(outbox, state -> chunk.forEach(item -> state.put(entryOf(item))));
+      }
+    }
   }
 
   private static ParkedEntry entryOf(Item item) {

@@ -45,7 +45,11 @@ public enum Metadata {
 
   /** Creates what is missing, and then records the version, so that a second call resumes. */
   public static void install(EventCollection outbox) {
+    boolean isNew = !outbox.exists();
     outbox.create();
+    if (isNew) {
+      Inspection.parkEarlierEvents(outbox);
+    }
     if (VERSION.read(outbox).map(Integer::parseInt).orElse(0) < StoredForm.VERSION) {
       VERSION.write(outbox, String.valueOf(StoredForm.VERSION));
     }

@@ -54,6 +54,10 @@ record ParkedEntry(
     return Line.of(key, bucket, state, attempts, reason, firstAt, lastAt);
   }
 
+  boolean hasWrongBucket() {
+    return reason.equals("invalid-" + StoredForm.PENDING);
+  }
+
   boolean needsOperator() {
     return state == Parked.State.PARKED;
   }

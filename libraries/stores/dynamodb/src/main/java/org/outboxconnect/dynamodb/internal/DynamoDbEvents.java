@@ -7,7 +7,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -32,8 +31,6 @@ import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 import software.amazon.awssdk.services.dynamodb.model.BatchGetItemRequest;
 import software.amazon.awssdk.services.dynamodb.model.BatchGetItemResponse;
 import software.amazon.awssdk.services.dynamodb.model.KeysAndAttributes;
-import software.amazon.awssdk.services.dynamodb.model.QueryResponse;
-import software.amazon.awssdk.services.dynamodb.model.ScanResponse;
 import software.amazon.awssdk.services.dynamodb.model.TableDescription;
 import software.amazon.awssdk.services.dynamodb.streams.DynamoDbStreamsClient;
 
@@ -118,42 +115,7 @@ final class DynamoDbEvents extends DynamoDbState {
 
   @Override
   public Cursor scan(OutboxAdmin.Selection selection) {
-    Map<String, String> names = Attributes.names(SUMMARY + " #last");
-    String isEvent = "attribute_not_exists(#last)";
-    Iterator<List<Map<String, AttributeValue>>> pages =
-        selection.aggregateType() == null || selection.aggregateId() == null
-            ? client
-                .scanPaginator(
-                    scan ->
-                        scan.tableName(table)
-                            .consistentRead(true)
-                            .projectionExpression(SUMMARY)
-                            .filterExpression(isEvent)
-                            .expressionAttributeNames(names))
-                .stream()
-                .map(ScanResponse::items)
-                .iterator()
-            : client
-                .queryPaginator(
-                    query ->
-                        query
-                            .tableName(table)
-                            .consistentRead(true)
-                            .projectionExpression(SUMMARY)
-                            .filterExpression(isEvent)
-                            .expressionAttributeNames(names)
-                            .keyConditionExpression("#aggregate = :aggregate")
-                            .expressionAttributeValues(
-                                Map.of(
-                                    ":aggregate",
-                                    fromS(
-                                        selection.aggregateType()
-                                            + " "
-                                            + selection.aggregateId()))))
-                .stream()
-                .map(QueryResponse::items)
-                .iterator();
-    return () -> pages.hasNext() ? pages.next().stream().map(Attributes::item).toList() : null;
+    return Selections.read(client, table, selection);
   }
 
   @Override

@@ -49,10 +49,8 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
  */
 public final class MongoEvents extends MongoState {
 
+  private static final Bson IS_NOT_HELD = in(StoredForm.HELD, null, false);
   private static final int OLDEST_AT_ONCE = 10_000;
-
-  /** The primary writes at least every ten seconds, so a smaller lag proves nothing. */
-  private static final Duration MAX_MAJORITY_LAG = Duration.ofSeconds(25);
 
   /**
    * Fewer events are marked without a transaction, whose locks a frozen relay keeps for a minute.
@@ -89,7 +87,7 @@ public final class MongoEvents extends MongoState {
     if (System.nanoTime() - nextIndexAttemptNanos >= 0) {
       try {
         if (!includesHeld) {
-          return inOrder(and(eq(StoredForm.HELD, null), inBuckets), POLL, WITH_SHORT_CONTENT);
+          return inOrder(and(IS_NOT_HELD, inBuckets), POLL, WITH_SHORT_CONTENT);
         }
         // Earlier releases leave the flag on what they publish, where it would hide a replay.
         events.updateMany(
@@ -117,7 +115,7 @@ public final class MongoEvents extends MongoState {
   @Override
   public Cursor pendingOfOldest(Set<Integer> buckets, boolean includesHeld) {
     Bson inBuckets = and(IS_PENDING, in(StoredForm.PENDING, buckets));
-    Bson isPolled = and(inBuckets, eq(StoredForm.HELD, null));
+    Bson isPolled = and(inBuckets, IS_NOT_HELD);
     try (Stream<Item> oldest = cursor(byAge(isPolled).limit(OLDEST_AT_ONCE)).stream()) {
       List<String> aggregates =
           oldest.flatMap(item -> Stream.ofNullable(item.event().aggregateId())).distinct().toList();
@@ -145,25 +143,6 @@ public final class MongoEvents extends MongoState {
             BsonDocument.class)
         .sort(AGE.keys())
         .projection(Projections.include(StoredForm.SUMMARY));
-  }
-
-  /** Reads return only what a majority has, so without one the outbox would look empty. */
-  @Override
-  public void requireDurable() {
-    Document written =
-        client
-            .getDatabase("admin")
-            .runCommand(new Document("hello", 1))
-            .get("lastWrite", new Document());
-    if (written.get("lastWriteDate") instanceof Date last
-        && written.get("majorityWriteDate") instanceof Date durable
-        && last.toInstant().isAfter(durable.toInstant().plus(MAX_MAJORITY_LAG))) {
-      throw new Failure.Known(
-          Failure.UNAVAILABLE,
-          "No write has reached a majority of the replica set since %s, so later events cannot be relayed"
-              .formatted(durable.toInstant()),
-          "restore the members that rs.status() shows as down or lagging; an arbiter stores nothing, and does not count");
-    }
   }
 
   private Cursor byPendingIndex(Bson filter, Bson projection) {

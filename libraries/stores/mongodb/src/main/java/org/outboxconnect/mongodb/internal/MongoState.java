@@ -8,16 +8,22 @@ import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoDatabase;
 import com.mongodb.client.model.Filters;
 import com.mongodb.client.model.ReplaceOptions;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import org.bson.Document;
 import org.bson.conversions.Bson;
 import org.outboxconnect.document.internal.EventCollection;
+import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.document.internal.StoredForm;
 
 /** The collection with the leases and parked entries of an outbox. */
 abstract class MongoState extends MongoOutboxCollections implements EventCollection {
+
+  /** The primary writes at least every ten seconds, so a smaller lag proves nothing. */
+  private static final Duration MAX_MAJORITY_LAG = Duration.ofSeconds(25);
 
   final MongoClient client;
 
@@ -61,6 +67,25 @@ abstract class MongoState extends MongoOutboxCollections implements EventCollect
                 });
             return true;
           });
+    }
+  }
+
+  /** Reads return only what a majority has, so without one the outbox would look empty. */
+  @Override
+  public void requireDurable() {
+    Document written =
+        client
+            .getDatabase("admin")
+            .runCommand(new Document("hello", 1))
+            .get("lastWrite", new Document());
+    if (written.get("lastWriteDate") instanceof Date last
+        && written.get("majorityWriteDate") instanceof Date durable
+        && last.toInstant().isAfter(durable.toInstant().plus(MAX_MAJORITY_LAG))) {
+      throw new Failure.Known(
+          Failure.UNAVAILABLE,
+          "No write has reached a majority of the replica set since %s, so later events cannot be relayed"
+              .formatted(durable.toInstant()),
+          "restore the members that rs.status() shows as down or lagging; an arbiter stores nothing, and does not count");
     }
   }
 }
