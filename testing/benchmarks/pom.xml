@@ -12,6 +12,17 @@
   <artifactId>outbox-benchmarks</artifactId>
   <name>Outbox Connect: benchmarks</name>
 
+  <dependencyManagement>
+    <dependencies>
+      <!-- Spring Kafka and spring-context name different versions. -->
+      <dependency>
+        <groupId>io.micrometer</groupId>
+        <artifactId>micrometer-observation</artifactId>
+        <version>${micrometer.version}</version>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
+
   <dependencies>
     <dependency>
       <groupId>org.jspecify</groupId>
