@@ -4,7 +4,8 @@
 
   <groupId>org.outboxconnect</groupId>
   <artifactId>outbox-parent</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <!-- Set in .mvn/maven.config, where the POMs with another parent find it too. -->
+  <version>${revision}</version>
   <packaging>pom</packaging>
 
   <name>Outbox Connect</name>

@@ -20,7 +20,7 @@ spec:
     - name: outbox-connect
       artifacts:
         - type: image
-          reference: registry.example.com/outbox-connect-plugin:0.1.0
+          reference: registry.example.com/outbox-connect-plugin:0.5.0
           pullPolicy: IfNotPresent
   config:
     config.storage.replication.factor: "-1"

@@ -15,7 +15,7 @@
 
   <properties>
     <java.version>17</java.version>
-    <outbox.version>0.1.0-SNAPSHOT</outbox.version>
+    <outbox.version>0.5.0</outbox.version>
   </properties>
 
   <dependencies>

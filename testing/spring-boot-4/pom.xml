@@ -12,7 +12,7 @@
 
   <groupId>org.outboxconnect</groupId>
   <artifactId>outbox-spring-boot-4-tests</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>${revision}</version>
   <name>Outbox Connect: starter tests on Spring Boot 4</name>
   <description>Compiles and runs the sources of testing/spring-boot-3 on Spring Boot 4.</description>
 

@@ -10,7 +10,7 @@
   -->
   <groupId>org.outboxconnect</groupId>
   <artifactId>outbox-runtimes</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>${revision}</version>
   <packaging>pom</packaging>
 
   <name>Outbox Connect: runtimes of the embedded stack</name>

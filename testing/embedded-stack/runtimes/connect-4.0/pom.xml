@@ -5,7 +5,7 @@
   <parent>
     <groupId>org.outboxconnect</groupId>
     <artifactId>outbox-runtimes</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
 
   <artifactId>outbox-runtime-connect-4.0</artifactId>
