@@ -129,15 +129,10 @@
     </resources>
     <plugins>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <configuration>
-          <!-- Otherwise a rebuild would start from the last shaded jar and keep its old classes. -->
-          <forceCreation>true</forceCreation>
-        </configuration>
-      </plugin>
-      <plugin>
-        <!-- The jar must work alone in a plugin folder. No relocation: connect-plugin uses the same classes. -->
+        <!--
+          The jar with classifier "plugin" works alone in a plugin folder. No relocation: connect-plugin uses the same classes.
+          The main jar stays thin, because copies of other modules would split packages on a module path.
+        -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
         <executions>
@@ -147,6 +142,8 @@
               <goal>shade</goal>
             </goals>
             <configuration>
+              <shadedArtifactAttached>true</shadedArtifactAttached>
+              <shadedClassifierName>plugin</shadedClassifierName>
               <createDependencyReducedPom>false</createDependencyReducedPom>
               <filters>
                 <filter>

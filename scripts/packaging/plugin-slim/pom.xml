@@ -27,7 +27,17 @@
           <groupId>org.checkerframework</groupId>
           <artifactId>*</artifactId>
         </exclusion>
+        <exclusion>
+          <groupId>org.outboxconnect</groupId>
+          <artifactId>outbox-smt-extensions</artifactId>
+        </exclusion>
       </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-smt-extensions</artifactId>
+      <version>${project.version}</version>
+      <classifier>plugin</classifier>
     </dependency>
     <dependency>
       <groupId>org.outboxconnect</groupId>

@@ -18,6 +18,18 @@
     <dependency>
       <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-connect-plugin</artifactId>
+      <exclusions>
+        <exclusion>
+          <groupId>org.outboxconnect</groupId>
+          <artifactId>outbox-smt-extensions</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-smt-extensions</artifactId>
+      <version>${project.version}</version>
+      <classifier>plugin</classifier>
     </dependency>
     <dependency>
       <groupId>org.outboxconnect</groupId>

@@ -7,6 +7,11 @@
       <destName>outbox-kafka-metrics-api-${project.version}.jar</destName>
       <fileMode>0644</fileMode>
     </file>
+    <file>
+      <source>${outbox.root}/smt-extensions/target/outbox-smt-extensions-${project.version}-plugin.jar</source>
+      <destName>outbox-smt-extensions-${project.version}.jar</destName>
+      <fileMode>0644</fileMode>
+    </file>
   </files>
   <fileSets>
     <fileSet>

@@ -13,7 +13,8 @@
     <dependencySet>
       <outputDirectory/>
       <excludes>
-        <!-- The SMT jar contains them. -->
+        <!-- The SMT jar of documents.xml contains them. -->
+        <exclude>org.outboxconnect:outbox-smt-extensions</exclude>
         <exclude>org.outboxconnect:outbox-event-*</exclude>
       </excludes>
       <fileMode>0644</fileMode>

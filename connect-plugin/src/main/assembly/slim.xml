@@ -16,7 +16,8 @@
         <include>org.outboxconnect:*</include>
       </includes>
       <excludes>
-        <!-- The SMT jar contains them. -->
+        <!-- The SMT jar of documents.xml contains them. -->
+        <exclude>org.outboxconnect:outbox-smt-extensions</exclude>
         <exclude>org.outboxconnect:outbox-event-*</exclude>
       </excludes>
       <fileMode>0644</fileMode>

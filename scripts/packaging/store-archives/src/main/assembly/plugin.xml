@@ -20,7 +20,8 @@
       <fileMode>0644</fileMode>
     </file>
     <file>
-      <source>${outbox.root}/smt-extensions/target/outbox-smt-extensions-${project.version}.jar</source>
+      <source>${outbox.root}/smt-extensions/target/outbox-smt-extensions-${project.version}-plugin.jar</source>
+      <destName>outbox-smt-extensions-${project.version}.jar</destName>
       <fileMode>0644</fileMode>
     </file>
     <file>
