@@ -20,6 +20,7 @@
 
   <modules>
     <module>testing/test-support</module>
+    <module>testing/suite-queue</module>
     <module>testing/embedded-stack/runtimes</module>
     <module>testing/embedded-stack</module>
     <module>libraries/core/event-contract</module>

@@ -35,5 +35,5 @@ jobs:
           name: test-logs-${{ strategy.job-index }}
           path: |
             **/target/surefire-reports
-            **/target/failsafe-reports
+            target/queue
             **/target/stack-logs

@@ -43,6 +43,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.outboxconnect.testing..",
               "org.junit..",
               "org.apache.kafka.common.config.."),
+          of("testing/suite-queue", "org.outboxconnect.queue..", "org.junit.platform.."),
           of(
               "testing/embedded-stack",
               "org.outboxconnect.stack..",

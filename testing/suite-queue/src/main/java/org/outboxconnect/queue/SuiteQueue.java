@@ -1,0 +1,102 @@
+package org.outboxconnect.queue;
+
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+
+/** Runs every job that has not passed yet, a few at a time, and continues after failures. */
+final class SuiteQueue {
+
+  /** Tests spend about half their time waiting. With more workers, servers miss their timeouts. */
+  private static final int WORKERS =
+      Integer.getInteger("workers", Math.min(8, 2 * Runtime.getRuntime().availableProcessors()));
+
+  private static final Duration LIMIT = Duration.ofMinutes(15);
+
+  private final Path folder;
+  private final Duration limit;
+  private final Report report;
+
+  SuiteQueue(Path folder, Duration limit, PrintStream out) {
+    this.folder = folder;
+    this.limit = limit;
+    this.report = new Report(folder, out);
+  }
+
+  /**
+   * Exits with 0 if every job passed. The working directory is the repository.
+   *
+   * @param args the folder that {@link SuiteRecorder} wrote to; the file of expected times; the JDK
+   *     on which to repeat the unit tests; then a name and a Bash command for each further job
+   */
+  public static void main(String[] args) throws Exception {
+    Path root = Path.of("").toAbsolutePath();
+    Path folder = root.resolve(args[0]);
+    Path javaHome = Path.of(System.getProperty("java.home"));
+    List<Suite> suites = new ArrayList<>(Suite.recorded(root, folder, Suite.INTEGRATION, javaHome));
+    if (suites.isEmpty()) {
+      System.out.printf(
+          "No integration tests are recorded in [%s]. [Hint: correct the build first]%n", folder);
+      System.exit(1);
+    }
+    suites.addAll(Suite.recorded(root, folder, Suite.UNIT, Path.of(args[2])));
+    for (int name = 3; name < args.length; name += 2) {
+      suites.add(Suite.ofCommand(root, args[name], args[name + 1]));
+    }
+    Runnable stopWorkers =
+        () -> ProcessHandle.current().descendants().forEach(ProcessHandle::destroy);
+    Runtime.getRuntime().addShutdownHook(new Thread(stopWorkers));
+    Map<String, Double> times = Report.readTimes(Path.of(args[1]));
+    System.exit(new SuiteQueue(folder, LIMIT, System.out).run(suites, times, WORKERS) ? 0 : 1);
+  }
+
+  /** Tells whether every job passed. */
+  boolean run(List<Suite> suites, Map<String, Double> times, int workers)
+      throws IOException, InterruptedException, ExecutionException {
+    Set<String> passed = Report.readTimes(folder.resolve(Report.PASSED)).keySet();
+    Schedule schedule = new Schedule(suites, times, passed, workers);
+    ExecutorService threads = Executors.newFixedThreadPool(workers);
+    try {
+      Callable<Boolean> slot = () -> runSuites(schedule);
+      for (Future<Boolean> finished : threads.invokeAll(Collections.nCopies(workers, slot))) {
+        finished.get(); // throws what ended a slot early
+      }
+      return report.summarize();
+    } finally {
+      threads.shutdown();
+    }
+  }
+
+  private boolean runSuites(Schedule schedule) throws IOException {
+    for (Optional<Suite> suite = schedule.join(); suite.isPresent(); suite = schedule.join()) {
+      runJobs(schedule, suite.get());
+    }
+    return true;
+  }
+
+  private void runJobs(Schedule schedule, Suite suite) throws IOException {
+    try (Worker worker = new Worker(suite, limit)) {
+      while (!worker.hasEnded()) {
+        Optional<String> job = schedule.nextJob(suite);
+        if (job.isEmpty()) {
+          return;
+        }
+        report.add(worker.run(job.get(), folder.resolve("logs")));
+      }
+    } finally {
+      schedule.leave(suite);
+    }
+  }
+}

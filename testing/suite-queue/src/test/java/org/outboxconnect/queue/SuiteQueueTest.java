@@ -1,0 +1,141 @@
+package org.outboxconnect.queue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SuiteQueueTest {
+
+  private static final Duration GENEROUS = Duration.ofMinutes(2);
+
+  @TempDir Path folder;
+
+  private final ByteArrayOutputStream console = new ByteArrayOutputStream();
+
+  @Test
+  void should_continue_after_every_kind_of_failure_and_list_them() throws Exception {
+    Suite tests = recorded(Exits.class, Fails.class, FailsAfterAll.class, Passes.class);
+
+    assertThat(run(GENEROUS, tests)).isFalse();
+
+    assertThat(console.toString(UTF_8))
+        .containsPattern("FAILED .+Exits; output in")
+        .containsPattern("FAILED .+FailsAfterAll; output in")
+        .contains("Fails#should_fail(): java.lang.AssertionError: planted failure")
+        .containsPattern("SKIPPED \\S+should_be_skipped\\(\\): .*no emulator")
+        .contains("3 of 4 jobs failed; 2 test cases passed");
+  }
+
+  @Test
+  void should_repeat_only_the_jobs_that_have_not_passed() throws Exception {
+    Suite passes = Suite.ofCommand(folder, "passes", "echo run >>passes");
+    Suite fails = Suite.ofCommand(folder, "fails", "echo run >>fails; test -e repaired; true");
+    assertThat(run(GENEROUS, passes, fails)).isFalse();
+
+    Files.createFile(folder.resolve("repaired"));
+
+    assertThat(run(GENEROUS, passes, fails)).isTrue();
+    assertThat(Files.readAllLines(folder.resolve("passes"))).hasSize(1);
+    assertThat(Files.readAllLines(folder.resolve("fails"))).hasSize(2);
+  }
+
+  @Test
+  void should_kill_a_job_that_hangs() throws Exception {
+    Suite hangs = Suite.ofCommand(folder, "hangs", "tail -f /dev/null; true");
+
+    assertThat(run(Duration.ofSeconds(1), hangs)).isFalse();
+
+    assertThat(console.toString(UTF_8)).contains("Killed after 1 s");
+  }
+
+  @Test
+  void should_start_the_longest_work_first_and_share_only_a_long_suite() {
+    Suite big = new Suite("big", folder, List.of(), List.of("a", "b", "c"));
+    Suite small = new Suite("small", folder, List.of(), List.of("d", "e"));
+    Map<String, Double> times = Map.of("big/a", 50.0, "big/b", 90.0, "big/c", 60.0);
+    Schedule schedule = new Schedule(List.of(small, big), times, Set.of(), 3);
+
+    assertThat(schedule.join()).contains(big);
+    assertThat(schedule.nextJob(big)).contains("b");
+    assertThat(schedule.join()).contains(big);
+    assertThat(schedule.nextJob(big)).contains("c");
+    assertThat(schedule.nextJob(big)).contains("a");
+    assertThat(schedule.join()).contains(small);
+    assertThat(schedule.join()).isEmpty();
+  }
+
+  private Suite recorded(Class<?>... classes) throws Exception {
+    Path suite = Files.createDirectories(folder.resolve(Suite.UNIT).resolve("a module"));
+    Files.createDirectory(folder.resolve("a module"));
+    System.setProperty("planted.property", Passes.AWKWARD);
+    Files.write(suite.resolve(Suite.OPTIONS), SuiteRecorder.jvmOptions());
+    Files.write(suite.resolve(Suite.CLASSES), Stream.of(classes).map(Class::getName).toList());
+    Path javaHome = Path.of(System.getProperty("java.home"));
+    return Suite.recorded(folder, folder, Suite.UNIT, javaHome).get(0);
+  }
+
+  private boolean run(Duration limit, Suite... suites) throws Exception {
+    PrintStream out = new PrintStream(console, true, UTF_8);
+    return new SuiteQueue(folder, limit, out).run(List.of(suites), Map.of(), 1);
+  }
+
+  static class Passes {
+    static final String AWKWARD = "a \"b\" \\ #c\nd";
+
+    @Test
+    void should_have_the_recorded_properties_and_the_modules_folder() {
+      System.out.print("an unfinished line");
+      assertThat(System.getProperty("planted.property")).isEqualTo(AWKWARD);
+      assertThat(Path.of("").toAbsolutePath()).hasFileName("a module");
+    }
+
+    @Test
+    void should_be_skipped() {
+      Assumptions.abort("no emulator");
+    }
+
+    @Test
+    @Tag("soak")
+    void should_not_run() {
+      throw new AssertionError("a soak test ran");
+    }
+  }
+
+  static class Fails {
+    @Test
+    void should_fail() {
+      throw new AssertionError("planted failure");
+    }
+  }
+
+  static class FailsAfterAll {
+    @Test
+    void should_pass_before_its_class_fails() {}
+
+    @AfterAll
+    static void fail() {
+      throw new AssertionError("planted failure");
+    }
+  }
+
+  static class Exits {
+    @Test
+    void should_exit_as_if_all_was_well() {
+      System.exit(0);
+    }
+  }
+}
