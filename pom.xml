@@ -982,6 +982,47 @@
       </properties>
     </profile>
     <profile>
+      <!-- For scripts/check, which marks the modules to verify: the others are only compiled and packaged. -->
+      <id>unchecked</id>
+      <activation>
+        <property>
+          <name>check.marker</name>
+        </property>
+        <file>
+          <missing>${basedir}/target/${check.marker}</missing>
+        </file>
+      </activation>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+        <skipTests>true</skipTests>
+        <enforcer.skip>true</enforcer.skip>
+        <forbiddenapis.skip>true</forbiddenapis.skip>
+        <spotless.check.skip>true</spotless.check.skip>
+      </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <configuration>
+                <compilerArgs combine.self="override"/>
+                <annotationProcessorPaths combine.self="override"/>
+              </configuration>
+              <executions>
+                <execution>
+                  <id>default-compile</id>
+                  <configuration>
+                    <compilerArgs combine.self="override"/>
+                  </configuration>
+                </execution>
+              </executions>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
+    </profile>
+    <profile>
       <!-- Used by scripts/release. -->
       <id>release</id>
       <modules>
