@@ -12,6 +12,7 @@ import org.outboxconnect.stack.connect.ConnectCluster;
 import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.net.TcpProxy;
 import org.outboxconnect.stack.postgres.PostgresServer;
+import org.outboxconnect.stack.postgres.PostgresServerBuilder;
 import org.outboxconnect.stack.process.FreePorts;
 import org.outboxconnect.stack.process.StackException;
 import org.outboxconnect.stack.process.WorkFolder;
@@ -68,6 +69,16 @@ public final class EmbeddedStack implements AutoCloseable {
   /** The database server. */
   public PostgresServer postgres() {
     return started(postgres, "PostgreSQL");
+  }
+
+  /**
+   * Ends the database server with its standbys, and starts an empty one at the same address. That
+   * takes a fraction of the time that a new broker and worker need.
+   */
+  public void replacePostgres(PostgresServerBuilder next) {
+    PostgresServer old = postgres();
+    old.close();
+    postgres = timed(() -> next.port(old.port()).start(folder), "PostgreSQL");
   }
 
   /** The broker. */

@@ -113,6 +113,8 @@ record BrokerSettings(
         Map.entry("broker.heartbeat.interval.ms", "500"),
         // A consumer that comes before the connector would make the topic with one partition.
         Map.entry("auto.create.topics.enable", "false"),
+        // By default an idle controller writes and syncs a record twice a second.
+        Map.entry("metadata.max.idle.interval.ms", "0"),
         // The default takes half of our heap.
         Map.entry("log.cleaner.dedupe.buffer.size", "4194304"));
   }

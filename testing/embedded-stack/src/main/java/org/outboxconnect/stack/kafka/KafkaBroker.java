@@ -180,14 +180,17 @@ public final class KafkaBroker implements AutoCloseable {
 
   private void format() {
     settings.write(settingsFile);
+    String clusterId = settings.all().getOrDefault("cluster.id", "b3V0Ym94LXN0YWNrLWlk");
+    FormattedFolders.fill(
+        settings.data(),
+        List.of(name, clusterId, settings.formatArguments()),
+        () -> runFormatTool(clusterId));
+  }
+
+  private void runFormatTool(String clusterId) {
     List<String> arguments =
         new ArrayList<>(
-            List.of(
-                "format",
-                "--cluster-id",
-                settings.all().getOrDefault("cluster.id", "b3V0Ym94LXN0YWNrLWlk"),
-                "--config",
-                settingsFile.toString()));
+            List.of("format", "--cluster-id", clusterId, "--config", settingsFile.toString()));
     arguments.addAll(settings.formatArguments());
     ChildProcess tool =
         launch(

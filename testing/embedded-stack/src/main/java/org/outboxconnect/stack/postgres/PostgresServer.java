@@ -115,10 +115,40 @@ public final class PostgresServer implements AutoCloseable {
 
   /** Creates an empty database with any name, owned by the superuser. */
   public void createDatabase(String database) throws SQLException {
+    create(database, "");
+  }
+
+  /**
+   * Creates a database as a copy of a template, which is much cheaper than repeating its setup.
+   *
+   * @param template a plain identifier; it is created and set up if the server has no such database
+   */
+  public synchronized void createDatabase(String database, String template, Setup setup)
+      throws SQLException {
+    if (ask("SELECT count(*) FROM pg_database WHERE datname = '%s'".formatted(template))
+        .equals("0")) {
+      createDatabase(template);
+      try (Connection connection = dataSource(template).getConnection()) {
+        setup.apply(connection);
+      }
+    }
+    // Without fsync, copying files is cheaper than writing the database to the WAL.
+    boolean copiesFiles = major() >= 15 && ask("SHOW fsync").equals("off");
+    create(database, " TEMPLATE " + template + (copiesFiles ? " STRATEGY file_copy" : ""));
+  }
+
+  /** Fills a template database. */
+  @FunctionalInterface
+  public interface Setup {
+    /** Runs on a connection of the superuser, in autocommit. */
+    void apply(Connection connection) throws SQLException;
+  }
+
+  private void create(String database, String options) throws SQLException {
     try (Connection connection = connect();
         Statement statement = connection.createStatement()) {
       // The driver's own enquoteIdentifier refuses a name with a quote.
-      statement.execute("CREATE DATABASE \"" + database.replace("\"", "\"\"") + "\"");
+      statement.execute("CREATE DATABASE \"" + database.replace("\"", "\"\"") + "\"" + options);
     }
   }
 
