@@ -45,6 +45,7 @@
     <module>scripts/packaging/store-archives</module>
     <module>libraries/integrations/test-kit</module>
     <module>libraries/core/database-url</module>
+    <module>libraries/bom</module>
     <module>operations/scan</module>
     <module>operations</module>
     <module>replication-slot-monitor</module>
@@ -60,18 +61,35 @@
     <module>examples</module>
   </modules>
 
+  <!-- -DaltDeploymentRepository=ID::URL replaces it. -->
+  <distributionManagement>
+    <repository>
+      <id>outbox-folder</id>
+      <url>file://${outbox.root}/target/maven</url>
+    </repository>
+  </distributionManagement>
+
   <properties>
     <!-- The floor of Kafka Connect 4. -->
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <project.build.outputTimestamp>2026-11-30T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2026-12-30T00:00:00Z</project.build.outputTimestamp>
     <outbox.root>${maven.multiModuleProjectDirectory}</outbox.root>
     <!-- Names one build: tells this run's list of skipped tests from what an earlier one left. -->
     <outbox.build>${maven.build.timestamp}</outbox.build>
 
-    <!-- The Automatic-Module-Name. scripts/release publishes the modules that set their own. -->
+    <!-- The Automatic-Module-Name. A published module sets its own. -->
     <module.name>org.outboxconnect.unpublished</module.name>
     <javadoc.excluded>*.internal:*.internal.*</javadoc.excluded>
+    <!-- Only modules that set this to false are installed and deployed, with sources, Javadoc and a flattened POM. -->
+    <publish.skip>true</publish.skip>
+    <!-- When those three are built: "mvn verify" does not need them. -->
+    <publish.phase>install</publish.phase>
+    <flatten.skip>${publish.skip}</flatten.skip>
+    <maven.source.skip>${publish.skip}</maven.source.skip>
+    <maven.javadoc.skip>${publish.skip}</maven.javadoc.skip>
+    <maven.install.skip>${publish.skip}</maven.install.skip>
+    <maven.deploy.skip>${publish.skip}</maven.deploy.skip>
 
     <!-- The oldest worker that the archives run on. -->
     <connect.oldest.version>3.7.2</connect.oldest.version>
@@ -647,6 +665,7 @@
                       <Multi-Release>true</Multi-Release>
                       <Implementation-Title>${tool.name}</Implementation-Title>
                       <Implementation-Version>${project.version}</Implementation-Version>
+                      <Git-Commit>${outbox.commit}</Git-Commit>
                     </manifestEntries>
                   </transformer>
                   <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
@@ -720,6 +739,7 @@
               </manifest>
               <manifestEntries>
                 <Automatic-Module-Name>${module.name}</Automatic-Module-Name>
+                <Git-Commit>${outbox.commit}</Git-Commit>
               </manifestEntries>
             </archive>
           </configuration>
@@ -954,6 +974,100 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
       </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-source-plugin</artifactId>
+        <version>3.3.1</version>
+        <executions>
+          <execution>
+            <id>sources</id>
+            <goals>
+              <goal>jar-no-fork</goal>
+            </goals>
+            <phase>${publish.phase}</phase>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <version>3.11.3</version>
+        <executions>
+          <execution>
+            <id>javadoc</id>
+            <goals>
+              <goal>jar</goal>
+            </goals>
+            <phase>${publish.phase}</phase>
+            <configuration>
+              <excludePackageNames>${javadoc.excluded}</excludePackageNames>
+              <!-- The compiler checks the comments in "mvn verify". -->
+              <doclint>none</doclint>
+              <!-- The jars are automatic modules. This mode omits the source path, which internal packages need. -->
+              <legacyMode>true</legacyMode>
+              <additionalOptions>-sourcepath "${project.build.sourceDirectory}"</additionalOptions>
+              <detectJavaApiLink>false</detectJavaApiLink>
+              <detectOfflineLinks>false</detectOfflineLinks>
+              <notimestamp>true</notimestamp>
+              <quiet>true</quiet>
+              <bottom>Licensed under the Apache License, Version 2.0.</bottom>
+              <additionalJOptions>
+                <option>-J-XX:TieredStopAtLevel=1</option>
+                <option>-J-XX:+UseSerialGC</option>
+              </additionalJOptions>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
+        <!-- The last that runs on Maven 3.8. -->
+        <version>1.8.0</version>
+        <configuration>
+          <outputDirectory>${project.build.directory}</outputDirectory>
+          <flattenedPomFilename>flattened.pom</flattenedPomFilename>
+          <updatePomFile>true</updatePomFile>
+          <pomElements>
+            <name>resolve</name>
+            <description>resolve</description>
+            <profiles>remove</profiles>
+            <repositories>remove</repositories>
+          </pomElements>
+        </configuration>
+        <executions>
+          <execution>
+            <id>published-pom</id>
+            <goals>
+              <goal>flatten</goal>
+            </goals>
+            <phase>${publish.phase}</phase>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-install-plugin</artifactId>
+        <version>3.1.4</version>
+        <executions>
+          <!-- The default execution would run before the three plugins above. -->
+          <execution>
+            <id>default-install</id>
+            <phase>none</phase>
+          </execution>
+          <execution>
+            <id>published-files</id>
+            <goals>
+              <goal>install</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-deploy-plugin</artifactId>
+        <version>3.1.4</version>
+      </plugin>
     </plugins>
   </build>
 
@@ -1023,6 +1137,50 @@
       </build>
     </profile>
     <profile>
+      <!-- Sets outbox.commit for the manifests. scripts/release passes it instead, because its copy has no .git. -->
+      <id>commit</id>
+      <activation>
+        <property>
+          <name>!outbox.commit</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>commit</id>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <phase>prepare-package</phase>
+                <configuration>
+                  <exportAntProperties>true</exportAntProperties>
+                  <target>
+                    <!-- With git-dir, a repository that merely surrounds the sources does not count. -->
+                    <exec executable="git" dir="${outbox.root}" outputproperty="git.head" resultproperty="git.result" failifexecutionfails="false">
+                      <arg line="--git-dir=.git rev-parse HEAD"/>
+                    </exec>
+                    <exec executable="git" dir="${outbox.root}" outputproperty="git.changes" failifexecutionfails="false">
+                      <arg line="--git-dir=.git --no-optional-locks status --porcelain --untracked-files=normal"/>
+                    </exec>
+                    <condition property="git.suffix" value="" else="-dirty">
+                      <equals arg1="${git.changes}" arg2=""/>
+                    </condition>
+                    <condition property="outbox.commit" value="${git.head}${git.suffix}" else="unknown">
+                      <equals arg1="${git.result}" arg2="0"/>
+                    </condition>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- Used by scripts/release. -->
       <id>release</id>
       <modules>
@@ -1032,6 +1190,10 @@
         <module>scripts/packaging/plugin-slim</module>
         <module>scripts/packaging/tools</module>
       </modules>
+      <properties>
+        <!-- The script deploys directly after this phase, so that it neither verifies nor installs. -->
+        <publish.phase>package</publish.phase>
+      </properties>
       <build>
         <pluginManagement>
           <plugins>
@@ -1083,83 +1245,13 @@
                     <outputName>${project.artifactId}-${project.version}.cdx</outputName>
                     <includeProvidedScope>false</includeProvidedScope>
                     <skipAttach>true</skipAttach>
+                    <skipNotDeployed>false</skipNotDeployed>
                   </configuration>
                 </execution>
               </executions>
             </plugin>
           </plugins>
         </pluginManagement>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-source-plugin</artifactId>
-            <version>3.3.1</version>
-            <executions>
-              <execution>
-                <id>sources</id>
-                <goals>
-                  <goal>jar-no-fork</goal>
-                </goals>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-javadoc-plugin</artifactId>
-            <version>3.11.3</version>
-            <executions>
-              <execution>
-                <id>javadoc</id>
-                <goals>
-                  <goal>jar</goal>
-                </goals>
-                <configuration>
-                  <excludePackageNames>${javadoc.excluded}</excludePackageNames>
-                  <!-- The compiler checks the comments in "mvn verify". -->
-                  <doclint>none</doclint>
-                  <!-- The jars are automatic modules. This mode omits the source path, which internal packages need. -->
-                  <legacyMode>true</legacyMode>
-                  <additionalOptions>-sourcepath "${project.build.sourceDirectory}"</additionalOptions>
-                  <detectJavaApiLink>false</detectJavaApiLink>
-                  <detectOfflineLinks>false</detectOfflineLinks>
-                  <notimestamp>true</notimestamp>
-                  <quiet>true</quiet>
-                  <bottom>Licensed under the Apache License, Version 2.0.</bottom>
-                  <additionalJOptions>
-                    <option>-J-XX:TieredStopAtLevel=1</option>
-                    <option>-J-XX:+UseSerialGC</option>
-                  </additionalJOptions>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>flatten-maven-plugin</artifactId>
-            <!-- The last that runs on Maven 3.8. -->
-            <version>1.8.0</version>
-            <executions>
-              <execution>
-                <id>published-pom</id>
-                <goals>
-                  <goal>flatten</goal>
-                </goals>
-                <phase>package</phase>
-                <configuration>
-                  <outputDirectory>${project.build.directory}</outputDirectory>
-                  <flattenedPomFilename>flattened.pom</flattenedPomFilename>
-                  <updatePomFile>false</updatePomFile>
-                  <pomElements>
-                    <name>resolve</name>
-                    <description>resolve</description>
-                    <profiles>remove</profiles>
-                    <repositories>remove</repositories>
-                  </pomElements>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
       </build>
     </profile>
     <profile>

@@ -14,6 +14,7 @@
 
   <properties>
     <module.name>org.outboxconnect.connect</module.name>
+    <publish.skip>false</publish.skip>
     <!-- Older workers lack only the metrics API; see src/main/assembly/metrics-api.xml. -->
     <kafka.version>${kafka.floor.version}</kafka.version>
   </properties>
@@ -323,6 +324,12 @@
               <descriptors>
                 <descriptor>src/main/assembly/metrics-api.xml</descriptor>
               </descriptors>
+              <archive>
+                <manifestEntries>
+                  <Implementation-Version>${project.version}</Implementation-Version>
+                  <Git-Commit>${outbox.commit}</Git-Commit>
+                </manifestEntries>
+              </archive>
             </configuration>
           </execution>
           <execution>

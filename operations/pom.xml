@@ -14,6 +14,7 @@
 
   <properties>
     <module.name>org.outboxconnect.operations</module.name>
+    <publish.skip>false</publish.skip>
     <tool.name>outboxctl</tool.name>
     <tool.main>org.outboxconnect.operations.internal.Outboxctl</tool.main>
   </properties>

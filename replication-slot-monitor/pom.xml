@@ -13,7 +13,6 @@
   <name>Outbox Connect: replication slot monitor</name>
 
   <properties>
-    <maven.javadoc.skip>true</maven.javadoc.skip>
     <tool.name>replication-slot-monitor</tool.name>
     <tool.main>org.outboxconnect.monitor.command.Main</tool.main>
   </properties>

@@ -14,6 +14,7 @@
 
   <properties>
     <module.name>org.outboxconnect.smt</module.name>
+    <publish.skip>false</publish.skip>
     <!-- Runs on workers from this version on, so it compiles against it. -->
     <kafka.version>${kafka.floor.version}</kafka.version>
   </properties>

@@ -12,10 +12,6 @@
   <artifactId>outbox-demo</artifactId>
   <name>Outbox Connect: demo</name>
 
-  <properties>
-    <maven.javadoc.skip>true</maven.javadoc.skip>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>org.jspecify</groupId>

@@ -12,10 +12,6 @@
   <artifactId>outbox-document-stores</artifactId>
   <name>Outbox Connect: demo on the document stores</name>
 
-  <properties>
-    <maven.javadoc.skip>true</maven.javadoc.skip>
-  </properties>
-
   <dependencyManagement>
     <dependencies>
       <dependency>

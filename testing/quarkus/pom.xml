@@ -14,8 +14,6 @@
   <description>Runs the manual's recipe for Quarkus.</description>
 
   <properties>
-    <!-- There is no jar to install. -->
-    <maven.install.skip>true</maven.install.skip>
     <test.forks>1</test.forks>
     <!-- Quarkus chooses the dependencies here. -->
     <enforcer.skip>true</enforcer.skip>

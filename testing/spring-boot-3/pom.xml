@@ -14,8 +14,6 @@
   <description>The starter's integration tests. testing/spring-boot-4 runs the same sources.</description>
 
   <properties>
-    <!-- There is no jar to install. -->
-    <maven.install.skip>true</maven.install.skip>
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <!-- One JVM, so that all tests share one PostgreSQL server and one broker. -->
     <test.forks>1</test.forks>

@@ -19,6 +19,7 @@
   <properties>
     <!-- There is no jar to install. -->
     <maven.install.skip>true</maven.install.skip>
+    <maven.deploy.skip>true</maven.deploy.skip>
     <!-- Only tier "ci" runs the tests on Spring Boot 4, so other builds do not even compile them. -->
     <maven.test.skip>true</maven.test.skip>
     <test.excludedGroups>soak</test.excludedGroups>

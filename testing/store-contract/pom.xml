@@ -14,6 +14,7 @@
 
   <properties>
     <module.name>org.outboxconnect.storecontract</module.name>
+    <publish.skip>false</publish.skip>
   </properties>
 
   <dependencies>

@@ -12,10 +12,6 @@
   <artifactId>outbox-store-tests</artifactId>
   <name>Outbox Connect: tests of the document stores, and of outboxctl on every store</name>
 
-  <properties>
-    <maven.javadoc.skip>true</maven.javadoc.skip>
-  </properties>
-
   <dependencyManagement>
     <dependencies>
       <dependency>

@@ -13,10 +13,6 @@
   <name>Outbox Connect: test support</name>
   <description>What tests of every module share: case numbers and needed tools. Starts no server.</description>
 
-  <properties>
-    <maven.javadoc.skip>true</maven.javadoc.skip>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>org.jspecify</groupId>

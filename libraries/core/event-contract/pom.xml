@@ -14,6 +14,7 @@
 
   <properties>
     <module.name>org.outboxconnect.contract</module.name>
+    <publish.skip>false</publish.skip>
     <!-- All its packages are internal. -->
     <javadoc.excluded>none</javadoc.excluded>
   </properties>

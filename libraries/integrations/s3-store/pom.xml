@@ -14,6 +14,7 @@
 
   <properties>
     <module.name>org.outboxconnect.s3</module.name>
+    <publish.skip>false</publish.skip>
   </properties>
 
   <dependencies>

@@ -15,6 +15,7 @@
 
   <properties>
     <module.name>org.outboxconnect.spring</module.name>
+    <publish.skip>false</publish.skip>
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <!-- The starter is compiled against the versions of the oldest supported Spring Boot. -->
     <kafka.version>3.9.2</kafka.version>

@@ -15,6 +15,7 @@
 
   <properties>
     <module.name>org.outboxconnect.test</module.name>
+    <publish.skip>false</publish.skip>
     <containers.resources>${project.build.outputDirectory}/org/outboxconnect/test/containers</containers.resources>
   </properties>
 

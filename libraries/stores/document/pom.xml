@@ -14,6 +14,7 @@
 
   <properties>
     <module.name>org.outboxconnect.document</module.name>
+    <publish.skip>false</publish.skip>
     <!-- All its packages are internal. -->
     <javadoc.excluded>none</javadoc.excluded>
     <!-- A plugin archive contains it, so it compiles against the same version as the plugin. -->

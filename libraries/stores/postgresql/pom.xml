@@ -14,6 +14,7 @@
 
   <properties>
     <module.name>org.outboxconnect.postgresql</module.name>
+    <publish.skip>false</publish.skip>
     <!-- All its packages are internal. -->
     <javadoc.excluded>none</javadoc.excluded>
     <!-- The plugin archives contain it, so it compiles against the same version as they do. -->

@@ -29,6 +29,8 @@
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <maven.install.skip>true</maven.install.skip>
+    <maven.deploy.skip>true</maven.deploy.skip>
     <!-- For slf4j 1.7, which all these Kafka versions use; /admin/loggers of a worker needs log4j-core. -->
     <log4j.version>2.25.5</log4j.version>
     <maven-dependency-plugin.version>3.11.0</maven-dependency-plugin.version>

@@ -12,6 +12,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.jar.Attributes;
+import java.util.jar.JarFile;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
@@ -27,6 +29,7 @@ class ArchiveContentIT {
 
   private static final String FULL = "outbox-connect";
   private static final String SLIM = "outbox-connect-slim";
+  private static final String COMMIT = "[0-9a-f]{40}(-dirty)?|unknown";
 
   @TempDir Path folder;
 
@@ -125,6 +128,24 @@ class ArchiveContentIT {
     assertThat(archive.text("README.md") + archive.text("manifest.json"))
         .doesNotContain("${")
         .contains(System.getProperty("outbox.version"));
+  }
+
+  @Test
+  void should_name_version_and_commit_when_the_manifests_are_read() throws Exception {
+    Archive archive = Archive.zip(SLIM, folder);
+    JsonNode plugin = new ObjectMapper().readTree(archive.text("manifest.json"));
+
+    assertThat(plugin.at("/owner/username").asText()).isEqualTo("outbox-connect");
+    assertThat(plugin.path("commit").asText()).matches(COMMIT);
+    for (Path jar : archive.jars()) {
+      try (JarFile file = new JarFile(jar.toFile())) {
+        Attributes manifest = file.getManifest().getMainAttributes();
+        assertThat(manifest.getValue("Implementation-Version"))
+            .isEqualTo(System.getProperty("outbox.version"));
+        // Maven keeps the jar of an unchanged module, so it can name an earlier commit.
+        assertThat(manifest.getValue("Git-Commit")).matches(COMMIT);
+      }
+    }
   }
 
   private static List<String> sources(String folder, String namePattern) throws IOException {

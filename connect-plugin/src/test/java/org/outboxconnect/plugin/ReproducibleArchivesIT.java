@@ -2,6 +2,7 @@ package org.outboxconnect.plugin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Builds the archives a second time from a copy of the sources, elsewhere on the disk and in
  * another time zone and language. The umask has to be the same: Maven's jar plugin writes it into
- * the jars.
+ * the jars. The first build must be clean, because a jar that Maven kept names an earlier commit.
  */
 @Tag("soak")
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -30,6 +31,7 @@ class ReproducibleArchivesIT {
   private static final Set<String> NOT_SOURCES = Set.of("target", ".git");
 
   @TempDir Path copy;
+  @TempDir Path unpacked;
 
   @Test
   void should_have_the_same_bytes_when_built_twice() throws Exception {
@@ -55,6 +57,7 @@ class ReproducibleArchivesIT {
                 "--quiet",
                 "--offline",
                 "-Dmaven.repo.local=" + System.getProperty("outbox.maven.repository"),
+                "-Doutbox.commit=" + commitOfFirstBuild(),
                 "-Dmaven.test.skip=true",
                 "-Denforcer.skip",
                 "-Dmdep.skip", // only fetches the servers for the tests
@@ -80,6 +83,12 @@ class ReproducibleArchivesIT {
       process.descendants().forEach(ProcessHandle::destroyForcibly);
       process.destroyForcibly();
     }
+  }
+
+  /** The copy has no history. */
+  private String commitOfFirstBuild() throws IOException {
+    String manifest = Archive.zip("outbox-connect-slim", unpacked).text("manifest.json");
+    return new ObjectMapper().readTree(manifest).path("commit").asText();
   }
 
   private void copySources() throws IOException {
