@@ -43,6 +43,10 @@ final class Demo {
         commandLine.usage(out, CommandLine.Help.Ansi.OFF);
         return ExitCode.GOOD;
       }
+      if (options.version()) {
+        out.println("demo.sh " + DemoStack.version());
+        return ExitCode.GOOD;
+      }
       options.check(commandLine.getCommandSpec());
     } catch (CommandLine.ParameterException usage) {
       err.println(usage.getMessage());

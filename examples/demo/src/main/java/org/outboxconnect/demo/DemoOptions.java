@@ -110,8 +110,15 @@ final class DemoOptions {
       description = "Show this text.")
   private boolean help;
 
+  @Option(names = "--version", versionHelp = true, description = "Show the version.")
+  private boolean version;
+
   boolean help() {
     return help;
+  }
+
+  boolean version() {
+    return version;
   }
 
   int events() {

@@ -101,7 +101,7 @@ final class DemoStack {
     return file;
   }
 
-  private static String version() {
+  static String version() {
     Properties build = new Properties();
     try (InputStream resource = DemoStack.class.getResourceAsStream("build.properties")) {
       build.load(requireNonNull(resource, "build.properties"));

@@ -58,6 +58,14 @@ class DemoOptionsTest {
   }
 
   @Test
+  void should_print_the_version_when_asked_for_it() {
+    assertThat(run("--version").number()).isZero();
+
+    assertThat(out.toString(StandardCharsets.UTF_8).strip())
+        .isEqualTo("demo.sh " + System.getProperty("outbox.version"));
+  }
+
+  @Test
   void should_explain_the_client_commands_when_one_is_unknown() {
     DemoClient client = new DemoClient(stream(out), stream(err));
 
