@@ -27,6 +27,15 @@ class DocsTest {
 
   private static final Pattern RATIONALE = Pattern.compile("rationale\\.md#([\\w-]+)");
 
+  private static final String VERSION = System.getProperty("outbox.version");
+
+  /** In a file name, an image, a dependency, the chart or the README; not that of old releases. */
+  private static final Pattern OUR_VERSION =
+      Pattern.compile(
+          "(?m)(?:outbox-[a-z-]+[-:]|<artifactId>outbox-[\\w-]+</artifactId>\\s*<version>"
+              + "|<outbox\\.version>|^(?:version|appVersion): |\\. Version )"
+              + "(?!0\\.1\\.0-SNAPSHOT)(\\d+\\.\\d+\\.\\d+)");
+
   static Stream<Path> documents() {
     return Repository.files("md").stream()
         // Pages under src/ are templates for the archives.
@@ -75,12 +84,30 @@ class DocsTest {
   @ParameterizedTest
   @MethodSource("documents")
   void should_speak_of_this_version(Path document) {
-    assertThat(
-            Pattern.compile("\\d+\\.\\d+\\.\\d+-SNAPSHOT")
-                .matcher(Repository.read(document))
-                .results())
-        .allSatisfy(
-            found -> assertThat(found.group()).isEqualTo(System.getProperty("outbox.version")));
+    assertThat(ourVersions(document)).allMatch(VERSION::equals, "is " + VERSION);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "README.md",
+        "docs/getting-started.md",
+        "deploy/helm/outbox-connect/Chart.yaml",
+        "deploy/strimzi/kafka-connect.yaml",
+        "examples/orders/pom.xml"
+      })
+  void should_have_this_version_when_it_cannot_derive_it(String file) {
+    assertThat(ourVersions(Repository.ROOT.resolve(file))).containsOnly(VERSION);
+  }
+
+  @Test
+  void should_have_a_section_of_the_changelog_for_this_version() {
+    assertThat(Repository.read(Repository.ROOT.resolve("CHANGELOG.md")))
+        .contains("\n## " + VERSION);
+  }
+
+  private static List<String> ourVersions(Path file) {
+    return OUR_VERSION.matcher(Repository.read(file)).results().map(at -> at.group(1)).toList();
   }
 
   @Test

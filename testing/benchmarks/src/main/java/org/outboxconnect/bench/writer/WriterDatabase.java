@@ -17,7 +17,7 @@ final class WriterDatabase implements AutoCloseable {
   static final String NAIVE = "naive";
   static final String ADOPTED = "adopted";
 
-  /** The outbox of release 0488192d, whose schema ends with V11. */
+  /** The outbox of release 0.2.0, whose schema ends with V11. */
   static final String RELEASED = "v11.outbox";
 
   private static final List<String> OTHER_OUTBOXES = List.of(RETAINED, PLAIN, NAIVE);
