@@ -5,7 +5,11 @@
     <format>zip</format>
     <format>tar.gz</format>
   </formats>
-  <baseDirectory>outbox-connect-slim-${project.version}</baseDirectory>
+  <!--
+    Connect loads a folder's jars in the order of their paths. This name comes before outbox-connect-slim-*, the
+    folder up to version 0.4.0, so the classes that run are those that refuse two releases in one folder.
+  -->
+  <baseDirectory>outbox-connect-${project.version}-slim</baseDirectory>
   <componentDescriptors>
     <componentDescriptor>src/main/assembly/documents.xml</componentDescriptor>
   </componentDescriptors>

@@ -17,6 +17,7 @@ import org.outboxconnect.connect.internal.cdc.CdcValidation;
 import org.outboxconnect.connect.internal.cdc.RecoveryWatch;
 import org.outboxconnect.connect.internal.delivery.RestartChannel;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
+import org.outboxconnect.smt.internal.plugin.SingleRelease;
 
 /**
  * Relays outbox events from a replication slot. Debezium's PostgreSQL connector or the direct
@@ -100,6 +101,7 @@ public final class OutboxCdcSource extends SourceConnector {
 
   @Override
   public void start(Map<String, String> settings) {
+    SingleRelease.require();
     taskSettings = new HashMap<>(settings);
     watch =
         RecoveryWatch.start(

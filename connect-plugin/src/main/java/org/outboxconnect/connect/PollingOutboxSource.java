@@ -24,6 +24,7 @@ import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreException;
 import org.outboxconnect.relay.store.StoreSession;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
+import org.outboxconnect.smt.internal.plugin.SingleRelease;
 
 /**
  * Relays the events of an outbox table to Kafka by queries, for databases without logical
@@ -116,6 +117,7 @@ public final class PollingOutboxSource extends SourceConnector {
 
   @Override
   public void start(Map<String, String> given) {
+    SingleRelease.require();
     settings = Map.copyOf(given);
     if (context == null) {
       return;
@@ -162,6 +164,7 @@ public final class PollingOutboxSource extends SourceConnector {
   public Config validate(Map<String, String> given) {
     Config result = validateOffline(given);
     try {
+      SingleRelease.require();
       if (given.get(DatabaseSettings.URL_CONFIG) == null) {
         JdbcDriver.require();
       }

@@ -26,6 +26,7 @@ import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreException;
 import org.outboxconnect.relay.store.StoreSession;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
+import org.outboxconnect.smt.internal.plugin.SingleRelease;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -75,6 +76,7 @@ public final class PollingOutboxTask extends SourceTask {
 
   @Override
   public void start(Map<String, String> settings) {
+    SingleRelease.require();
     config = new PollingConfig(settings);
     index = Integer.parseInt(settings.get(INDEX));
     count = Integer.parseInt(settings.get(COUNT));

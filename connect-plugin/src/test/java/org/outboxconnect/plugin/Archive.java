@@ -28,11 +28,11 @@ final class Archive {
   }
 
   static String topFolder(String name) {
-    return name + "-" + VERSION;
+    return name.replace("outbox-connect", "outbox-connect-" + VERSION);
   }
 
   static Path file(String name, String extension) {
-    return TARGET.resolve(topFolder(name) + extension);
+    return TARGET.resolve(name + "-" + VERSION + extension);
   }
 
   static Archive zip(String name, Path workFolder) throws IOException {

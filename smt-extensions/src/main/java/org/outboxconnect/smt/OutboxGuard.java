@@ -20,6 +20,7 @@ import org.outboxconnect.smt.internal.guard.Quarantine;
 import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.outboxconnect.smt.internal.plugin.RecordHeaders;
+import org.outboxconnect.smt.internal.plugin.SingleRelease;
 import org.outboxconnect.smt.internal.row.Captured;
 import org.outboxconnect.smt.internal.row.CapturedRow;
 import org.outboxconnect.smt.internal.row.OutboxTables;
@@ -151,6 +152,7 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
    */
   @Override
   public void configure(Map<String, ?> settings) {
+    SingleRelease.require();
     UnknownKeys.refuse("OutboxGuard", OutboxGuardConfig.CONFIG_DEF, settings);
     OutboxGuardConfig config = new OutboxGuardConfig(settings);
     rules = config.rules();

@@ -23,6 +23,7 @@ import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 import org.outboxconnect.smt.internal.plugin.PluginCounters;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.outboxconnect.smt.internal.plugin.RecordHeaders;
+import org.outboxconnect.smt.internal.plugin.SingleRelease;
 import org.outboxconnect.smt.internal.row.CapturedRow;
 import org.outboxconnect.smt.internal.row.Misplacement;
 import org.outboxconnect.smt.internal.row.OutboxTables;
@@ -110,6 +111,7 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
    */
   @Override
   public void configure(Map<String, ?> settings) {
+    SingleRelease.require();
     UnknownKeys.refuse("OutboxHeaders", CONFIG_DEF, settings);
     selection = HeaderSelection.of(new AbstractConfig(CONFIG_DEF, settings, /* doLog= */ false));
   }

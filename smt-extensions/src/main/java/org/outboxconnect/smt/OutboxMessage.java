@@ -15,6 +15,7 @@ import org.outboxconnect.records.internal.guard.UnknownKeys;
 import org.outboxconnect.smt.internal.message.MessageChanges;
 import org.outboxconnect.smt.internal.plugin.PluginCounters;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
+import org.outboxconnect.smt.internal.plugin.SingleRelease;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.wal.MessageRow;
 
@@ -93,6 +94,7 @@ public final class OutboxMessage<R extends ConnectRecord<R>>
    */
   @Override
   public void configure(Map<String, ?> settings) {
+    SingleRelease.require();
     UnknownKeys.refuse("OutboxMessage", CONFIG_DEF, settings);
   }
 

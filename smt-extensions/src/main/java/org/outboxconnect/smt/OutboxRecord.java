@@ -16,6 +16,7 @@ import org.outboxconnect.records.internal.guard.UnknownKeys;
 import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
+import org.outboxconnect.smt.internal.plugin.SingleRelease;
 
 /**
  * Sends an event with an explicit topic to that topic. It follows EventRouter, never changes its
@@ -43,6 +44,7 @@ public final class OutboxRecord<R extends ConnectRecord<R>>
 
   @Override
   public void configure(Map<String, ?> settings) {
+    SingleRelease.require();
     UnknownKeys.refuse("OutboxRecord", CONFIG_DEF, settings);
   }
 

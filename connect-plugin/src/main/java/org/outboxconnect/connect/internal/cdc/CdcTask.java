@@ -23,6 +23,7 @@ import org.outboxconnect.postgresql.internal.Connections;
 import org.outboxconnect.postgresql.internal.Reports;
 import org.outboxconnect.records.internal.header.CloudEvents;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
+import org.outboxconnect.smt.internal.plugin.SingleRelease;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -59,6 +60,7 @@ public final class CdcTask extends SourceTask {
 
   @Override
   public synchronized void start(Map<String, String> settings) {
+    SingleRelease.require();
     config = new CdcConfig(settings);
     List<Problem> problems = CdcValidation.settingProblems(config);
     if (!problems.isEmpty()) {

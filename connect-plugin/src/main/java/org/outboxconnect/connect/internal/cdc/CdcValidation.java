@@ -12,6 +12,7 @@ import org.apache.kafka.common.config.ConfigValue;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.outboxconnect.connect.internal.JdbcDriver;
 import org.outboxconnect.records.internal.guard.UnknownKeys;
+import org.outboxconnect.smt.internal.plugin.SingleRelease;
 
 /** Answers Connect's {@code config/validate}: the values first, then the database. */
 public final class CdcValidation {
@@ -22,6 +23,7 @@ public final class CdcValidation {
   public static Config validate(Map<String, String> settings) {
     Map<String, ConfigValue> values = CdcConfig.definition().validateAll(settings);
     try {
+      SingleRelease.require();
       JdbcDriver.require();
       DebeziumStream.connector();
     } catch (ConnectException e) {

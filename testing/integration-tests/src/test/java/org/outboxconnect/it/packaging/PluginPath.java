@@ -43,7 +43,7 @@ final class PluginPath implements AutoCloseable {
     Path file =
         ROOT.resolve("connect-plugin/target/%s-%s.tar.gz".formatted(archive, VERSION)).normalize();
     run("tar", List.of("tar", "-xzf", file.toString(), "-C", target.toString()));
-    return target.resolve(archive + "-" + VERSION);
+    return target.resolve(archive.replace("outbox-connect", "outbox-connect-" + VERSION));
   }
 
   /** How Connect names a plugin folder. */

@@ -33,7 +33,8 @@ final class SharedWorker implements AutoCloseable {
 
   static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-  private static final String SLIM = "outbox-connect-slim-" + System.getProperty("outbox.version");
+  private static final String VERSION = System.getProperty("outbox.version");
+  private static final String SLIM = "outbox-connect-slim-" + VERSION;
 
   private final WorkFolder work = WorkFolder.create();
   private final Path debeziumFolder = work.folder("plugins").resolve("debezium-connector-postgres");
@@ -84,7 +85,7 @@ final class SharedWorker implements AutoCloseable {
     untar(
         Path.of(System.getProperty("outbox.root"), "connect-plugin", "target", SLIM + ".tar.gz"),
         folder);
-    installed = folder.resolve(SLIM);
+    installed = folder.resolve("outbox-connect-%s-slim".formatted(VERSION));
     stack.connect().worker(0).stop();
     stack.connect().worker(0).start();
   }

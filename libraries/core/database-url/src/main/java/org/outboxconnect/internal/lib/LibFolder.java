@@ -13,6 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.outboxconnect.contract.internal.Hinted;
+import org.outboxconnect.contract.internal.MixedReleases;
 
 /**
  * The folder {@code lib} beside the jar. If there are jars in it, the program runs with them on its
@@ -22,6 +24,9 @@ public final class LibFolder {
 
   /** Names the class loader, so that the program knows that it runs there already. */
   private static final String LOADER = "outbox-tool-with-lib";
+
+  /** The exit code with which the launcher also reports a broken installation. */
+  private static final int CANNOT_START = 127;
 
   private LibFolder() {}
 
@@ -88,6 +93,7 @@ public final class LibFolder {
 
   private static void run(Class<?> main, URL[] urls, String[] arguments) {
     ClassLoader loader = new URLClassLoader(LOADER, urls, ClassLoader.getPlatformClassLoader());
+    MixedReleases.in(loader).ifPresent(LibFolder::refuse);
     Thread.currentThread().setContextClassLoader(loader); // where JDBC looks for its driver
     try {
       loader
@@ -99,5 +105,10 @@ public final class LibFolder {
     } catch (ReflectiveOperationException impossible) {
       throw new IllegalStateException("Cannot start with the jars in lib/", impossible);
     }
+  }
+
+  private static void refuse(Hinted problem) {
+    System.err.println(problem.message());
+    System.exit(CANNOT_START);
   }
 }
