@@ -3,6 +3,7 @@
 #
 #   testing/verify-release.sh [--reproducible] [MAVEN OPTIONS...]
 #
+# The demo runs on JAVA25_HOME if that is set, and as "nobody" if this script runs as root.
 # --reproducible also builds the checkout again, in another folder and environment, and compares every file.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -12,8 +13,12 @@ reproducible=false
 [ "${1:-}" != --reproducible ] || { reproducible=true && shift; }
 readonly root=$PWD dist=$PWD/target/dist
 work=$(mktemp -d "${TMPDIR:-/tmp}/outbox release XXXXXX") # The spaces are part of the test.
-trap 'rm -rf "$work"' EXIT
+home=$(mktemp -d "${TMPDIR:-/tmp}/outbox-home-XXXXXX")    # MAVEN_OPTS cannot contain any.
+trap 'rm -rf "$work" "$home"' EXIT
 readonly repository=$work/repository
+# Every JVM here is short-lived, so the optimizing compiler would cost more CPU than it saves.
+export JAVA_OPTS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'
+export MAVEN_OPTS="$JAVA_OPTS ${MAVEN_OPTS:-}"
 
 fail() {
   printf 'verify-release: %s\n' "$1" >&2
@@ -51,6 +56,19 @@ check_launchers() {
     refuses 'Invalid maximum heap size' env JAVA_OPTS='-Xss1m -Xmxlarge' "$tools/bin/$tool"
     refuses 'unset JAVA_HOME' env JAVA_HOME="$work/none" "$tools/bin/$tool"
     refuses 'is Java 11.0.2' env JAVA_HOME="$work/java 11" "$tools/bin/$tool"
+  done
+}
+
+# Usage: manifest JAR NAME
+manifest() { unzip -p "$1" META-INF/MANIFEST.MF | tr -d '\r' | sed -n "s/^$2: //p"; }
+
+check_manifests() {
+  local jar commit
+  commit=$(manifest "$tools/lib/outboxctl.jar" Git-Commit)
+  [[ $commit =~ ^([0-9a-f]{40}(-dirty)?|unknown)$ ]] || fail "[$commit] is not a commit"
+  for jar in "$tools"/lib/*.jar "$dist"/demo/lib/*.jar "$libraries"/*/*/*-"$version"{,-plugin}.jar; do
+    same "the manifest of $jar and the release" "$version $commit" \
+      "$(manifest "$jar" Implementation-Version) $(manifest "$jar" Git-Commit)"
   done
 }
 
@@ -118,11 +136,12 @@ classes() { unzip -Z1 "$1" | grep '\.class$' | grep -vE '^org/outboxconnect/|mod
 check_sboms() {
   local archive jar group artifact release _
   for archive in outbox-connect outbox-connect-slim; do
-    tar -xzf "$dist/$archive-$version.tar.gz" -C "$work"
+    mkdir "$work/$archive"
+    tar -xzf "$dist/$archive-$version.tar.gz" -C "$work/$archive" --strip-components=1
     # The SMT jar contains event-contract and event-records.
     same "the SBOM and the jars of $archive" \
       "$(components "$archive" | awk '$2 !~ /^outbox-event-/ { print $4 }')" \
-      "$(sha256sum "$work/$archive-$version"/*.jar | cut -c -64)"
+      "$(sha256sum "$work/$archive"/*.jar | cut -c -64)"
   done
   same 'the SBOM and the classes of the tools' \
     "$(components outbox-connect-tools | grep -v ^org.outboxconnect | while read -r group artifact release _; do
@@ -145,24 +164,54 @@ check_store_archives() {
   done
 }
 
-# The demo's exit code says that every event was delivered.
+check_mixed_releases() {
+  local tool copy=$work/tools-mixed
+  cp -R "$tools" "$copy"
+  printf 'Implementation-Title: Outbox Connect: store\nImplementation-Version: 0.1.0-SNAPSHOT\n' >"$work/manifest"
+  "${java%java}jar" --create --file "$copy/lib/old.jar" --manifest "$work/manifest"
+  for tool in outboxctl replication-slot-monitor; do
+    refuses '0.1.0-SNAPSHOT in [' "$copy/bin/$tool" --version
+  done
+}
+
+# The demo's exit code says that every event was delivered, although it killed the worker.
 check_demo() {
+  local user=(env)
   cp -R "$dist" "$work/copy"
   ln -s copy/demo.sh "$work/demo"
-  sh "$work/demo" --no-kill --events 200 >"$work/demo.log" 2>&1 ||
-    { tail -n 30 "$work/demo.log" >&2 && fail 'the demo does not run from the release'; }
+  if [ "$(id -u)" = 0 ]; then
+    prepare_for_nobody "$@"
+    user=(setpriv --reuid=nobody --regid="$(id -g nobody)" --clear-groups --no-new-privs
+      env HOME="$home" MAVEN_OPTS="$MAVEN_OPTS -Duser.home=$home")
+  fi
+  cd "$work"
+  "${user[@]}" ${JAVA25_HOME:+"JAVA_HOME=$JAVA25_HOME"} sh "$work/demo" --events 2000 </dev/null >demo.log 2>&1 ||
+    { tail -n 30 demo.log >&2 && fail 'the demo does not run from the release'; }
+  tail -n 1 demo.log
+}
+
+# Root's Maven repository is closed to others, so "nobody" gets hard links to its files. Maven downloads what
+# is missing, which is everything if the two are on different file systems.
+prepare_for_nobody() {
+  mkdir -p "$home/.m2/repository"
+  [ ! -e ~/.m2/settings.xml ] || install -m 644 ~/.m2/settings.xml "$home/.m2"
+  (cd "$(shared_repository "$@")" && find . \( -name '*.jar' -o -name '*.pom' \) -perm -o=r \
+    -exec cp --link --parents -t "$home/.m2/repository" {} +) 2>/dev/null || true
+  find "$home" -type d -exec chown nobody {} + # only folders: a link shares its owner with the original
+  chown -R nobody "$work/copy"
+  chmod 755 "$work"
 }
 
 check_second_build() {
   (
     umask 077
-    mkdir "$work/clone"
-    git -C "$root" checkout-index --all --prefix="$work/clone/"
+    git clone -q --shared "$root" "$work/clone"
+    git -C "$root" diff --binary HEAD | git -C "$work/clone" apply --index --allow-empty
     cd /
-    TZ=Pacific/Auckland MAVEN_OPTS="${MAVEN_OPTS:-} -Duser.language=tr -Duser.country=TR -Duser.name=another" \
+    TZ=Pacific/Auckland MAVEN_OPTS="$MAVEN_OPTS -Duser.language=tr -Duser.country=TR -Duser.name=another" \
       "$work/clone/scripts/release" --version "$version" "$@" -Dmaven.repo.local="$repository" >/dev/null
   ) || { cp "$work/clone/target/release/build.log" "$root/target" && fail 'see target/build.log'; }
-  diff -rq "$dist" "$work/clone/target/dist" || fail 'the second build differs. [Hint: it builds the staged files]'
+  diff -rq "$dist" "$work/clone/target/dist" || fail 'the second build differs. [Hint: run scripts/release again if you have changed or committed files since]'
 }
 
 readonly libraries=$dist/maven/org/outboxconnect java=${JAVA_HOME:+$JAVA_HOME/bin/}java
@@ -172,7 +221,7 @@ readonly tools=$work/outbox-connect-tools-$version
 tar -xzf "$dist/${tools##*/}.tar.gz" -C "$work"
 private_repository "$repository" "$@"
 
-checks=(checksums launchers maven_repository sboms store_archives demo)
+checks=(checksums manifests launchers maven_repository sboms store_archives mixed_releases demo)
 ! $reproducible || checks+=(second_build)
 for check in "${checks[@]}" links_of_the_manual; do
   "check_$check" "$@"
