@@ -1158,13 +1158,14 @@
                 <phase>prepare-package</phase>
                 <configuration>
                   <exportAntProperties>true</exportAntProperties>
-                  <target>
-                    <!-- With git-dir, a repository that merely surrounds the sources does not count. -->
-                    <exec executable="git" dir="${outbox.root}" outputproperty="git.head" resultproperty="git.result" failifexecutionfails="false">
-                      <arg line="--git-dir=.git rev-parse HEAD"/>
+                  <target xmlns:if="ant:if">
+                    <!-- A repository that merely surrounds the sources does not count. -->
+                    <available property="git.clone" file="${outbox.root}/.git"/>
+                    <exec if:set="git.clone" executable="git" dir="${outbox.root}" outputproperty="git.head" resultproperty="git.result" failifexecutionfails="false">
+                      <arg line="rev-parse HEAD"/>
                     </exec>
-                    <exec executable="git" dir="${outbox.root}" outputproperty="git.changes" failifexecutionfails="false">
-                      <arg line="--git-dir=.git --no-optional-locks status --porcelain --untracked-files=normal"/>
+                    <exec if:set="git.clone" executable="git" dir="${outbox.root}" outputproperty="git.changes" failifexecutionfails="false">
+                      <arg line="--no-optional-locks status --porcelain --untracked-files=normal"/>
                     </exec>
                     <condition property="git.suffix" value="" else="-dirty">
                       <equals arg1="${git.changes}" arg2=""/>
