@@ -9,7 +9,7 @@ import java.util.Map;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.contract.internal.PayloadFormat;
-import org.outboxconnect.records.internal.header.JsonTexts;
+import org.outboxconnect.testing.JsonTexts;
 
 /** The special cases. BinaryPayloadsIT follows such events from SQL to the topic. */
 class BinaryPayloadsTest {

@@ -25,10 +25,10 @@ import org.outboxconnect.contract.internal.TopicNaming;
 import org.outboxconnect.records.internal.guard.RowRules;
 import org.outboxconnect.records.internal.guard.RuleSettings;
 import org.outboxconnect.records.internal.header.HeaderSelection;
-import org.outboxconnect.records.internal.header.JsonTexts;
 import org.outboxconnect.records.internal.row.OutboxRow;
 import org.outboxconnect.smt.internal.plugin.RecordHeaders;
 import org.outboxconnect.smt.internal.row.OutboxTables;
+import org.outboxconnect.testing.JsonTexts;
 
 /**
  * Any row at all: what the guard lets pass, the rest of the chain can deal with, and what it takes

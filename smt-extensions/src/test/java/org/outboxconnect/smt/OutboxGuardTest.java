@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.outboxconnect.records.internal.header.JsonTexts;
+import org.outboxconnect.testing.JsonTexts;
 
 /**
  * What {@link OutboxGuard} lets pass, and by which rule it doesn't; {@link OutboxGuardTopicTest} is

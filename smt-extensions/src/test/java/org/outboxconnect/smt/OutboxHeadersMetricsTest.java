@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
-import org.outboxconnect.records.internal.header.JsonTexts;
+import org.outboxconnect.testing.JsonTexts;
 
 /** What {@link OutboxHeaders} counts, in Kafka's own metrics as a worker hands them out. */
 @DisplayNameGeneration(ReplaceUnderscores.class)

@@ -8,7 +8,7 @@ import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.SchemaBuilder;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.outboxconnect.records.internal.header.JsonTexts;
+import org.outboxconnect.testing.JsonTexts;
 
 /**
  * Builds the record of a logical message as Debezium's PostgreSQL connector gives it; the defaults

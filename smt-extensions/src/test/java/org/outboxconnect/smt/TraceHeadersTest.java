@@ -13,7 +13,7 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.outboxconnect.records.internal.header.JsonTexts;
+import org.outboxconnect.testing.JsonTexts;
 
 /** What {@link OutboxHeaders} does with W3C Trace Context and Baggage. */
 @DisplayNameGeneration(ReplaceUnderscores.class)

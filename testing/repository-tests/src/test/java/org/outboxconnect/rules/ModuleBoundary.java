@@ -42,6 +42,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "testing/test-support",
               "org.outboxconnect.testing..",
               "org.junit..",
+              JACKSON,
               "org.apache.kafka.common.config.."),
           of("testing/suite-queue", "org.outboxconnect.queue..", "org.junit.platform.."),
           of(

@@ -5,10 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.cloud.firestore.DocumentReference;
 import com.google.cloud.firestore.DocumentSnapshot;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.firestore.internal.Calls;
@@ -19,22 +17,6 @@ class FirestoreIT extends DocumentStoreIT<FirestoreTestStore> {
 
   FirestoreIT() {
     super(new FirestoreTestStore());
-  }
-
-  /** The emulator does not limit the size of a commit. */
-  @Test
-  void should_halve_commits_that_are_too_large_and_keep_their_order() {
-    List<Integer> all = IntStream.range(0, 700).boxed().toList();
-    List<Integer> committed = new ArrayList<>();
-    Calls.inParts(
-        all,
-        part -> {
-          if (part.size() > 9) {
-            throw new IllegalStateException(io.grpc.Status.INVALID_ARGUMENT.asException());
-          }
-          committed.addAll(part);
-        });
-    assertThat(committed).isEqualTo(all);
   }
 
   /** The emulator checks no privileges, but rejects a listener on a reserved name. */

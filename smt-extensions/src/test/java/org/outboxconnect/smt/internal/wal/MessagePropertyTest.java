@@ -21,8 +21,8 @@ import net.jqwik.api.Tuple;
 import net.jqwik.api.constraints.Size;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.outboxconnect.records.internal.header.JsonTexts;
 import org.outboxconnect.smt.OutboxMessage;
+import org.outboxconnect.testing.JsonTexts;
 
 /** Events and bytes that nobody thought of, with Jackson for comparison. */
 class MessagePropertyTest {

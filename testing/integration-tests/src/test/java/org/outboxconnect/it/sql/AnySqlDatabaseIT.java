@@ -8,14 +8,11 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -49,12 +46,6 @@ import org.outboxconnect.client.consumer.RedriveResult;
 import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.relay.RelayListener;
-import org.outboxconnect.relay.internal.engine.Stores;
-import org.outboxconnect.relay.store.Event;
-import org.outboxconnect.relay.store.EventRow;
-import org.outboxconnect.relay.store.OutboxStore;
-import org.outboxconnect.relay.store.StoreSession;
-import org.outboxconnect.relay.store.StoreSettings;
 import org.outboxconnect.sql.SqlMigrator;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.stack.process.Wait;
@@ -175,29 +166,6 @@ abstract class AnySqlDatabaseIT {
   }
 
   @Test
-  void should_upgrade_version_1_resume_and_repair_only_what_can_be_derived() throws Exception {
-    OutboxEvent stored = event("a", "1");
-    database.write(stored);
-    String downgrade = "UPDATE outbox_schema_version SET version = 1";
-    database.removeLanes();
-    database.run("DROP TABLE outbox_replays", downgrade);
-    assertThat(SqlMigrator.migrateOutbox(database.pool, "outbox")).isOne();
-    database.run(downgrade); // as after an interruption between the DDL and the new version
-    assertThat(SqlMigrator.migrateOutbox(database.pool, "outbox")).isOne();
-    assertThat(database.admin.outbox("outbox").installation()).isEmpty();
-    assertThat(database.texts("SELECT 1 FROM outbox_replays")).isEmpty();
-
-    database.run("ALTER TABLE outbox DROP COLUMN headers");
-    SqlMigrator.migrateOutbox(database.pool, "outbox");
-    assertThat(database.texts("SELECT id FROM outbox WHERE headers IS NULL"))
-        .containsExactly(stored.id().toString());
-
-    database.run("ALTER TABLE outbox DROP COLUMN event_type");
-    assertThatThrownBy(() -> SqlMigrator.migrateOutbox(database.pool, "outbox"))
-        .hasMessageContaining("has lost its column event_type");
-  }
-
-  @Test
   void should_keep_similar_names_apart() throws Exception {
     UUID id = UUID.randomUUID();
     for (String consumer : List.of("e", "E", "é")) { // a consumer's name cannot end in a space
@@ -293,32 +261,6 @@ abstract class AnySqlDatabaseIT {
       assertThat(reader.await(2))
           .extracting(TopicReader::value)
           .containsExactly(large, "{\"b\":1.10}");
-    }
-  }
-
-  @Test
-  void should_park_an_oversized_row_without_loading_it_and_load_long_ones_separately()
-      throws Exception {
-    List<String> payloads =
-        List.of("1", '"' + "x".repeat(5_000) + '"', '"' + "x".repeat(20_000) + '"', "2");
-    database.write(
-        payloads.stream().map(payload -> event("a", payload)).toArray(OutboxEvent[]::new));
-    OutboxStore store =
-        Stores.forDataSource(
-            database.pool,
-            "reader",
-            new StoreSettings("outbox", Duration.ofSeconds(25), false, false, 8_000, 10_000));
-
-    try (StoreSession session = store.open()) {
-      assertThat(
-              session
-                  .read(
-                      new StoreSession.Query(
-                          ALL_BUCKETS, List.of(), 9, List.of(), Map.of(), List.of()))
-                  .orElseThrow()
-                  .rows())
-          .extracting(row -> row.isTooLarge() ? "too large" : row.payload())
-          .containsExactly("1", payloads.get(1), "too large", "2");
     }
   }
 
@@ -455,69 +397,6 @@ abstract class AnySqlDatabaseIT {
         .outbox("outbox")
         .replay(
             new OutboxAdmin.Selection(ids, null, null, "A", null, null), UUID.randomUUID(), null);
-  }
-
-  @Test
-  void should_not_skip_events_that_reuse_the_positions_of_known_ones() throws Exception {
-    database.write(
-        IntStream.range(0, 200).mapToObj(n -> event("old" + n, "0")).toArray(OutboxEvent[]::new));
-    OutboxStore store =
-        Stores.forDataSource(
-            database.pool,
-            "reader",
-            new StoreSettings("outbox", Duration.ofSeconds(25), false, false, 1_000_000));
-
-    try (StoreSession session = store.open()) {
-      List<Event> known = new ArrayList<>();
-      Callable<List<Event>> read =
-          () ->
-              session
-                  .read(
-                      new StoreSession.Query(
-                          ALL_BUCKETS, List.of(), 500, known, Map.of(), List.of()))
-                  .orElseThrow()
-                  .rows()
-                  .stream()
-                  .map(EventRow::event)
-                  .toList();
-      known.addAll(read.call());
-      known.addAll(read.call());
-      assertThat(known).hasSize(200);
-      assertThat(read.call()).isEmpty();
-
-      database.run(
-          "DELETE FROM outbox",
-          "INSERT INTO outbox (position, id, aggregate_type, aggregate_id, event_type, payload) VALUES (50, '%s', 'a', 'new', 'A', '1')"
-              .formatted(UUID.randomUUID()));
-      session.mark(known, false);
-      assertThat(read.call()).extracting(Event::aggregateId).containsExactly("new");
-    }
-  }
-
-  @Test
-  void should_migrate_concurrently_resume_and_leave_a_foreign_table_alone() throws Exception {
-    CyclicBarrier together = new CyclicBarrier(4);
-    Callable<Integer> migrate =
-        () -> {
-          together.await();
-          return SqlMigrator.migrateOutbox(database.pool, "Billing");
-        };
-    for (Future<Integer> each : threads.invokeAll(Collections.nCopies(4, migrate))) {
-      each.get();
-    }
-    database.run(
-        "DROP TABLE Billing",
-        "DELETE FROM outbox_schema_version WHERE table_name = 'Billing'"); // as after a crash
-    assertThat(SqlMigrator.migrateOutbox(database.pool, "Billing")).isZero();
-    assertThat(SqlMigrator.migrateOutbox(database.pool, "Billing")).isEqualTo(SqlMigrator.VERSION);
-    assertThatThrownBy(() -> SqlMigrator.migrateOutbox(database.pool, "effect"))
-        .hasMessageContaining("Nothing was changed");
-    assertThatThrownBy(() -> SqlMigrator.migrateOutbox(database.pool, "billing"))
-        .hasMessageContaining("differs only in case");
-    assertThatThrownBy(() -> SqlMigrator.migrateOutbox(database.pool, "Inbox"))
-        .hasMessageContaining("cannot be named");
-    assertThat(database.admin.outboxes()).containsExactly("Billing", "outbox");
-    assertThat(database.admin.check()).isEmpty();
   }
 
   @Test

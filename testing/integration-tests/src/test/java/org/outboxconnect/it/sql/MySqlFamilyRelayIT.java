@@ -10,7 +10,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -124,31 +123,6 @@ abstract class MySqlFamilyRelayIT {
       }
       return rows.stream().map(EventRow::payload).toList();
     }
-  }
-
-  @Test
-  void should_examine_only_the_rows_of_its_own_buckets() throws Exception {
-    database.write(
-        IntStream.range(0, 3_200).mapToObj(n -> event("a" + n, n)).toArray(OutboxEvent[]::new));
-    int read = 0;
-    try (StoreSession session = Stores.forDataSource(database.pool, "reader", SETTINGS).open()) {
-      long before = database.rowsExamined();
-      for (boolean isLast = false; !isLast; ) {
-        StoreSession.Batch batch =
-            session
-                .read(
-                    new StoreSession.Query(
-                        Set.of(7), List.of(), 20, List.of(), Map.of(), List.of()))
-                .orElseThrow();
-        session.mark(batch.rows().stream().map(EventRow::event).toList(), false);
-        read += batch.rows().size();
-        isLast = batch.isLast();
-      }
-
-      assertThat(database.rowsExamined() - before).isLessThan(3L * read);
-    }
-    assertThat(database.texts("SELECT id FROM outbox WHERE MOD(CRC32(aggregate_id), 64) = 7"))
-        .hasSize(read);
   }
 
   @Test

@@ -2,15 +2,10 @@ package org.outboxconnect.it.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.zaxxer.hikari.HikariDataSource;
 import java.sql.Connection;
-import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.relay.OutboxRelay;
-import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.stack.sql.SqlProduct;
 
 class SqliteIT extends AnySqlDatabaseIT {
@@ -35,24 +30,6 @@ class SqliteIT extends AnySqlDatabaseIT {
       }
       try (TopicReader reader = reader()) {
         assertThat(reader.await(200)).hasSize(200);
-      }
-    }
-  }
-
-  @ParameterizedTest
-  @CsvSource({"IMMEDIATE, 0", "DEFERRED, 1"})
-  void should_warn_of_transactions_that_begin_without_the_write_lock(String mode, int warnings)
-      throws Exception {
-
-    try (HikariDataSource pool = new HikariDataSource()) {
-      pool.setJdbcUrl(database.url());
-      pool.addDataSourceProperty("transaction_mode", mode);
-      pool.setMaximumPoolSize(1);
-      try (Connection connection = pool.getConnection()) {
-        connection.setAutoCommit(false);
-
-        assertThat(Sql.of(connection).orElseThrow().dialect().check(connection, List.of()))
-            .hasSize(warnings);
       }
     }
   }

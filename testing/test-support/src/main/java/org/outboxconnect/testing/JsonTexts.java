@@ -1,4 +1,4 @@
-package org.outboxconnect.records.internal.header;
+package org.outboxconnect.testing;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
@@ -14,6 +14,7 @@ public final class JsonTexts {
 
   private JsonTexts() {}
 
+  /** The value as JSON. */
   public static String of(Object value) {
     try {
       return JACKSON.writeValueAsString(value);

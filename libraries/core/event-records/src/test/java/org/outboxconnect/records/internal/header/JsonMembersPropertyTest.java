@@ -16,6 +16,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.Tuple;
+import org.outboxconnect.testing.JsonTexts;
 
 /** Compares our scanner with Jackson on documents that nobody thought of. */
 class JsonMembersPropertyTest {
