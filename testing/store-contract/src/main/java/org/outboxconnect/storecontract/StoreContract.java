@@ -67,7 +67,7 @@ public abstract class StoreContract {
   }
 
   @Test
-  final void should_publish_a_late_commit_and_never_a_rollback() throws Exception {
+  void should_publish_a_late_commit_and_never_a_rollback() throws Exception {
     startRelay();
     TestEvent late = writers.json("late", "1");
     try (Transaction open = outbox.begin();
@@ -92,7 +92,12 @@ public abstract class StoreContract {
     writers.whileWriting(
         () -> {
           startRelay();
-          await("two owners", () -> outbox.status().owners() >= 2);
+          await(
+              "two owners",
+              () -> {
+                writers.hurry();
+                return outbox.status().owners() >= 2;
+              });
           awaitMoreRecords();
           first.close();
           awaitMoreRecords();
@@ -172,8 +177,7 @@ public abstract class StoreContract {
   }
 
   @Test
-  final void should_hold_an_aggregate_behind_an_invalid_event_until_that_is_discarded()
-      throws Exception {
+  void should_hold_an_aggregate_behind_an_invalid_event_until_that_is_discarded() throws Exception {
     UUID invalid = writers.write(writers.json("a", '"' + "x".repeat(5_000) + '"'));
     UUID later = writers.write(writers.json("a", "2"));
     Relay first = startRelay("payload.max.bytes", "4096");
@@ -191,9 +195,8 @@ public abstract class StoreContract {
   }
 
   @Test
-  final void
-      should_poll_at_the_same_cost_with_100_times_as_many_held_events_and_release_them_in_order()
-          throws Exception {
+  void should_poll_at_the_same_cost_with_100_times_as_many_held_events_and_release_them_in_order()
+      throws Exception {
     writers.writeOversized("held");
     writers.writeMany("held", 4);
     Relay first = startRelay("payload.max.bytes", "4096");
@@ -223,7 +226,7 @@ public abstract class StoreContract {
   }
 
   @Test
-  final void should_keep_order_when_ownership_is_lost_while_events_are_held_and_released()
+  void should_keep_order_when_ownership_is_lost_while_events_are_held_and_released()
       throws Exception {
     writers.writeOversized("held");
     writers.writeMany("held", 100);
@@ -321,8 +324,7 @@ public abstract class StoreContract {
   }
 
   @Test
-  final void should_replay_and_clean_up_only_what_is_published_and_report_what_waits()
-      throws Exception {
+  void should_replay_and_clean_up_only_what_is_published_and_report_what_waits() throws Exception {
     UUID first = writers.write(writers.json("a", "1"));
     UUID second = writers.write(writers.json("a", "2"));
     Relay relay = startRelay();
@@ -356,9 +358,12 @@ public abstract class StoreContract {
     return resource;
   }
 
+  /** The writers are at full speed when it returns, so the next fault meets events in flight. */
   private void awaitMoreRecords() {
     int before = topic.read().size();
+    writers.hurry();
     await("more records", () -> topic.read().size() >= before + 50);
+    writers.hurry();
   }
 
   /** Exactly the committed events have arrived, and each aggregate's first deliveries in order. */

@@ -12,6 +12,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.outboxconnect.client.OutboxEvent;
@@ -24,6 +25,7 @@ final class Writers {
   /** The event IDs in order, by aggregate. */
   final Map<String, List<UUID>> committed = new ConcurrentHashMap<>();
 
+  private final Semaphore hurried = new Semaphore(0);
   private final OutboxUnderTest outbox;
   private final String type;
 
@@ -67,7 +69,10 @@ final class Writers {
     void run() throws Exception;
   }
 
-  /** Three writers share 40 aggregates, each at up to 100 events a second. */
+  /**
+   * Three writers share 40 aggregates. Each writes two events a second, or up to 100 after {@link
+   * #hurry}. At that rate, the wait for a lease would only build a backlog.
+   */
   void whileWriting(Steps steps) throws Exception {
     CountDownLatch done = new CountDownLatch(1);
     ExecutorService threads = Executors.newCachedThreadPool();
@@ -78,6 +83,7 @@ final class Writers {
           threads.submit(
               () -> {
                 while (!done.await(10, TimeUnit.MILLISECONDS)) {
+                  var unused = hurried.tryAcquire(500, TimeUnit.MILLISECONDS);
                   write(json("aggregate-" + random.nextInt(40), "{}"));
                 }
                 return null;
@@ -92,6 +98,12 @@ final class Writers {
         writer.get();
       }
     }
+  }
+
+  /** Has the next 60 events written at full speed. */
+  void hurry() {
+    hurried.drainPermits();
+    hurried.release(60);
   }
 
   TestEvent json(String aggregateId, String text) {

@@ -4,12 +4,12 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.it.cdc.CdcPipeline;
+import org.outboxconnect.storecontract.HostContract;
 import org.outboxconnect.storecontract.OutboxUnderTest;
-import org.outboxconnect.storecontract.StoreContract;
 
-/** The store contract for PostgreSQL under {@code PollingOutboxSource}. */
+/** The host contract for PostgreSQL under {@code PollingOutboxSource}. */
 @Tag("ci")
-class ConnectContractIT extends StoreContract {
+class ConnectContractIT extends HostContract {
 
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 

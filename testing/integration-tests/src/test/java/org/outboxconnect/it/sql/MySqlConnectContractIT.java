@@ -5,17 +5,17 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.EmbeddedStackExtension;
 import org.outboxconnect.stack.sql.SqlProduct;
+import org.outboxconnect.storecontract.HostContract;
 import org.outboxconnect.storecontract.OutboxUnderTest;
-import org.outboxconnect.storecontract.StoreContract;
 import org.outboxconnect.testing.RequiredTool;
 
 /**
- * The store contract for MySQL under {@code PollingOutboxSource}, as {@code config render} prints
+ * The host contract for MySQL under {@code PollingOutboxSource}, as {@code config render} prints
  * it.
  */
 @Tag("ci")
 @RequiredTool("mysqld")
-class MySqlConnectContractIT extends StoreContract {
+class MySqlConnectContractIT extends HostContract {
 
   @RegisterExtension
   static final EmbeddedStackExtension SERVERS =

@@ -5,6 +5,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -37,6 +38,7 @@ import org.outboxconnect.storecontract.TestEvent;
 final class SqlOutbox implements OutboxUnderTest {
 
   private static final AtomicInteger NUMBER = new AtomicInteger();
+  private static final Map<String, String> RENDERED = new HashMap<>();
 
   private final TestDatabase database;
   private final ConnectRest connect;
@@ -142,18 +144,8 @@ final class SqlOutbox implements OutboxUnderTest {
   private Relay startConnector(Map<String, String> settings) throws Exception {
     TcpProxy proxy = TcpProxy.to(SqlDatabaseServer.HOST, database.server.port());
     String url = database.server.jdbcUrl(database.name, proxy.port());
-    String topics = settings.get("explicit.topics");
     ConnectorFile file =
-        ConnectorFile.parse(
-                Tools.run(
-                    0,
-                    Tools.OUTBOXCTL,
-                    "config render --db-user %s --url %s%s"
-                        .formatted(
-                            SqlDatabaseServer.USER,
-                            url,
-                            topics == null ? "" : " --explicit-topics " + topics),
-                    database.server.product()))
+        ConnectorFile.parse(render(url, settings.get("explicit.topics")))
             .named("polling-" + NUMBER.incrementAndGet())
             .with("tasks.max", "2")
             .with("database.password", SqlDatabaseServer.PASSWORD);
@@ -178,6 +170,24 @@ final class SqlOutbox implements OutboxUnderTest {
           proxy.stall();
           return proxy::restore;
         });
+  }
+
+  /** Each call of outboxctl starts a JVM, so connectors that differ only in their URL share one. */
+  private String render(String url, String explicitTopics) throws Exception {
+    SqlProduct product = database.server.product();
+    String command =
+        "config render --db-user %s --url URL%s"
+            .formatted(
+                SqlDatabaseServer.USER,
+                explicitTopics == null ? "" : " --explicit-topics " + explicitTopics);
+    String key = product + command;
+    if (!RENDERED.containsKey(key)) {
+      RENDERED.put(
+          key,
+          Tools.run(0, Tools.OUTBOXCTL, command.replace("URL", url), product)
+              .replace(url, "{url}"));
+    }
+    return RENDERED.get(key).replace("{url}", url);
   }
 
   private static Relay relay(AutoCloseable stop, Callable<AutoCloseable> freeze) {
