@@ -12,6 +12,11 @@
   <artifactId>outbox-store-tests</artifactId>
   <name>Outbox Connect: tests of the document stores, and of outboxctl on every store</name>
 
+  <properties>
+    <!-- Each JVM starts its own broker and databases. -->
+    <test.forks>1</test.forks>
+  </properties>
+
   <dependencyManagement>
     <dependencies>
       <dependency>

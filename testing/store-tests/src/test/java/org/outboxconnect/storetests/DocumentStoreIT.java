@@ -111,6 +111,7 @@ abstract class DocumentStoreIT<S extends TestStore> {
 
   /** The CRC-32 of "a" is 0xE8B7BE43, and that of "b" 0x71BEEFF9. */
   @Test
+  @Tag("ci")
   void should_relay_foreign_items_park_invalid_ones_and_find_unindexed_ones() {
     store.install();
     List<String> ids = Stream.generate(() -> UUID.randomUUID().toString()).limit(6).toList();
@@ -238,6 +239,7 @@ abstract class DocumentStoreIT<S extends TestStore> {
   }
 
   @Test
+  @Tag("ci")
   void should_find_the_oldest_event_by_an_index() {
     store.install();
     List<String> aggregates = List.of("replayed", "parked", "oldest", "new");

@@ -58,6 +58,7 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   }
 
   @Test
+  @Tag("ci")
   void should_extend_a_request_in_order_and_recognize_a_faster_writer() {
     store.install();
     List<OutboxEvent> events = List.of(received.event("a"), received.event("a"));
@@ -78,6 +79,7 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   }
 
   @Test
+  @Tag("ci")
   void should_tell_a_duplicate_from_a_failed_condition_of_the_handler() {
     store.install();
     DynamoDbShop.createTable(client, store.name);
@@ -106,6 +108,7 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   }
 
   @Test
+  @Tag("ci")
   void should_write_the_largest_event_and_refuse_what_exceeds_a_limit() {
     store.install();
     IntFunction<OutboxEvent> binary =
@@ -132,6 +135,7 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   }
 
   @Test
+  @Tag("ci")
   void should_deliver_and_report_while_the_stream_is_broken() throws Exception {
     store.install();
     try (AutoCloseable broken = DynamoDbTestStore.SERVER.deny("GetRecords");
@@ -165,6 +169,7 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   }
 
   @ParameterizedTest
+  @Tag("ci")
   @ValueSource(strings = {"Query", "None"})
   void should_continue_after_the_events_of_a_backup_whose_counter_is_behind(String denied)
       throws Exception {
@@ -185,6 +190,7 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   }
 
   @Test
+  @Tag("ci")
   void should_replay_one_aggregate_without_a_scan() throws Exception {
     store.install();
     store.write(List.of(received.event("a"), received.event("a"), received.event("b")));

@@ -7,9 +7,10 @@ import com.mongodb.client.MongoClients;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.bson.BsonTimestamp;
 import org.bson.Document;
@@ -45,8 +46,11 @@ class MongoDbFailoverIT {
   void should_lose_and_reorder_nothing_when_primaries_die_and_the_oplog_rolls_over()
       throws Exception {
     outbox.install();
-    AtomicBoolean writes = new AtomicBoolean(true);
-    CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> write(writes));
+    CountDownLatch done = new CountDownLatch(1);
+    FutureTask<Void> writer = new FutureTask<>(() -> write(done));
+    Thread thread = new Thread(writer);
+    thread.setDaemon(true);
+    thread.start();
     try (OutboxRelay first = relay();
         OutboxRelay second = relay()) {
       for (int kill = 0; kill < 3; kill++) {
@@ -68,7 +72,7 @@ class MongoDbFailoverIT {
               .insertOne(new Document("text", "x".repeat(200_000)));
           return oplogEntry(1).compareTo(stopped) > 0;
         });
-    writes.set(false);
+    done.countDown();
     writer.get();
 
     try (OutboxRelay relay = relay()) {
@@ -81,14 +85,16 @@ class MongoDbFailoverIT {
     return TestStore.relay(server.url("shop")).start();
   }
 
-  private void write(AtomicBoolean writes) {
+  /** Up to 20 transactions a second, which leaves the CPU to the elections. */
+  private Void write(CountDownLatch done) throws InterruptedException {
     Random random = new Random(1);
-    while (writes.get()) {
+    while (!done.await(50, TimeUnit.MILLISECONDS)) {
       List<OutboxEvent> events =
           Stream.generate(() -> received.event("a-" + random.nextInt(20))).limit(2).toList();
       MongoTestStore.write(client, outbox, events);
       committed.addAll(events);
     }
+    return null;
   }
 
   private int primary() {

@@ -47,6 +47,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
   }
 
   @Test
+  @Tag("ci")
   void should_refuse_to_write_without_a_durable_transaction_or_an_installation() {
     try (ClientSession session = MongoTestStore.CLIENT.startSession()) {
       Function<WriteConcern, String> refusal =
@@ -85,6 +86,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
   }
 
   @Test
+  @Tag("ci")
   void should_name_the_cause_when_no_server_answers() {
     try (StoreAdmin admin =
         StoreAdmin.of(
@@ -95,6 +97,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
   }
 
   @Test
+  @Tag("ci")
   void should_not_put_an_expiry_on_a_collection_of_the_application() {
     store.database.getCollection("inbox").insertOne(new Document("expires_at", Instant.EPOCH));
 
@@ -103,6 +106,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
   }
 
   @Test
+  @Tag("ci")
   void should_be_woken_by_the_stream_and_report_when_that_is_invalidated() {
     store.install();
     try (OutboxRelay relay =
@@ -129,6 +133,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
   }
 
   @Test
+  @Tag("ci")
   void should_record_its_version_and_keep_events_as_long_as_the_application_says() {
     store.install();
     assertThat(store.database.getCollection("outbox_state").find().map(Document::toJson))
@@ -147,6 +152,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
   }
 
   @Test
+  @Tag("ci")
   @SuppressWarnings("try")
   void should_relay_without_the_index_for_held_events_and_park_by_the_measured_size() {
     store.install();
@@ -170,6 +176,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
   }
 
   @Test
+  @Tag("ci")
   @SuppressWarnings("try")
   void should_use_a_renamed_index_and_send_a_replay_of_an_event_that_kept_its_flag() {
     store.install();
@@ -198,6 +205,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
   }
 
   @Test
+  @Tag("ci")
   void should_deliver_a_binary_uuid_and_park_other_ids_without_stopping() {
     store.install();
     UUID binary = UUID.randomUUID();
@@ -228,6 +236,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
   }
 
   @Test
+  @Tag("ci")
   void should_report_and_list_an_old_event_behind_many_new_aggregates() {
     store.install();
     store
@@ -253,6 +262,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
   }
 
   @Test
+  @Tag("ci")
   void should_recognize_its_documents_and_restore_the_indexes() {
     store.insert(UUID.randomUUID().toString(), item("a", 1, 3, "{}"));
     store.insert(UUID.randomUUID().toString(), item("c", 1, null, "{}"));

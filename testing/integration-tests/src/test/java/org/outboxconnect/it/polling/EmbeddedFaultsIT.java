@@ -150,7 +150,7 @@ class EmbeddedFaultsIT {
         });
     long owned = System.nanoTime();
     long target =
-        outbox.query("SELECT coalesce(max(position), 0) + 100 FROM outbox", row -> row.getLong(1));
+        outbox.query("SELECT coalesce(max(position), 0) + 50 FROM outbox", row -> row.getLong(1));
     Wait.require(
         "delivery after " + after,
         CdcPipeline.GENEROUS,

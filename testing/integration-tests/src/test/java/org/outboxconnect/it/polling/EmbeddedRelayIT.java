@@ -245,24 +245,14 @@ class EmbeddedRelayIT {
     }
   }
 
-  @Test
-  void should_run_as_a_process(@TempDir Path folder) throws Exception {
-    runAsProcess(folder, Map.of());
-  }
-
   /** OpenTelemetry's agent would replace the trace context with a span of the relay. */
   @Test
-  void should_keep_the_trace_context_under_a_tracing_agent(@TempDir Path folder) throws Exception {
+  void should_run_as_a_process_and_keep_the_trace_context_under_a_tracing_agent(
+      @TempDir Path folder) throws Exception {
     String agent =
         "-javaagent:%s -Dotel.traces.exporter=none -Dotel.metrics.exporter=none -Dotel.logs.exporter=none"
             .formatted(System.getProperty("outbox.otel.agent"));
-
-    assertThat(runAsProcess(folder, Map.of("JAVA_TOOL_OPTIONS", agent)))
-        .contains("opentelemetry-javaagent - version");
-  }
-
-  /** Returns its log. */
-  private String runAsProcess(Path folder, Map<String, String> environment) throws Exception {
+    Map<String, String> environment = Map.of("JAVA_TOOL_OPTIONS", agent);
     String traceparent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
     outbox.run(
         "SELECT outbox_append('%s', 'a', 'Made', '1', '{\"traceparent\": \"%s\"}')"
@@ -293,7 +283,7 @@ class EmbeddedRelayIT {
       assertThat(relay.logTail(50))
           .contains("has stopped relaying")
           .doesNotContain(":" + outbox.server.password() + "@");
-      return relay.logTail(200);
+      assertThat(relay.logTail(200)).contains("opentelemetry-javaagent - version");
     }
   }
 

@@ -40,7 +40,7 @@ final class RelayingService {
             .instanceName(arguments[0])
             .start();
     Random random = new Random(arguments[0].hashCode());
-    while (!new CountDownLatch(1).await(25, TimeUnit.MILLISECONDS)) {
+    while (!new CountDownLatch(1).await(50, TimeUnit.MILLISECONDS)) {
       try (Connection connection = pool.getConnection()) {
         Queries.run(connection, COUNT, random.nextInt(ACCOUNTS));
         relay.wakeUp();

@@ -1,10 +1,12 @@
 package org.outboxconnect.it.sql;
 
+import org.junit.jupiter.api.Tag;
 import org.outboxconnect.stack.sql.SqlProduct;
 import org.outboxconnect.storecontract.OutboxUnderTest;
 import org.outboxconnect.storecontract.StoreContract;
 
 /** The store contract for H2 under {@code OutboxRelay}. */
+@Tag("ci")
 // sample: contract
 class H2ContractIT extends StoreContract {
 

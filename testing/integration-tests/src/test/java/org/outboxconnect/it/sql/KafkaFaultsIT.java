@@ -1,6 +1,7 @@
 package org.outboxconnect.it.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.sql.SQLException;
 import java.time.Duration;
@@ -51,6 +52,7 @@ class KafkaFaultsIT {
     broker =
         KafkaBroker.builder()
             .nodes(3)
+            .setting("cluster.id", "YW5vdGhlci1jbHVzdGVyMQ")
             .detour(DETOUR_PORT, "127.0.0.1:" + LINK.port(), null)
             .start(FOLDER);
   }
@@ -136,6 +138,17 @@ class KafkaFaultsIT {
         assertThat(AnySqlDatabaseIT.firstDeliveries(reader.awaitFirsts(expected)))
             .isEqualTo(expected);
       }
+    }
+  }
+
+  @Test
+  void should_refuse_a_relay_for_another_kafka_cluster() {
+    try (OutboxRelay first = relay(broker.bootstrapServers())) {
+      Wait.require("its buckets", TestDatabase.PATIENCE, () -> first.health().buckets() == 64);
+
+      assertThatThrownBy(() -> relay(TestDatabase.broker().bootstrapServers()))
+          .hasMessageContaining("another Kafka cluster");
+      relay(broker.bootstrapServers()).close();
     }
   }
 

@@ -1,11 +1,13 @@
 package org.outboxconnect.it.sql;
 
+import org.junit.jupiter.api.Tag;
 import org.outboxconnect.stack.sql.SqlProduct;
 import org.outboxconnect.storecontract.OutboxUnderTest;
 import org.outboxconnect.storecontract.StoreContract;
 import org.outboxconnect.testing.RequiredTool;
 
 /** The store contract for MySQL under {@code OutboxRelay}. */
+@Tag("ci")
 @RequiredTool("mysqld")
 class MySqlContractIT extends StoreContract {
 

@@ -1,8 +1,10 @@
 package org.outboxconnect.it.sql;
 
+import org.junit.jupiter.api.Tag;
 import org.outboxconnect.stack.sql.SqlProduct;
 import org.outboxconnect.testing.RequiredTool;
 
+@Tag("ci")
 @RequiredTool("mysqld")
 class MySqlIT extends MySqlFamilyIT {
   MySqlIT() {

@@ -24,6 +24,7 @@ import org.outboxconnect.stack.sql.SqlProduct;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.testing.RequiredTool;
 
+@Tag("ci")
 @RequiredTool("mysqld")
 @SuppressWarnings({"try", "UnusedVariable"})
 class MySqlRelayIT extends MySqlFamilyRelayIT {
@@ -34,7 +35,6 @@ class MySqlRelayIT extends MySqlFamilyRelayIT {
 
   /** The new primary has the same tables, and events that were committed after the promotion. */
   @Test
-  @Tag("ci")
   void should_follow_a_switchover_whose_old_connections_survive() throws Exception {
     try (SqlDatabaseServer promoted = SqlDatabaseServer.start(SqlProduct.MYSQL);
         TestDatabase primary = new TestDatabase(promoted, database.name).installed();
@@ -75,7 +75,6 @@ class MySqlRelayIT extends MySqlFamilyRelayIT {
   }
 
   @Test
-  @Tag("ci")
   void should_park_50_megabytes_in_a_small_heap_and_resume_after_the_heap_was_full()
       throws Exception {
     database.run(

@@ -1,10 +1,12 @@
 package org.outboxconnect.it.sql;
 
+import org.junit.jupiter.api.Tag;
 import org.outboxconnect.stack.sql.SqlProduct;
 import org.outboxconnect.storecontract.OutboxUnderTest;
 import org.outboxconnect.storecontract.StoreContract;
 
 /** The store contract for SQLite under {@code OutboxRelay}. */
+@Tag("ci")
 class SqliteContractIT extends StoreContract {
 
   @Override

@@ -3,11 +3,13 @@ package org.outboxconnect.it.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.sql.Connection;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.sql.SqlProduct;
 
+@Tag("ci")
 class SqliteIT extends AnySqlDatabaseIT {
   /** It takes a few milliseconds, in which the relay may want to mark an event. */
   private static final String SLOW_READ =

@@ -55,6 +55,7 @@ class StoreToolsIT {
   }
 
   @Test
+  @Tag("ci")
   void should_install_report_and_uninstall_on_sqlite() throws Exception {
     database = new TestDatabase(SqlProduct.SQLITE);
     url = database.url();
