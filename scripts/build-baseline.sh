@@ -1,65 +1,94 @@
 #!/usr/bin/env bash
-# Builds a released commit from git history, for the checks in testing/compatibility.
-# Usage: scripts/build-baseline.sh FOLDER COMMIT MODULES [MAVEN ARGUMENT...]
+# Builds the releases in testing/compatibility/releases.txt from git history, for the checks in that module.
+# Usage: scripts/build-baseline.sh [MAVEN ARGUMENT...]
 #
-# On success FOLDER/tree holds the released sources, with the artifacts of MODULES (comma-separated), and FOLDER/commit
-# names the commit. Without that commit in git history, FOLDER/skipped gives the reason; with CI=true that is an error.
+# All clones share the builds in ${XDG_CACHE_HOME:-~/.cache}/outbox-connect/releases, and several may run this at once.
+# testing/compatibility/target/baseline/VERSION becomes a link to a build, which has the folders "tree" and "artifacts".
+# Without the commit in git history, VERSION.skipped gives the reason; with CI=true that is an error.
 set -euo pipefail
 
-readonly USAGE="Usage: $0 FOLDER COMMIT MODULES [MAVEN ARGUMENT...]"
-readonly RELEASE=${2:?$USAGE} MODULES=${3:?$USAGE}
-
 root=$(cd "$(dirname "$0")/.." && pwd -P)
-mkdir -p "$1"
-folder=$(cd "$1" && pwd -P)
-shift 3
+readonly LINKS=$root/testing/compatibility/target/baseline
+readonly CACHE=${XDG_CACHE_HOME:-$HOME/.cache}/outbox-connect/releases
+readonly MAVEN_ARGUMENTS=("$@")
 
-# Prints why the release is not available; prints nothing if it is.
+provide() {
+  local version=$1 commit=$2 modules=$3 entry reason
+  # A build depends on the commit, the modules and the steps below.
+  entry=$CACHE/$commit-$({ echo "$modules" && declare -f build trim_build; } | sha256sum | cut -c1-8)
+  if [ ! -d "$entry" ]; then
+    reason=$(missing_history "$commit")
+    if [ -n "$reason" ]; then
+      skip "$version" "$reason"
+      return
+    fi
+    (
+      flock 9 # Maven inherits the lock, and so keeps it if only this script is killed
+      if [ ! -d "$entry" ]; then
+        echo "Building release $version in $entry"
+        build "$commit" "$modules" "$entry.partial"
+        mv "$entry.partial" "$entry"
+      fi
+    ) 9>"$entry.lock"
+  fi
+  rm -f "$LINKS/$version.skipped"
+  ln -sfn "$entry" "$LINKS/$version.$$"
+  mv -T "$LINKS/$version.$$" "$LINKS/$version" # a running test never misses the link
+}
+
+# Prints why the commit is not available; prints nothing if it is.
 missing_history() {
   if ! command -v git >/dev/null; then
     echo "git is not installed"
   elif [ ! -e "$root/.git" ]; then # a repository that merely surrounds this tree does not count
     echo "$root is not a git clone"
-  elif ! error=$(git -C "$root" cat-file -e "$RELEASE^{commit}" 2>&1); then
+  elif ! error=$(git -C "$root" cat-file -e "$1^{commit}" 2>&1); then
     echo "git cannot read it in $root, which may be a shallow clone (${error%%$'\n'*})"
   fi
 }
 
-rm -f "$folder/skipped"
-if [ "$(cat "$folder/commit" 2>/dev/null)" = "$RELEASE" ] && [ -d "$folder/tree" ]; then
-  echo "Reusing the build of release ${RELEASE:0:8} in $folder"
-  exit 0
-fi
-rm -rf "$folder/commit" "$folder/tree"
-
-reason=$(missing_history)
-if [ -n "$reason" ]; then
-  message="released commit ${RELEASE:0:8} is not available: $reason. [Hint: build in a full clone; git fetch --unshallow completes a shallow one]"
+skip() {
+  local message="release $1 is not available: $2. [Hint: build in a full clone; git fetch --unshallow completes a shallow one]"
   if [ "${CI:-}" = true ]; then
     echo "ERROR: CI=true requires the compatibility checks, but $message" >&2
     exit 1
   fi
-  echo "$message" >"$folder/skipped"
+  echo "$message" >"$LINKS/$1.skipped"
   echo "SKIPPED compatibility checks: $message"
-  exit 0
-fi
+}
 
-echo "Building release ${RELEASE:0:8} in $folder"
-mkdir "$folder/tree"
-git -C "$root" archive "$RELEASE" | tar -x -C "$folder/tree"
-cd "$folder/tree"
+build() {
+  local commit=$1 modules=":outbox-${2// /,:outbox-}" folder=$3
+  rm -rf "$folder" # left by a build that failed or was killed
+  mkdir -p "$folder/tree" "$folder/artifacts"
+  git -C "$root" archive "$commit" | tar -x -C "$folder/tree" --exclude=src/test
+  cd "$folder/tree"
+  trim_build
 
-# The releases have no switch for Error Prone and doclint, which take most of the compile time and change no class file.
-sed -e '/<annotationProcessorPaths>/,/<\/annotationProcessorPaths>/d' -e '/-Xplugin:ErrorProne/d' -e '/-Werror/d' \
-  -e '/-Xdoclint/d' pom.xml >pom.xml.new
-mv pom.xml.new pom.xml
+  # Never "install": a release's POMs have a snapshot version.
+  if ! env -u MAVEN_ARGS -u MAVEN_BASEDIR MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms512m" \
+    "${MAVEN:-mvn}" -B -ntp -T1 "${MAVEN_ARGUMENTS[@]}" package -pl "$modules" -am -Dmaven.test.skip -Dmaven.antrun.skip \
+    -Denforcer.skip -Dmdep.skip -Dforbiddenapis.skip -Dspotless.skip </dev/null >"$folder/build.log" 2>&1; then
+    tail -n 40 "$folder/build.log" >&2
+    echo "ERROR: cannot build commit $commit. [Hint: the full log is $folder/build.log]" >&2
+    exit 1
+  fi
+  find . -regex '.*/target/[^/]*\.\(jar\|zip\)' ! -name 'original-*' -exec mv -t "$folder/artifacts" {} +
+  find . -type d \( -name target -o -name src \) -prune -exec rm -rf {} +
+}
 
-# Never "install": the release may have the same version number as the working tree.
-if ! env -u MAVEN_ARGS -u MAVEN_BASEDIR MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1" \
-  "${MAVEN:-mvn}" -B -ntp "$@" package -pl "$MODULES" -am \
-  -Dmaven.test.skip -Denforcer.skip -Dmdep.skip -Dforbiddenapis.skip -Dspotless.skip </dev/null >"$folder/build.log" 2>&1; then
-  tail -n 40 "$folder/build.log" >&2
-  echo "ERROR: cannot build release ${RELEASE:0:8}. [Hint: the full log is $folder/build.log]" >&2
-  exit 1
-fi
-echo "$RELEASE" >"$folder/commit"
+# The releases have no switches for these steps, which take most of the time and change nothing that a test uses:
+# Error Prone and doclint, the test libraries, and all archives but the plugin's full zip.
+trim_build() {
+  sed -i -e '/<annotationProcessorPaths>/,/<\/annotationProcessorPaths>/d' -e '/-Xplugin:ErrorProne/d' -e '/-Werror/d' \
+    -e '/-Xdoclint/d' pom.xml
+  sed -i '/<format>tar.gz</d' connect-plugin/src/main/assembly/full.xml
+  find . -name pom.xml -exec perl -0pi -e '
+    s{<dependency>.*?</dependency>}{$& =~ s/.*>outbox-(embedded-stack|test-support|store-contract)<.*<scope>test<.*//sr}gse;
+    s{<execution>.*?</execution>}{$& =~ s/.*<id>(slim-archives|sdk-for-archive|sdk-licenses)<.*//sr}gse' {} +
+}
+
+mkdir -p "$CACHE" "$LINKS"
+while read -r -u 3 version commit modules; do
+  provide "$version" "$commit" "$modules"
+done 3< <(grep '^[0-9]' "$root/testing/compatibility/releases.txt")

@@ -15,9 +15,6 @@
   <properties>
     <test.forks>1</test.forks>
     <japicmp.version>0.27.0</japicmp.version>
-    <outbox.baseline>${project.build.directory}/baseline</outbox.baseline>
-    <!-- The public modules that every release has, by path, or by artifact ID if one has moved. -->
-    <released.modules>schema,client,:outbox-client-micrometer,smt-extensions,connect-plugin,operations,replication-slot-monitor,testing/embedded-stack</released.modules>
   </properties>
 
   <dependencyManagement>
@@ -123,7 +120,7 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- These are only read, never run, so their libraries stay off the class path. -->
+    <!-- Without their libraries: the last two are only read, and the starter gets those below. -->
     <dependency>
       <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-spring-boot-starter</artifactId>
@@ -154,6 +151,30 @@
         <exclusion>
           <groupId>*</groupId>
           <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-autoconfigure</artifactId>
+      <version>${spring-boot.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-jdbc</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.kafka</groupId>
+      <artifactId>spring-kafka</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <!-- Spring brings a newer version. -->
+        <exclusion>
+          <groupId>io.micrometer</groupId>
+          <artifactId>micrometer-observation</artifactId>
         </exclusion>
       </exclusions>
     </dependency>
@@ -272,7 +293,6 @@
             <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
           </environmentVariables>
           <systemPropertyVariables>
-            <outbox.baseline>${outbox.baseline}</outbox.baseline>
             <org.slf4j.simpleLogger.defaultLogLevel>warn</org.slf4j.simpleLogger.defaultLogLevel>
           </systemPropertyVariables>
         </configuration>
@@ -290,7 +310,7 @@
             <artifactId>exec-maven-plugin</artifactId>
             <executions>
               <execution>
-                <id>build-dfd95a8</id>
+                <id>build-releases</id>
                 <goals>
                   <goal>exec</goal>
                 </goals>
@@ -300,51 +320,6 @@
                   <executable>bash</executable>
                   <arguments>
                     <argument>${outbox.root}/scripts/build-baseline.sh</argument>
-                    <argument>${outbox.baseline}/dfd95a8</argument>
-                    <argument>dfd95a836b1a9799633bdddd3faa432b19045757</argument>
-                    <argument>${released.modules}</argument>
-                    <argument>-Dmaven.repo.local=${settings.localRepository}</argument>
-                  </arguments>
-                  <environmentVariables>
-                    <MAVEN>${maven.home}/bin/mvn</MAVEN>
-                  </environmentVariables>
-                </configuration>
-              </execution>
-              <execution>
-                <id>build-0488192d</id>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <phase>pre-integration-test</phase>
-                <configuration>
-                  <skip>${skipTests}</skip>
-                  <executable>bash</executable>
-                  <arguments>
-                    <argument>${outbox.root}/scripts/build-baseline.sh</argument>
-                    <argument>${outbox.baseline}/0488192d</argument>
-                    <argument>0488192df611d3141c5255dfcf5b03798f466d79</argument>
-                    <argument>${released.modules},integrations/s3-store,integrations/spring-boot-starter,integrations/test-kit</argument>
-                    <argument>-Dmaven.repo.local=${settings.localRepository}</argument>
-                  </arguments>
-                  <environmentVariables>
-                    <MAVEN>${maven.home}/bin/mvn</MAVEN>
-                  </environmentVariables>
-                </configuration>
-              </execution>
-              <execution>
-                <id>build-7aafc2c4</id>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <phase>pre-integration-test</phase>
-                <configuration>
-                  <skip>${skipTests}</skip>
-                  <executable>bash</executable>
-                  <arguments>
-                    <argument>${outbox.root}/scripts/build-baseline.sh</argument>
-                    <argument>${outbox.baseline}/7aafc2c4</argument>
-                    <argument>7aafc2c42a4570d62391163f7509570f67fec376</argument>
-                    <argument>${released.modules},integrations/s3-store,integrations/spring-boot-starter,integrations/test-kit,stores/contract,stores/mongodb,stores/dynamodb,stores/firestore</argument>
                     <argument>-Dmaven.repo.local=${settings.localRepository}</argument>
                   </arguments>
                   <environmentVariables>

@@ -4,25 +4,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.outboxconnect.schema.SchemaScripts;
-import org.outboxconnect.stack.EmbeddedStack;
 import org.outboxconnect.stack.connect.ConnectRest;
 import org.outboxconnect.stack.connect.ConnectorFile;
 
@@ -35,15 +32,19 @@ class BinaryRollbackIT {
 
   private static final byte[] PAYLOAD = {0, -1, 34};
   private static final String QUARANTINE = "transforms.guard.on.violation";
+  private static final AtomicInteger CONNECTORS = new AtomicInteger();
 
-  @AutoClose private EmbeddedStack stack;
+  private Worker worker;
   private Database database;
-  private int connectors;
+
+  @AfterEach
+  void clear() throws Exception {
+    Servers.clear();
+  }
 
   @Test
-  void should_never_publish_the_stored_text_or_skip_the_event(@TempDir Path plugins)
-      throws Exception {
-    start(Release.FIRST, plugins);
+  void should_never_publish_the_stored_text_or_skip_the_event() throws Exception {
+    start(Release.V0_1_0);
     database.execute(
         "SELECT outbox_allow_binary()",
         "SELECT outbox_append_bytes('order', '1', 'Placed', '\\x00ff22')");
@@ -55,12 +56,10 @@ class BinaryRollbackIT {
         .until(() -> !database.column("SELECT 1 FROM outbox_parked").isEmpty());
     rest().delete(poller.name());
 
-    stack.connect().workers().get(0).stop();
-    Relays.installPlugin(Current.pluginArchive(), plugins);
-    stack.connect().workers().get(0).start();
+    worker = Worker.current();
     assertFails(released("outbox-cdc.json"), "cannot carry");
     assertFails(released("outbox-cdc.json").with(QUARANTINE, "quarantine"), "cannot carry");
-    ConnectorFile current = ConnectorFile.read(Current.path("connector-configs/outbox-cdc.json"));
+    ConnectorFile current = Worker.read(Current.path("connector-configs/outbox-cdc.json"));
     assertFails(
         current
             .with("value.converter", "org.apache.kafka.connect.storage.StringConverter")
@@ -75,16 +74,15 @@ class BinaryRollbackIT {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"SECOND", "THIRD"})
-  void should_never_publish_an_event_with_an_explicit_topic(Release release, @TempDir Path plugins)
-      throws Exception {
-    start(release, plugins);
+  @EnumSource(names = {"V0_2_0", "V0_3_0"})
+  void should_never_publish_an_event_with_an_explicit_topic(Release release) throws Exception {
+    start(release);
     database.execute(
         "SELECT outbox_allow_topics('{orders}')",
         "SELECT outbox_append_to('order', '1', 'Placed', '{}', 'orders')");
 
     assertFails(
-        ConnectorFile.read(release.path("connector-configs/outbox-cdc.json"))
+        Worker.read(release.path("connector-configs/outbox-cdc.json"))
             .with("transforms.guard.headers.include", "tenant")
             .with("transforms.headers.headers.include", "tenant"),
         "rule [payload]");
@@ -93,28 +91,21 @@ class BinaryRollbackIT {
                 database.execute("SELECT outbox_append_to('order', '1', 'Placed', '{}', 'orders')"))
         .hasMessageContaining("does not accept topic");
     create(
-        ConnectorFile.read(release.path("connector-configs/outbox-polling.json"))
+        Worker.read(release.path("connector-configs/outbox-polling.json"))
             .with("headers.include", "tenant"));
     await()
         .atMost(UpgradeIT.TIMEOUT)
         .until(() -> database.column("SELECT reason FROM outbox_parked").contains("payload"));
   }
 
-  private void start(Release release, Path plugins) throws Exception {
+  private void start(Release release) throws Exception {
     release.assumeBuilt();
-    Relays.installPlugin(release.pluginArchive(), plugins);
-    stack =
-        EmbeddedStack.builder()
-            .pluginFolder(plugins)
-            .workerProperties(release.path("connector-configs/worker.properties"))
-            .workerSetting("scheduled.rebalance.max.delay.ms", "0")
-            .environment("OUTBOX_DB_NAME", "shop")
-            .environment("OUTBOX_DB_USER", "postgres")
-            .secret("db-password", "postgres")
-            .start();
-    stack.broker().createTopic("order.events", 1);
-    stack.postgres().createDatabase("shop");
-    database = new Database(stack.postgres().dataSource("shop"));
+    worker = Worker.released(release);
+    Servers.broker().createTopic("order.events", 1);
+    Servers.postgres().createDatabase(Worker.DATABASE);
+    database = new Database(Servers.postgres().dataSource(Worker.DATABASE));
+    database.execute(
+        "CREATE ROLE relay SUPERUSER LOGIN PASSWORD '%s'".formatted(Database.PASSWORD));
     try (Connection connection = database.dataSource().getConnection()) {
       SchemaScripts.OUTBOX.apply(connection);
       SchemaScripts.ADMIN.apply(connection);
@@ -122,19 +113,17 @@ class BinaryRollbackIT {
   }
 
   private static ConnectorFile released(String file) {
-    return ConnectorFile.read(Release.FIRST.path("connector-configs/" + file));
+    return Worker.read(Release.V0_1_0.path("connector-configs/" + file));
   }
 
-  private ConnectorFile create(ConnectorFile file) throws SQLException {
-    await()
-        .atMost(UpgradeIT.TIMEOUT)
-        .until(() -> database.column("SELECT 1 FROM pg_replication_slots WHERE active").isEmpty());
-    ConnectorFile named = file.secretsFolder(stack.secretsFolder()).named("relay-" + ++connectors);
+  private ConnectorFile create(ConnectorFile file) {
+    Servers.awaitIdleSlots();
+    ConnectorFile named = file.named("relay-" + CONNECTORS.incrementAndGet()); // without offsets
     rest().create(named);
     return named;
   }
 
-  private void assertFails(ConnectorFile file, String cause) throws SQLException {
+  private void assertFails(ConnectorFile file, String cause) {
     String name = create(file).name();
     await().atMost(UpgradeIT.TIMEOUT).ignoreExceptions().until(() -> rest().status(name).failed());
     assertThat(rest().status(name).traces()).contains(cause);
@@ -143,11 +132,7 @@ class BinaryRollbackIT {
 
   private List<byte[]> firstValues() {
     Map<String, Object> settings =
-        Map.of(
-            "bootstrap.servers",
-            stack.broker().bootstrapServers(),
-            "auto.offset.reset",
-            "earliest");
+        Map.of("bootstrap.servers", Servers.kafka(), "auto.offset.reset", "earliest");
     List<byte[]> values = new ArrayList<>();
     try (var consumer =
         new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
@@ -168,6 +153,6 @@ class BinaryRollbackIT {
   }
 
   private ConnectRest rest() {
-    return stack.connect().rest();
+    return worker.rest();
   }
 }

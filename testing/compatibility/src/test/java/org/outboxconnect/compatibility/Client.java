@@ -2,6 +2,8 @@ package org.outboxconnect.compatibility;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
+import java.util.UUID;
 import javax.sql.DataSource;
 
 /** What an application does with the client jar, released or current. */
@@ -23,6 +25,13 @@ public interface Client extends ReleasedClassLoader.Adapter {
 
   /** Writes the event in the caller's transaction. */
   void write(Connection connection, Event event) throws SQLException;
+
+  /**
+   * Writes the events of {@link ProducerAdapter} in the caller's transaction, and returns their
+   * IDs.
+   */
+  List<UUID> produce(Connection connection, String table, String mode, String topic)
+      throws SQLException;
 
   /** Inserts the id of each event into table {@code effects}, until closed. */
   AutoCloseable consume(DataSource database, String bootstrapServers, String topic);

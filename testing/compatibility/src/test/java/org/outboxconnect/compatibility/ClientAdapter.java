@@ -4,7 +4,9 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
@@ -31,22 +33,35 @@ public final class ClientAdapter implements Client {
 
   @Override
   public void write(Connection connection, Event event) throws SQLException {
-    OutboxWriter writer =
-        OutboxWriter.builder()
-            .table(event.table())
-            .mode(OutboxMode.valueOf(event.mode()))
-            .traceContext(() -> TRACE)
-            .build();
-    writer.append(
-        connection,
-        OutboxEvent.builder()
-            .id(event.id())
-            .aggregateType(event.aggregateType())
-            .aggregateId(event.aggregateId())
-            .eventType("Changed")
-            .header("tenant", "Müller & Co")
-            .payloadJson(event.payload())
-            .build());
+    writer(event.table(), event.mode())
+        .append(
+            connection,
+            OutboxEvent.builder()
+                .id(event.id())
+                .aggregateType(event.aggregateType())
+                .aggregateId(event.aggregateId())
+                .eventType("Changed")
+                .header("tenant", "Müller & Co")
+                .payloadJson(event.payload())
+                .build());
+  }
+
+  @Override
+  public List<UUID> produce(Connection connection, String table, String mode, String topic)
+      throws SQLException {
+    List<OutboxEvent> events = ProducerAdapter.events(topic);
+    for (OutboxEvent event : events) {
+      writer(table, mode).append(connection, event);
+    }
+    return events.stream().map(OutboxEvent::id).toList();
+  }
+
+  private static OutboxWriter writer(String table, String mode) {
+    return OutboxWriter.builder()
+        .table(table)
+        .mode(OutboxMode.valueOf(mode))
+        .traceContext(() -> TRACE)
+        .build();
   }
 
   @Override

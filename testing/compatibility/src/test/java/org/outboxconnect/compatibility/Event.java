@@ -10,6 +10,9 @@ public record Event(
   static final String PAYLOAD =
       "{\"total\":1.10,\"a\":[null,1e2],\"note\":\"Grüße \\\"€\\\"\\n😀\"}";
 
+  /** Of the records that OutboxProducer sends. */
+  public static final long TIMESTAMP = System.currentTimeMillis() - 60_000;
+
   /** The relays that are configured with this limit park or quarantine an oversized event. */
   static final int PAYLOAD_LIMIT = 20_000;
 

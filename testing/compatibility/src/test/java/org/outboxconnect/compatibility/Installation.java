@@ -15,7 +15,7 @@ import org.outboxconnect.stack.postgres.PostgresServer;
  */
 final class Installation {
 
-  private static final String PRODUCER = "postgres";
+  private static final String PRODUCER = Worker.DATABASE;
   private static final String CONSUMER = "consumer";
   private static final String MIGRATIONS = "classpath:org/outboxconnect/schema/migrations/";
 
@@ -39,11 +39,12 @@ final class Installation {
 
   /** Everything but publications and slots, so that a write leaves a fallback row. */
   void installRelease() throws Exception {
-    producerAdmin.execute(
-        login("migrator", ""),
-        login("consumer", ""),
-        "CREATE DATABASE consumer OWNER migrator",
-        "ALTER DATABASE postgres OWNER TO migrator");
+    new Database(Servers.postgres().dataSource())
+        .execute(
+            login("migrator", ""),
+            login("consumer", ""),
+            "CREATE DATABASE %s OWNER migrator".formatted(CONSUMER),
+            "CREATE DATABASE %s OWNER migrator".formatted(PRODUCER));
     flyway(producerMigrator, "outbox", "filesystem:" + release.path("schema/migrations/outbox"))
         .load()
         .migrate();
@@ -91,10 +92,13 @@ final class Installation {
     }
   }
 
-  /** Returns false if none is left. */
-  boolean applyNextOutboxMigration() {
+  int pendingOutboxMigrations() {
+    return flyway(producerMigrator, "outbox", MIGRATIONS + "outbox").load().info().pending().length;
+  }
+
+  void applyNextOutboxMigration() {
     Flyway flyway = flyway(producerMigrator, "outbox", MIGRATIONS + "outbox").target("next").load();
-    return flyway.migrate().migrationsExecuted > 0;
+    assertThat(flyway.migrate().migrationsExecuted).isOne();
   }
 
   /** The scheduled job of the manual, with the privileges that the release has granted. */

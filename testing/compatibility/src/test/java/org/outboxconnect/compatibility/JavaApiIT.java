@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import java.util.zip.ZipFile;
 import javassist.CtClass;
 import javassist.Modifier;
@@ -34,14 +33,14 @@ import javax.xml.xpath.XPathFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.w3c.dom.Document;
 import org.w3c.dom.NodeList;
 
 /**
- * Compares each released jar with the current one, using japicmp. A class may move to another of
- * our jars if users get that jar as a transitive compile dependency.
+ * Compares each jar of the latest release with the current one, using japicmp. That release has
+ * passed the same comparison, so its API includes that of the earlier ones. A class may move to
+ * another of our jars if users get that jar as a transitive compile dependency.
  */
 @Tag("ci")
 class JavaApiIT {
@@ -53,44 +52,33 @@ class JavaApiIT {
   private static final String ABSENT_LIBRARIES =
       "(io.debezium|io.micrometer.tracing|org.aopalliance|org.hibernate|org.springframework|org.testcontainers|software.amazon)\\..*";
 
-  static Stream<Arguments> releasedJars() {
-    return Stream.of(Release.values())
-        .flatMap(release -> artifacts(release).stream().map(id -> Arguments.of(release, id)));
-  }
+  private final Release release = Release.LATEST;
 
-  private static List<String> artifacts(Release release) {
-    List<String> artifacts =
-        new ArrayList<>(
-            List.of(
-                "outbox-schema",
-                "outbox-client",
-                "outbox-client-micrometer",
-                "outbox-smt-extensions",
-                "outbox-connect-plugin",
-                "outbox-operations",
-                "outbox-replication-slot-monitor",
-                "outbox-embedded-stack"));
-    if (release != Release.FIRST) {
-      artifacts.addAll(List.of("outbox-spring-boot-starter", "outbox-test", "outbox-s3-store"));
-    }
-    if (release.compareTo(Release.THIRD) >= 0) {
-      artifacts.addAll(
-          List.of(
-              "outbox-relay",
-              "outbox-sql",
-              "outbox-store-admin",
-              "outbox-store-contract",
-              "outbox-mongodb",
-              "outbox-dynamodb",
-              "outbox-firestore"));
-    }
-    return artifacts;
+  static List<String> artifacts() {
+    return List.of(
+        "outbox-schema",
+        "outbox-client",
+        "outbox-client-micrometer",
+        "outbox-smt-extensions",
+        "outbox-connect-plugin",
+        "outbox-operations",
+        "outbox-replication-slot-monitor",
+        "outbox-embedded-stack",
+        "outbox-spring-boot-starter",
+        "outbox-test",
+        "outbox-s3-store",
+        "outbox-relay",
+        "outbox-sql",
+        "outbox-store-admin",
+        "outbox-store-contract",
+        "outbox-mongodb",
+        "outbox-dynamodb",
+        "outbox-firestore");
   }
 
   @ParameterizedTest
-  @MethodSource("releasedJars")
-  void should_stay_binary_and_source_compatible(Release release, String artifactId)
-      throws Exception {
+  @MethodSource("artifacts")
+  void should_stay_binary_and_source_compatible(String artifactId) throws Exception {
     release.assumeBuilt();
     Path released = release.jar(artifactId);
     Set<Path> current = withOwnDependencies(artifactId);
@@ -120,18 +108,17 @@ class JavaApiIT {
 
   @Test
   void should_compare_every_jar_of_the_latest_release_that_has_api() throws IOException {
-    Release.LATEST.assumeBuilt();
+    release.assumeBuilt();
     List<String> withApi = new ArrayList<>();
-    for (Map.Entry<String, Path> jar : Release.LATEST.jars().entrySet()) {
+    for (Map.Entry<String, Path> jar : release.jars().entrySet()) {
       try (ZipFile zip = new ZipFile(jar.getValue().toFile())) {
         if (zip.stream().anyMatch(entry -> entry.getName().matches("(?!.*/internal/).*\\.class"))) {
           withApi.add(jar.getKey());
         }
       }
     }
-    withApi.remove("outbox-test-support");
 
-    assertThat(artifacts(Release.LATEST)).containsExactlyInAnyOrderElementsOf(withApi);
+    assertThat(artifacts()).containsExactlyInAnyOrderElementsOf(withApi);
   }
 
   /** japicmp takes a new annotation element for an abstract method, even if it has a default. */

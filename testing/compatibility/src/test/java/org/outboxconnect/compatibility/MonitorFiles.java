@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import org.outboxconnect.stack.EmbeddedStack;
 import org.outboxconnect.stack.process.ChildProcess;
 import org.outboxconnect.stack.process.FreePorts;
 import org.outboxconnect.stack.process.JavaCommand;
@@ -49,12 +48,9 @@ final class MonitorFiles {
   }
 
   /** The current monitor runs as a process on the released file and must continue its history. */
-  static void checkHistory(Release release, EmbeddedStack stack, Database admin, Path folder)
-      throws Exception {
+  static void checkHistory(Release release, Database admin, Path folder) throws Exception {
     admin.execute("SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(SLOT));
-    String url =
-        "jdbc:postgresql://%s:%d/postgres"
-            .formatted(stack.postgres().host(), stack.postgres().port());
+    String url = url(Worker.DATABASE);
     Path file = folder.resolve("orders.history");
     Instant now = Instant.now().truncatedTo(ChronoUnit.MINUTES);
     Monitor released = Monitor.released(release);
@@ -71,6 +67,11 @@ final class MonitorFiles {
     assertThat(current.minuteBytes(file)).startsWith(minutes).hasSizeGreaterThan(minutes.length);
     assertThat(current.slotAges(file, url, SLOT, now.plus(Duration.ofHours(1))))
         .containsOnly(Duration.ofHours(2));
+  }
+
+  static String url(String database) {
+    return "jdbc:postgresql://%s:%d/%s"
+        .formatted(Servers.postgres().host(), Servers.postgres().port(), database);
   }
 
   /** Runs a monitor as role watcher until it has seen the slot, and returns its metrics. */

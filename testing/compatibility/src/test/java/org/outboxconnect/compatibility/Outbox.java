@@ -19,6 +19,9 @@ enum Outbox {
   SHARDED("shipping", "shipment_events", "shipments", 2, "shipment", "TRANSIENT", "RETAINED"),
   POLLED("public", "mail_events", "", 0, "mail", "RETAINED");
 
+  /** One for each kind of relay, if the release has explicit topics. */
+  static final List<Outbox> WITH_EXPLICIT_TOPIC = List.of(SHARDED, POLLED);
+
   final String schema;
   final String table;
 
@@ -45,6 +48,11 @@ enum Outbox {
 
   String qualifiedName() {
     return schema + "." + table;
+  }
+
+  /** For those in {@link #WITH_EXPLICIT_TOPIC}. */
+  String explicitTopic() {
+    return aggregateType + Topics.EXPLICIT;
   }
 
   /** The slot of each shard. */

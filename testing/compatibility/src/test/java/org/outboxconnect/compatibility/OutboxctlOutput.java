@@ -33,19 +33,19 @@ final class OutboxctlOutput {
   private final Outboxctl current;
   private final SoftAssertions softly = new SoftAssertions();
 
-  OutboxctlOutput(Release release, Pipeline pipeline, Path folder) throws Exception {
+  OutboxctlOutput(Release release, Path folder) throws Exception {
     this.release = release;
     this.folder = folder;
-    server = pipeline.stack.postgres();
+    server = Servers.postgres();
     Map<String, String> environment =
         Map.of(
             "PGHOST", server.host(),
             "PGPORT", String.valueOf(server.port()),
-            "PGDATABASE", "postgres",
+            "PGDATABASE", Worker.DATABASE,
             "PGUSER", server.user(),
             "PGPASSWORD", server.password(),
-            "OUTBOXCTL_CONNECT", pipeline.stack.connect().workers().get(0).restUrl(),
-            "OUTBOXCTL_BOOTSTRAP_SERVER", pipeline.kafka());
+            "OUTBOXCTL_CONNECT", Worker.current().restUrl(),
+            "OUTBOXCTL_BOOTSTRAP_SERVER", Servers.kafka());
     released = new Outboxctl(release.outboxctlJar(), environment);
     current = new Outboxctl(Current.outboxctlJar(), environment);
   }

@@ -2,9 +2,7 @@ package org.outboxconnect.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -18,31 +16,30 @@ class PartialUpgradeIT {
 
   @ParameterizedTest(name = "with the {0} plugin")
   @ValueSource(strings = {"released", "current"})
-  void should_deliver_on_every_schema_version_since_the_second_release(
-      String plugin, @TempDir Path plugins) throws Exception {
-    upgradeStepByStep(Release.SECOND, plugin, plugins);
+  void should_deliver_on_every_schema_version_since_0_2_0(String plugin) throws Exception {
+    upgradeStepByStep(Release.V0_2_0, plugin);
   }
 
   @ParameterizedTest(name = "with the {0} plugin")
   @Tag("soak")
   @ValueSource(strings = {"released", "current"})
-  void should_deliver_on_every_schema_version_since_the_first_release(
-      String plugin, @TempDir Path plugins) throws Exception {
-    upgradeStepByStep(Release.FIRST, plugin, plugins);
+  void should_deliver_on_every_schema_version_since_0_1_0(String plugin) throws Exception {
+    upgradeStepByStep(Release.V0_1_0, plugin);
   }
 
-  private void upgradeStepByStep(Release release, String plugin, Path plugins) throws Exception {
+  private void upgradeStepByStep(Release release, String plugin) throws Exception {
     release.assumeBuilt();
-    Path archive = plugin.equals("current") ? Current.pluginArchive() : release.pluginArchive();
-    try (Pipeline pipeline =
-        new Pipeline(release, archive, plugins, "PartialUpgradeIT-" + release + "-" + plugin)) {
+    Worker worker = plugin.equals("current") ? Worker.current() : Worker.released(release);
+    Pipeline pipeline = new Pipeline(release, worker);
+    try {
       pipeline.databases.installRelease();
       pipeline.databases.createReleasedSlots();
       pipeline.relays.create();
       pipeline.writers.startLoad();
       pipeline.awaitFlow();
 
-      while (pipeline.databases.applyNextOutboxMigration()) {
+      for (int left = pipeline.databases.pendingOutboxMigrations(); left > 0; left--) {
+        pipeline.writers.atFullRate(pipeline.databases::applyNextOutboxMigration);
         pipeline.awaitFlow();
         pipeline.databases.runHousekeeping();
         pipeline.relays.restartOneOfEachKind();
@@ -53,6 +50,8 @@ class PartialUpgradeIT {
       pipeline.topics.awaitDelivery(pipeline.writers.committed());
       assertThat(pipeline.databases.producerAdmin.column("SELECT possible_gap FROM outbox_status"))
           .containsOnlyNulls();
+    } finally {
+      pipeline.clear();
     }
   }
 }

@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.outboxconnect.stack.connect.ConnectRest;
 import org.outboxconnect.stack.connect.ConnectorFile;
 
 /** Replaces the current connectors with others, while each slot holds a probe and then events. */
@@ -23,15 +22,15 @@ final class ProbeSwitch {
 
   private final Pipeline pipeline;
   private final Database admin;
-  private final ConnectRest rest;
+  private final Relays relays;
   private final List<ConnectorFile> connectors;
   private final List<String> probes = new ArrayList<>();
 
   ProbeSwitch(Pipeline pipeline) {
     this.pipeline = pipeline;
     admin = pipeline.databases.producerAdmin;
-    rest = pipeline.stack.connect().rest();
-    connectors = pipeline.relays.currentPresets();
+    relays = pipeline.relays;
+    connectors = relays.currentPresets();
   }
 
   /** Follows "Debezium's own class" in the connector guide. */
@@ -39,16 +38,15 @@ final class ProbeSwitch {
     stopWithProbes();
 
     for (ConnectorFile connector : connectors) {
-      rest.put(asDebezium(connector));
+      relays.rest().put(asDebezium(connector));
     }
 
     resumeAndCheck();
   }
 
-  private ConnectorFile asDebezium(ConnectorFile connector) {
+  private static ConnectorFile asDebezium(ConnectorFile connector) {
     ConnectorFile file =
-        ConnectorFile.read(Current.path("connector-configs/outbox-debezium.json"))
-            .secretsFolder(pipeline.stack.secretsFolder())
+        Worker.read(Current.path("connector-configs/outbox-debezium.json"))
             .named(connector.name())
             .with(
                 "heartbeat.action.query",
@@ -69,10 +67,9 @@ final class ProbeSwitch {
   void backTo(Release release) throws Exception {
     stopWithProbes();
 
-    pipeline.relays.stopWorker();
-    pipeline.relays.startWorkerWith(release.pluginArchive());
+    relays.restartOn(Worker.released(release), relays.shutDown());
     for (ConnectorFile connector : connectors) {
-      rest.put(release == Release.SECOND ? forSecondRelease(connector) : connector);
+      relays.rest().put(release == Release.V0_2_0 ? withProbeFilter(connector) : connector);
     }
 
     resumeAndCheck();
@@ -85,7 +82,7 @@ final class ProbeSwitch {
             });
   }
 
-  private static ConnectorFile forSecondRelease(ConnectorFile connector) throws IOException {
+  private static ConnectorFile withProbeFilter(ConnectorFile connector) throws IOException {
     Matcher block =
         Pattern.compile("(?s)\n## Rolling back\n.*?```json(.*?)```")
             .matcher(Files.readString(Current.path("docs/operations/upgrading.md")));
@@ -100,10 +97,8 @@ final class ProbeSwitch {
   }
 
   private void stopWithProbes() throws SQLException {
-    connectors.forEach(connector -> rest.stop(connector.name()));
-    await("idle slots")
-        .atMost(UpgradeIT.TIMEOUT)
-        .until(() -> admin.column("SELECT 1 FROM pg_replication_slots WHERE active").isEmpty());
+    connectors.forEach(connector -> relays.rest().stop(connector.name()));
+    Servers.awaitIdleSlots();
     for (Outbox outbox : Outbox.values()) {
       for (String slot : outbox.slots()) {
         writeProbe(outbox, slot);
@@ -131,8 +126,8 @@ final class ProbeSwitch {
   }
 
   private void resumeAndCheck() {
-    connectors.forEach(connector -> rest.resume(connector.name()));
-    pipeline.relays.awaitRunning();
+    connectors.forEach(connector -> relays.rest().resume(connector.name()));
+    relays.awaitRunning();
     pipeline.topics.awaitDelivery(pipeline.writers.committed());
     assertThat(pipeline.topics.topicsOf(probes)).as("topics that have a probe").isEmpty();
   }

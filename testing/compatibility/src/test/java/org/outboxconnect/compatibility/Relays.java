@@ -3,47 +3,46 @@ package org.outboxconnect.compatibility;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.io.IOException;
-import java.nio.file.FileSystem;
-import java.nio.file.FileSystems;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.outboxconnect.stack.EmbeddedStack;
 import org.outboxconnect.stack.connect.ConnectRest;
 import org.outboxconnect.stack.connect.ConnectorFile;
 
 /** The released connector files on a worker. Both the plugin and the files can be replaced. */
 final class Relays {
 
+  private static final AtomicInteger INSTANCES = new AtomicInteger();
+  private static final String CONVERTER = "org.outboxconnect.connect.OutboxConverter";
+
+  /** Of each connector's name, because offsets outlive a connector. */
+  private final String prefix = "run" + INSTANCES.incrementAndGet() + "-";
+
   private final Release release;
-  private final EmbeddedStack stack;
-  private final Path plugins;
   private final List<ConnectorFile> cdc;
   private final ConnectorFile polling;
+  private Worker worker;
 
-  Relays(Release release, EmbeddedStack stack, Path plugins) {
+  Relays(Release release, Worker worker) {
     this.release = release;
-    this.stack = stack;
-    this.plugins = plugins;
+    this.worker = worker;
     cdc =
         cdcConnectors(
             this::released,
-            release == Release.FIRST ? Relays::listingTable : (outbox, file) -> file);
+            release == Release.V0_1_0 ? Relays::listingTable : (outbox, file) -> file);
     polling =
-        released("outbox-polling.json")
+        withExplicitTopic(Outbox.POLLED, released("outbox-polling.json"))
+            .named(prefix + "polling")
             .with("database.user", "poller")
             .with("table", Outbox.POLLED.qualifiedName());
   }
 
-  private static List<ConnectorFile> cdcConnectors(
+  private List<ConnectorFile> cdcConnectors(
       Function<String, ConnectorFile> presets,
       BiFunction<Outbox, ConnectorFile, ConnectorFile> tables) {
     List<ConnectorFile> connectors = new ArrayList<>();
@@ -56,28 +55,22 @@ final class Relays {
             .with("transforms.guard.on.violation", "quarantine")
             .with("transforms.guard.payload.max.bytes", String.valueOf(Event.PAYLOAD_LIMIT)));
     for (String slot : Outbox.SHARDED.slots()) {
-      connectors.add(
-          tables.apply(Outbox.SHARDED, reading(slot, presets.apply("outbox-cdc-sharded.json"))));
+      ConnectorFile shard = reading(slot, presets.apply("outbox-cdc-sharded.json"));
+      connectors.add(withExplicitTopic(Outbox.SHARDED, tables.apply(Outbox.SHARDED, shard)));
     }
-    return connectors;
+    return connectors.stream().map(file -> file.named(prefix + file.name())).toList();
   }
 
-  /** Makes {@code archive} the only content of the plugin folder. */
-  static void installPlugin(Path archive, Path plugins) throws IOException {
-    try (Stream<Path> old = Files.walk(plugins)) {
-      for (Path file :
-          old.filter(path -> !path.equals(plugins)).sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
-      }
+  private ConnectorFile withExplicitTopic(Outbox outbox, ConnectorFile file) {
+    if (!release.isAtLeast(Release.V0_4_0)) {
+      return file;
+    } else if (outbox == Outbox.POLLED) {
+      return file.with("key.converter", CONVERTER).with("explicit.topics", outbox.explicitTopic());
     }
-    try (FileSystem zip = FileSystems.newFileSystem(archive);
-        Stream<Path> entries = Files.walk(zip.getPath(""))) {
-      for (Path entry : entries.filter(Files::isRegularFile).toList()) {
-        Path target = plugins.resolve(entry.toString());
-        Files.createDirectories(target.getParent());
-        Files.copy(entry, target);
-      }
-    }
+    return file.with("key.converter", CONVERTER)
+        .with("transforms", file.value("transforms") + ",record")
+        .with("transforms.record.type", "org.outboxconnect.smt.OutboxRecord")
+        .with("transforms.guard.explicit.topics", outbox.explicitTopic());
   }
 
   void create() {
@@ -93,14 +86,28 @@ final class Relays {
     }
   }
 
-  void stopWorker() {
-    stack.connect().workers().get(0).stop();
+  /** Ends all tasks, as a shutdown of the worker does. */
+  StoredConnectors shutDown() {
+    StoredConnectors stored = StoredConnectors.read(worker, prefix);
+    worker.deleteConnectors();
+    Database admin = new Database(Servers.postgres().dataSource());
+    await("the end of the relays' sessions")
+        .atMost(UpgradeIT.TIMEOUT)
+        .until(
+            () ->
+                admin
+                    .column("SELECT 1 FROM pg_stat_activity WHERE usename IN ('relay', 'poller')")
+                    .isEmpty());
+    return stored;
   }
 
-  /** The worker reads the connectors and their offsets back from Kafka. */
-  void startWorkerWith(Path archive) throws IOException {
-    installPlugin(archive, plugins);
-    stack.connect().workers().get(0).start();
+  /** The worker reads the connectors and their offsets from Kafka. */
+  void restartOn(Worker next, StoredConnectors stored) throws Exception {
+    worker = next;
+    stored.writeTo(worker);
+    await("the stored connectors")
+        .atMost(UpgradeIT.TIMEOUT)
+        .until(() -> rest().get("/connectors").size() == all().size());
   }
 
   /** Keeps names and offsets, and returns when OutboxCdcSource has stored an offset for each. */
@@ -163,18 +170,16 @@ final class Relays {
     return Stream.concat(cdc.stream(), Stream.of(polling)).toList();
   }
 
-  private ConnectRest rest() {
-    return stack.connect().rest();
+  ConnectRest rest() {
+    return worker.rest();
   }
 
   private ConnectorFile released(String file) {
-    return ConnectorFile.read(release.path("connector-configs/" + file))
-        .secretsFolder(stack.secretsFolder());
+    return Worker.read(release.path("connector-configs/" + file));
   }
 
   private ConnectorFile current(String file) {
-    return ConnectorFile.read(Current.path("connector-configs/" + file))
-        .secretsFolder(stack.secretsFolder());
+    return Worker.read(Current.path("connector-configs/" + file));
   }
 
   private static ConnectorFile reading(String slot, ConnectorFile file) {

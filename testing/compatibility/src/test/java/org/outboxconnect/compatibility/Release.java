@@ -8,41 +8,47 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 
-/** The sources and artifacts of each release, as built by scripts/build-baseline.sh. */
+/** The files and artifacts of each release in releases.txt, as built by build-baseline.sh. */
 enum Release {
   /** Relays with Debezium's own class, and has no outboxctl, chart or starter. */
-  FIRST("dfd95a8"),
+  V0_1_0,
   /** Has only PostgreSQL, and neither sends nor recognizes probes. */
-  SECOND("0488192d"),
-  THIRD("7aafc2c4");
+  V0_2_0,
+  /** Adds the other stores. */
+  V0_3_0,
+  /** Adds explicit topics, held events and {@code @Idempotent}. */
+  V0_4_0;
 
-  static final Release LATEST = THIRD;
+  static final Release LATEST = values()[values().length - 1];
 
-  private final String commit;
+  private static final Path BUILDS = Current.path("testing/compatibility/target/baseline");
 
-  Release(String commit) {
-    this.commit = commit;
+  static List<Release> since(Release first) {
+    return Stream.of(values()).filter(release -> release.isAtLeast(first)).toList();
+  }
+
+  boolean isAtLeast(Release other) {
+    return compareTo(other) >= 0;
   }
 
   /** Skips the calling test if the script found no git history; fails if the script did not run. */
   void assumeBuilt() throws IOException {
-    Path skipped = folder().resolve("skipped");
+    Path skipped = BUILDS.resolve(this + ".skipped");
     if (Files.exists(skipped)) {
       Assumptions.abort("Compatibility check skipped: " + Files.readString(skipped).strip());
     }
-    assertThat(folder().resolve("commit"))
-        .as("build of the release [Hint: mvn verify -Pci -pl testing/compatibility -am]")
-        .isRegularFile();
+    assertThat(folder())
+        .as("build of release %s [Hint: run scripts/build-baseline.sh]", this)
+        .isDirectory();
   }
 
-  /** A file or folder of the released tree, which must exist. */
+  /** A file or folder of the released tree, which must exist. The tree has no src folders. */
   Path path(String relative) {
     Path path = folder().resolve("tree").resolve(relative);
-    assertThat(path).as("released file").exists();
+    assertThat(path).as("file of release %s", this).exists();
     return path;
   }
 
@@ -59,7 +65,7 @@ enum Release {
   }
 
   Path jar(String artifactId) throws IOException {
-    return artifact(artifactId + "-\\d.*\\.jar");
+    return artifact(artifactId + "-[\\d.]+(-SNAPSHOT)?\\.jar");
   }
 
   /** The library jar of each module that was built, by artifact ID. */
@@ -84,28 +90,27 @@ enum Release {
     return artifact("outboxctl\\.jar");
   }
 
+  /** The version. Up to 0.4.0, the names of the artifacts have 0.1.0-SNAPSHOT instead. */
   @Override
   public String toString() {
-    return commit;
+    return name().substring(1).replace('_', '.');
   }
 
   private Path artifact(String nameRegex) throws IOException {
     List<Path> found = artifacts(nameRegex);
     assertThat(found)
-        .as("released artifact %s [Hint: delete %s to rebuild it]", nameRegex, folder())
+        .as("artifact %s of release %s [Hint: list its module in releases.txt]", nameRegex, this)
         .hasSize(1);
     return found.get(0);
   }
 
   private List<Path> artifacts(String nameRegex) throws IOException {
-    Pattern pattern = Pattern.compile(".*/target/" + nameRegex);
-    try (Stream<Path> files =
-        Files.find(path(""), 4, (file, attributes) -> pattern.matcher(file.toString()).matches())) {
-      return files.toList();
+    try (Stream<Path> files = Files.list(folder().resolve("artifacts"))) {
+      return files.filter(file -> file.getFileName().toString().matches(nameRegex)).toList();
     }
   }
 
   private Path folder() {
-    return Path.of(System.getProperty("outbox.baseline", "target/baseline"), commit);
+    return BUILDS.resolve(toString());
   }
 }

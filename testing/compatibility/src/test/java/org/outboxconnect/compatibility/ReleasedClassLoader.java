@@ -7,22 +7,28 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Enumeration;
+import java.util.List;
+import java.util.regex.Pattern;
 
 /**
- * Runs a test class against released jars. Product classes come from those jars or not at all; the
- * JDK, libraries and other test classes are shared with the test.
+ * Runs the test classes named {@code XAdapter} against released jars. Product classes and resources
+ * come from those jars or not at all; the JDK, libraries and other test classes are shared with the
+ * test.
  */
 final class ReleasedClassLoader extends URLClassLoader {
 
-  private final String adapter;
+  private static final Pattern ADAPTER =
+      Pattern.compile("org\\.outboxconnect\\.compatibility\\.\\w+Adapter(\\$.*)?");
+  private static final Pattern IN_PRODUCT_JAR =
+      Pattern.compile("/outbox-(?!compatibility)[^/]+\\.jar!");
 
   private ReleasedClassLoader(Collection<Path> jars, Class<?> adapter) throws IOException {
     super(new URL[] {location(adapter)}, adapter.getClassLoader());
     for (Path jar : jars) {
       addURL(jar.toRealPath().toUri().toURL());
     }
-    this.adapter = adapter.getName();
   }
 
   /** Creates an instance of {@code adapter} that is linked to the classes of {@code jars}. */
@@ -44,7 +50,7 @@ final class ReleasedClassLoader extends URLClassLoader {
   protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
     boolean product =
         name.startsWith("org.outboxconnect.") && !name.startsWith(getClass().getPackageName());
-    if (!product && !name.equals(adapter) && !name.startsWith(adapter + "$")) {
+    if (!product && !ADAPTER.matcher(name).matches()) {
       return super.loadClass(name, resolve);
     }
     synchronized (getClassLoadingLock(name)) {
@@ -53,12 +59,20 @@ final class ReleasedClassLoader extends URLClassLoader {
     }
   }
 
-  /** The working tree may have service providers that the release lacks. */
+  @Override
+  public URL getResource(String name) {
+    return resources(name).findFirst().orElse(null);
+  }
+
+  /** The working tree may have other service providers, auto-configurations and migrations. */
   @Override
   public Enumeration<URL> getResources(String name) throws IOException {
-    return name.startsWith("META-INF/services/org.outboxconnect.")
-        ? findResources(name)
-        : super.getResources(name);
+    List<URL> found = Collections.list(findResources(name));
+    getParent()
+        .resources(name)
+        .filter(url -> !IN_PRODUCT_JAR.matcher(url.toString()).find())
+        .forEach(found::add);
+    return Collections.enumeration(found);
   }
 
   /** Calls the product through API that both the release and the working tree have. */

@@ -7,11 +7,13 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.outboxconnect.operations.config.ConnectorCheck;
 
 @Tag("ci")
@@ -19,19 +21,19 @@ class ReleasedFilesIT {
 
   /** Build files, tests, the chart's templates and the schema dump, which users do not name. */
   private static final String PRIVATE =
-      "(src|target|generated|prometheus/tests|helm/[^/]+/(templates|files))/.*|pom\\.xml";
+      "(generated|prometheus/tests|helm/[^/]+/(templates|files))/.*|pom\\.xml";
+
+  static Stream<Arguments> folders() {
+    return Stream.of(Release.values())
+        .flatMap(
+            release ->
+                Stream.of("connector-configs", "schema", "deploy")
+                    .filter(folder -> release != Release.V0_1_0 || !folder.equals("deploy"))
+                    .map(folder -> Arguments.of(release, folder)));
+  }
 
   @ParameterizedTest
-  @CsvSource({
-    "FIRST, connector-configs",
-    "FIRST, schema",
-    "SECOND, connector-configs",
-    "SECOND, schema",
-    "SECOND, deploy",
-    "THIRD, connector-configs",
-    "THIRD, schema",
-    "THIRD, deploy"
-  })
+  @MethodSource("folders")
   void should_keep_every_released_file_name(Release release, String folder) throws IOException {
     release.assumeBuilt();
     List<String> released =

@@ -10,9 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,7 +21,6 @@ import org.outboxconnect.compatibility.Outboxctl.Result;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.ChildProcess;
-import org.outboxconnect.stack.process.WorkFolder;
 import org.outboxconnect.testing.RequiredTool;
 
 /**
@@ -59,10 +56,9 @@ class ReleasedToolsIT {
     MIGRATIONS_ONLY
   }
 
-  private static WorkFolder folder;
-  private static PostgresServer server;
   private static int processes;
 
+  private final PostgresServer server = Servers.postgres();
   private final Database admin = new Database(server.dataSource(DATABASE));
   private final List<Database> writers = new ArrayList<>();
   private Client releasedClient;
@@ -70,30 +66,9 @@ class ReleasedToolsIT {
   /** Also the name of the publication. */
   private String slot = DATABASE;
 
-  @BeforeAll
-  static void start() {
-    folder = WorkFolder.create();
-    server = PostgresServer.builder().start(folder);
-  }
-
-  @AfterAll
-  static void stop() {
-    server.close();
-    folder.close();
-  }
-
-  /** Roles and slots belong to the server. */
   @AfterEach
-  void emptyServer() throws SQLException {
-    Database postgres = new Database(server.dataSource());
-    postgres.execute(
-        "DROP DATABASE IF EXISTS %s WITH (FORCE)".formatted(DATABASE),
-        "DROP DATABASE IF EXISTS %s WITH (FORCE)".formatted(NEIGHBOUR));
-    for (String role :
-        postgres.column(
-            "SELECT oid::regrole FROM pg_roles WHERE NOT rolsuper AND rolname !~ '^pg_'")) {
-      postgres.execute("DROP ROLE " + role);
-    }
+  void clear() throws Exception {
+    Servers.clear();
   }
 
   static Stream<Arguments> withScripts() {
@@ -102,7 +77,7 @@ class ReleasedToolsIT {
   }
 
   static Stream<Arguments> withOutboxctl() {
-    return withScripts().filter(arguments -> arguments.get()[0] != Release.FIRST);
+    return withScripts().filter(arguments -> arguments.get()[0] != Release.V0_1_0);
   }
 
   @ParameterizedTest(name = "{0} on {1}")
@@ -112,7 +87,7 @@ class ReleasedToolsIT {
     install(release, setup);
     List<String> scripts =
         new ArrayList<>(List.of("admin/1_roles", "admin/2_publication", "admin/3_slot"));
-    if (release != Release.FIRST) {
+    if (release != Release.V0_1_0) {
       scripts.addAll(
           List.of(
               "recovery/repair_slot", "recovery/retire_slot", "admin/3_slot", "recovery/resend"));
@@ -154,9 +129,8 @@ class ReleasedToolsIT {
         "CREATE ROLE watcher LOGIN PASSWORD '%s' IN ROLE outbox_monitor, pg_monitor"
             .formatted(Database.PASSWORD));
 
-    String url = "jdbc:postgresql://%s:%d/%s".formatted(server.host(), server.port(), DATABASE);
-
-    String metrics = MonitorFiles.runMonitor(release.monitorJar(), url, DATABASE, files);
+    String metrics =
+        MonitorFiles.runMonitor(release.monitorJar(), MonitorFiles.url(DATABASE), DATABASE, files);
 
     assertThat(metrics.lines().filter(line -> line.startsWith("outbox_monitor_probe_success")))
         .isNotEmpty()
@@ -196,7 +170,7 @@ class ReleasedToolsIT {
     assertWritesWork("the current install");
   }
 
-  private static void installCurrent(String database, String nameAndOptions) throws Exception {
+  private void installCurrent(String database, String nameAndOptions) throws Exception {
     Result result =
         new Outboxctl(Current.outboxctlJar(), environment(database))
             .run("install --yes --relay cdc --name " + nameAndOptions);
@@ -247,14 +221,14 @@ class ReleasedToolsIT {
             "psql",
             command,
             environment(DATABASE),
-            folder.path(),
-            folder.log("psql-" + ++processes))) {
+            Servers.FOLDER.path(),
+            Servers.FOLDER.log("psql-" + ++processes))) {
       assertThat(psql.awaitExit(UpgradeIT.TIMEOUT)).as("end of %s", script).isTrue();
       return new Result(psql.exitCode().orElseThrow(), psql.logTail(10), "");
     }
   }
 
-  private static Map<String, String> environment(String database) {
+  private Map<String, String> environment(String database) {
     return Map.of(
         "PGHOST", server.host(),
         "PGPORT", String.valueOf(server.port()),

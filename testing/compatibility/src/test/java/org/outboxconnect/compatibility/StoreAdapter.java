@@ -5,6 +5,7 @@ import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -36,21 +37,28 @@ public final class StoreAdapter implements Store {
   private static final TransactWriteItemsRequest NOTHING =
       TransactWriteItemsRequest.builder().build();
 
-  /** Runs a relay. The arguments are the store's URL, Kafka and the payload limit. */
+  /** Runs a relay. The arguments are the store's URL, Kafka, and settings as {@code key=value}. */
   public static void main(String[] arguments) throws InterruptedException {
-    relay(arguments[0], arguments[1])
-        .instanceName("released")
-        .setting("payload.max.bytes", arguments[2])
-        .setting("session.timeout.ms", "3000")
-        .start();
+    Map<String, String> settings = new HashMap<>();
+    Stream.of(arguments)
+        .skip(2)
+        .map(each -> each.split("=", 2))
+        .forEach(pair -> settings.put(pair[0], pair[1]));
+    new StoreAdapter().relay(arguments[0], arguments[1], "released", settings);
     Thread.currentThread().join(); // until it is killed
   }
 
-  static OutboxRelay.Builder relay(String url, String bootstrapServers) {
+  @Override
+  public AutoCloseable relay(
+      String url, String bootstrapServers, String name, Map<String, String> settings) {
     StoreUrl store = withLogin(url);
-    return OutboxRelay.builder()
-        .url(url, store.user(), store.password())
-        .kafka(Map.of("bootstrap.servers", bootstrapServers));
+    OutboxRelay.Builder relay =
+        OutboxRelay.builder()
+            .url(url, store.user(), store.password())
+            .kafka(Map.of("bootstrap.servers", bootstrapServers))
+            .instanceName(name);
+    settings.forEach(relay::setting);
+    return relay.start();
   }
 
   static StoreAdmin admin(String url) {
@@ -74,7 +82,7 @@ public final class StoreAdapter implements Store {
       return parts(admin)
           .flatMap(part -> Stream.of(part.script().split(";", -1)))
           .map(String::strip)
-          .filter(statement -> statement.startsWith("CREATE "))
+          .filter(statement -> statement.startsWith("CREATE ") || statement.startsWith("ALTER "))
           .toList();
     }
   }
@@ -91,10 +99,10 @@ public final class StoreAdapter implements Store {
   }
 
   @Override
-  public void write(Object client, List<Event> events) throws Exception {
+  public void write(Location store, List<Event> events) throws Exception {
     for (Event event : events) {
       write(
-          client,
+          store,
           OutboxEvent.builder()
               .id(event.id())
               .aggregateType(event.aggregateType())
@@ -106,17 +114,27 @@ public final class StoreAdapter implements Store {
     }
   }
 
-  private static void write(Object client, OutboxEvent event) throws Exception {
+  @Override
+  public List<UUID> produce(Location store, String topic) throws Exception {
+    List<OutboxEvent> events = ProducerAdapter.events(topic);
+    for (OutboxEvent event : events) {
+      write(store, event);
+    }
+    return events.stream().map(OutboxEvent::id).toList();
+  }
+
+  private static void write(Location store, OutboxEvent event) throws Exception {
+    Object client = store.client();
     if (client instanceof MongoClient mongo) {
       try (ClientSession session = mongo.startSession()) {
         session.withTransaction(
             () -> {
-              MongoOutbox.of(mongo, NAME).append(session, event);
+              MongoOutbox.of(mongo, store.name()).append(session, event);
               return true;
             });
       }
     } else if (client instanceof DynamoDbClient dynamo) {
-      DynamoDbOutbox.of(dynamo, NAME + ".outbox").write(NOTHING, List.of(event));
+      DynamoDbOutbox.of(dynamo, store.name() + ".outbox").write(NOTHING, List.of(event));
     } else if (client instanceof Firestore firestore) {
       firestore
           .runTransaction(
@@ -135,18 +153,19 @@ public final class StoreAdapter implements Store {
   }
 
   @Override
-  public String receive(Object client, UUID id) throws Exception {
-    return record(client, id).name();
+  public String receive(Location store, UUID id) throws Exception {
+    return record(store, id).name();
   }
 
-  private static InboxOutcome record(Object client, UUID id) throws Exception {
+  private static InboxOutcome record(Location store, UUID id) throws Exception {
+    Object client = store.client();
     if (client instanceof MongoClient mongo) {
       try (ClientSession session = mongo.startSession()) {
         return session.withTransaction(
-            () -> MongoInbox.of(mongo, NAME, CONSUMER, RETENTION).record(session, id));
+            () -> MongoInbox.of(mongo, store.name(), CONSUMER, RETENTION).record(session, id));
       }
     } else if (client instanceof DynamoDbClient dynamo) {
-      return DynamoDbInbox.of(NAME + ".inbox", CONSUMER, RETENTION)
+      return DynamoDbInbox.of(store.name() + ".inbox", CONSUMER, RETENTION)
           .apply(id, NOTHING, dynamo::transactWriteItems);
     } else if (client instanceof Firestore firestore) {
       FirestoreInbox inbox = FirestoreInbox.of(firestore, CONSUMER, RETENTION);

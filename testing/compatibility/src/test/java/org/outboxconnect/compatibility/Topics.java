@@ -12,14 +12,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
-/** Collects the records of all event topics and of the quarantine topic. */
+/** Collects the records of all event topics, explicit topics and the quarantine topic. */
 final class Topics implements AutoCloseable {
+
+  /** How the name of an explicit topic ends. */
+  static final String EXPLICIT = ".records";
 
   private static final String QUARANTINE = "outbox.quarantine";
 
@@ -44,13 +48,23 @@ final class Topics implements AutoCloseable {
   }
 
   void awaitDelivery(Collection<Event> events) {
+    awaitNone(() -> undelivered(events));
+  }
+
+  /** Waits for these events, and returns {@link #bytes} of each. */
+  List<String> awaitBytes(List<UUID> ids) {
+    awaitNone(() -> undeliveredIds(ids));
+    return ids.stream().map(this::bytes).toList();
+  }
+
+  private static void awaitNone(Supplier<List<?>> undelivered) {
     await()
         .atMost(UpgradeIT.TIMEOUT)
         .pollInSameThread()
         .pollInterval(Duration.ofMillis(10))
         .untilAsserted(
             () ->
-                assertThat(undelivered(events).stream().limit(10))
+                assertThat(undelivered.get().stream().limit(10))
                     .as("undelivered events (first 10)")
                     .isEmpty());
   }
@@ -58,6 +72,11 @@ final class Topics implements AutoCloseable {
   List<Event> undelivered(Collection<Event> events) {
     poll();
     return events.stream().filter(event -> !firstDeliveries.containsKey(event.id())).toList();
+  }
+
+  List<UUID> undeliveredIds(List<UUID> ids) {
+    poll();
+    return ids.stream().filter(id -> !firstDeliveries.containsKey(id)).toList();
   }
 
   /** The topics in which any of these IDs has arrived, up to their current ends. */
@@ -81,22 +100,27 @@ final class Topics implements AutoCloseable {
     return firstDeliveries.get(event.id()).offset();
   }
 
-  /** Topic, partition and the bytes of key, value and headers, with the event id masked. */
   String bytes(Event event) {
-    ConsumerRecord<byte[], byte[]> record = firstDeliveries.get(event.id());
+    return bytes(event.id());
+  }
+
+  /** Topic, partition and the bytes of key, value and headers, with the event id masked. */
+  private String bytes(UUID id) {
+    ConsumerRecord<byte[], byte[]> record = firstDeliveries.get(id);
     List<String> parts =
         new ArrayList<>(
             List.of(
                 record.topic() + "-" + record.partition(),
                 text(record.key()),
-                text(record.value())));
+                text(record.value()),
+                record.timestamp() == Event.TIMESTAMP ? "the producer's time" : "another time"));
     for (Header header : record.headers()) {
       parts.add(
           header.key()
               + "="
               + (VARIABLE_HEADERS.contains(header.key()) ? "*" : text(header.value())));
     }
-    return String.join("\n", parts).replace(event.id().toString(), "<id>");
+    return String.join("\n", parts).replace(id.toString(), "<id>");
   }
 
   @Override
@@ -108,19 +132,26 @@ final class Topics implements AutoCloseable {
     consumer.assign(
         consumer.listTopics().values().stream()
             .flatMap(List::stream)
-            .filter(
-                partition ->
-                    partition.topic().endsWith(".events") || partition.topic().equals(QUARANTINE))
+            .filter(partition -> idHeader(partition.topic()) != null)
             .map(partition -> new TopicPartition(partition.topic(), partition.partition()))
             .toList());
     if (!consumer.assignment().isEmpty()) {
       for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(100))) {
-        Header id =
-            record.headers().lastHeader(record.topic().equals(QUARANTINE) ? "outbox.id" : "id");
+        Header id = record.headers().lastHeader(idHeader(record.topic()));
         assertThat(id).as("id header of a record in %s", record.topic()).isNotNull();
         firstDeliveries.putIfAbsent(UUID.fromString(text(id.value())), record);
       }
     }
+  }
+
+  /** Null for a topic without events. */
+  private static String idHeader(String topic) {
+    if (topic.endsWith(".events")) {
+      return "id";
+    } else if (topic.endsWith(EXPLICIT)) {
+      return "eventId";
+    }
+    return topic.equals(QUARANTINE) ? "outbox.id" : null;
   }
 
   /** One character per byte. */

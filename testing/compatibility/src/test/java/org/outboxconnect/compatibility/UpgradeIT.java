@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -55,24 +56,32 @@ class UpgradeIT {
   private List<Event> deadLetters;
   private List<Event> deliveredByRelease;
   private Map<String, JsonNode> releasedOffsets;
+  private List<String> releasedRecords;
+  private List<UUID> waitingRecords;
   private List<String> lostRows;
 
   @BeforeParameterizedClassInvocation(injectArguments = false)
-  void runReleaseAndUpgrade(@TempDir Path plugins) throws Exception {
+  void runReleaseAndUpgrade() throws Exception {
     release.assumeBuilt();
-    pipeline = new Pipeline(release, release.pluginArchive(), plugins, "UpgradeIT-" + release);
+    pipeline = new Pipeline(release, Worker.released(release));
     databases = pipeline.databases;
     relays = pipeline.relays;
     topics = pipeline.topics;
     writers = pipeline.writers;
+    Worker current = Worker.current();
     runRelease();
-    upgradeUnderLoad();
+    StoredConnectors connectors = relays.shutDown();
+    waitingRecords = hasExplicitTopics() ? writers.produce() : List.of();
+    migrateUnderLoad();
+    replacePluginAndPresets(current, connectors);
   }
 
   private void runRelease() throws Exception {
     databases.installRelease();
     fallback = writers.write(Outbox.DEFAULT.event("TRANSIENT", "fallback"));
     databases.createReleasedSlots();
+    Outbox.WITH_EXPLICIT_TOPIC.forEach(
+        each -> Servers.broker().createTopic(each.explicitTopic(), 3));
     relays.create();
 
     quarantined = writers.write(Outbox.CUSTOM.event("TRANSIENT", "quarantined").oversized());
@@ -89,17 +98,17 @@ class UpgradeIT {
     topics.awaitDelivery(deliveredByRelease);
     topics.awaitDelivery(List.of(quarantined));
     awaitRows(databases.producerAdmin, "mail_events_parked WHERE state = 'parked'", 1);
+    releasedRecords = hasExplicitTopics() ? topics.awaitBytes(writers.produce()) : List.of();
 
-    pipeline.stack.broker().createTopic(Client.CONSUMER + ".dead-letters", 1);
+    Servers.broker().createTopic(Client.CONSUMER + ".dead-letters", 1);
     consumeWithRelease(deliveredByRelease);
     releasedOffsets = relays.awaitOffsets();
     assertThat(relays.areOfOutboxCdcSource(releasedOffsets))
         .as("OutboxCdcSource has stored %s", releasedOffsets)
-        .isEqualTo(release != Release.FIRST);
-    relays.stopWorker();
+        .isEqualTo(release != Release.V0_1_0);
   }
 
-  private void upgradeUnderLoad() throws Exception {
+  private void migrateUnderLoad() throws Exception {
     writers.startLoad();
     writers.awaitProgress();
     List<StoredRows> tables = new ArrayList<>();
@@ -112,7 +121,7 @@ class UpgradeIT {
     }
     int writtenBefore = writers.committed().size();
 
-    databases.upgrade();
+    writers.atFullRate(databases::upgrade);
 
     assertThat(writers.committed())
         .as("writes during the migration")
@@ -126,8 +135,12 @@ class UpgradeIT {
     assertThat(topics.undelivered(written))
         .as("backlog for the current plugin")
         .hasSize(written.size() - deliveredByRelease.size());
+    assertThat(topics.undeliveredIds(waitingRecords)).isEqualTo(waitingRecords);
+  }
 
-    relays.startWorkerWith(Current.pluginArchive());
+  private void replacePluginAndPresets(Worker current, StoredConnectors connectors)
+      throws Exception {
+    relays.restartOn(current, connectors);
     relays.awaitRunning();
     pipeline.awaitFlow();
 
@@ -137,9 +150,9 @@ class UpgradeIT {
   }
 
   @AfterParameterizedClassInvocation(injectArguments = false)
-  void stop() throws SQLException {
+  void stop() throws Exception {
     if (pipeline != null) {
-      pipeline.close();
+      pipeline.clear();
       pipeline = null;
     }
   }
@@ -150,7 +163,7 @@ class UpgradeIT {
   void should_keep_the_output_of_outboxctl(@TempDir Path folder) throws Exception {
     assumeTrue(release == Release.LATEST, "its output includes that of the earlier releases");
     topics.awaitDelivery(writers.committed());
-    OutboxctlOutput output = new OutboxctlOutput(release, pipeline, folder);
+    OutboxctlOutput output = new OutboxctlOutput(release, folder);
     output.compareProducerCommands(parked.get(0), quarantined);
     output.compareConsumerCommands(deadLetters.get(0));
     output.compareFileCommands();
@@ -181,6 +194,15 @@ class UpgradeIT {
       assertThat(aggregate.stream().map(topics::bytes).distinct())
           .containsExactly(topics.bytes(first));
     }
+  }
+
+  @Test
+  void should_deliver_waiting_records_of_explicit_topics_with_the_released_bytes() {
+    assumeTrue(hasExplicitTopics(), "the release has no explicit topics");
+
+    assertThat(topics.awaitBytes(waitingRecords))
+        .isNotEmpty()
+        .containsExactlyElementsOf(releasedRecords);
   }
 
   @Test
@@ -215,7 +237,7 @@ class UpgradeIT {
 
   @Test
   void should_deliver_a_released_fallback_row() throws Exception {
-    if (release == Release.FIRST) { // later relays publish fallback rows themselves
+    if (release == Release.V0_1_0) { // later relays publish fallback rows themselves
       assertThat(topics.undelivered(List.of(fallback))).containsExactly(fallback);
       databases.producerAdmin.execute(
           "DO $$ BEGIN WHILE outbox_resend(keep_rows => true) > 0 LOOP COMMIT; END LOOP; END $$");
@@ -268,7 +290,7 @@ class UpgradeIT {
     events.add(afterDuplicate);
 
     consumeWithRelease(events);
-    int redriven = Client.current().redrive(databases.consumer.dataSource(), pipeline.kafka());
+    int redriven = Client.current().redrive(databases.consumer.dataSource(), Servers.kafka());
 
     assertThat(redriven).isEqualTo(deadLetters.size());
     assertThat(effects()).doesNotHaveDuplicates().containsAll(ids(deadLetters));
@@ -282,21 +304,25 @@ class UpgradeIT {
 
   @Test
   void should_continue_the_released_monitor_history(@TempDir Path folder) throws Exception {
-    MonitorFiles.checkHistory(release, pipeline.stack, databases.producerAdmin, folder);
+    MonitorFiles.checkHistory(release, databases.producerAdmin, folder);
   }
 
   @Test
   @Order(Order.DEFAULT + 1)
   void should_drop_probes_after_a_switch_to_debeziums_class() throws Exception {
-    assumeTrue(release == Release.FIRST, "once is enough, and the other releases roll back next");
+    assumeTrue(release == Release.V0_1_0, "once is enough, and the other releases roll back next");
     new ProbeSwitch(pipeline).toDebezium();
   }
 
   @Test
   @Order(Order.DEFAULT + 2)
   void should_roll_back_without_publishing_a_probe() throws Exception {
-    assumeTrue(release != Release.FIRST, "the manual has no rollback to the first release");
+    assumeTrue(release != Release.V0_1_0, "the manual has no rollback to 0.1.0");
     new ProbeSwitch(pipeline).backTo(release);
+  }
+
+  private boolean hasExplicitTopics() {
+    return release.isAtLeast(Release.V0_4_0);
   }
 
   /** Runs the released consumer until it has applied these events and dead-lettered the poison. */
@@ -306,7 +332,7 @@ class UpgradeIT {
     List<String> expected =
         ids(events.stream().filter(event -> event.topic().equals(topic)).toList());
     try (AutoCloseable consumer =
-        pipeline.releasedClient.consume(databases.consumer.dataSource(), pipeline.kafka(), topic)) {
+        pipeline.releasedClient.consume(databases.consumer.dataSource(), Servers.kafka(), topic)) {
       await("effects of the released consumer")
           .atMost(TIMEOUT)
           .until(() -> effects().containsAll(expected));

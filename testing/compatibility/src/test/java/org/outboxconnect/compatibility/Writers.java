@@ -7,6 +7,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -24,6 +25,7 @@ final class Writers implements AutoCloseable {
   private final ScheduledExecutorService threads =
       Executors.newScheduledThreadPool(Outbox.values().length);
   private final List<Load> loads = new ArrayList<>();
+  private volatile boolean isAtFullRate;
 
   Writers(Client client, Database database) {
     this.client = client;
@@ -43,6 +45,20 @@ final class Writers implements AutoCloseable {
     return event;
   }
 
+  /** Commits events with an explicit topic to each outbox that has one, and returns their IDs. */
+  List<UUID> produce() throws SQLException {
+    List<UUID> ids = new ArrayList<>();
+    try (Connection connection = connect()) {
+      for (Outbox outbox : Outbox.WITH_EXPLICIT_TOPIC) {
+        ids.addAll(
+            client.produce(
+                connection, outbox.qualifiedName(), outbox.modes.get(0), outbox.explicitTopic()));
+      }
+      connection.commit();
+    }
+    return ids;
+  }
+
   /** Commits an event for every outbox, mode and aggregate. */
   void writeToAll() throws SQLException {
     try (Connection connection = connect()) {
@@ -56,14 +72,19 @@ final class Writers implements AutoCloseable {
   }
 
   /**
-   * Starts one writer per outbox. Each keeps its session, and so its cached plans, until closed.
+   * Starts one writer per outbox. Each keeps its session, and so its cached plans, until closed. To
+   * save CPU, they write at a fifth of their rate outside {@link #atFullRate}.
    */
   void startLoad() throws SQLException {
     for (Outbox outbox : Outbox.values()) {
       Connection connection = connect();
       AtomicInteger count = new AtomicInteger();
+      AtomicInteger ticks = new AtomicInteger();
       Runnable writeNext =
           () -> {
+            if (!isAtFullRate && ticks.incrementAndGet() % 5 != 0) {
+              return;
+            }
             List<Event> events = outbox.events();
             Event event = events.get(count.get() % events.size());
             try {
@@ -83,8 +104,21 @@ final class Writers implements AutoCloseable {
     }
   }
 
+  void atFullRate(Step step) throws Exception {
+    isAtFullRate = true;
+    try {
+      step.run();
+    } finally {
+      isAtFullRate = false;
+    }
+  }
+
   /** Waits until every writer has written in all of its modes again; throws what a writer threw. */
   void awaitProgress() throws Exception {
+    atFullRate(this::awaitRound);
+  }
+
+  private void awaitRound() throws Exception {
     List<Integer> targets =
         loads.stream().map(load -> load.count.get() + load.outbox.events().size()).toList();
     for (int i = 0; i < loads.size(); i++) {
@@ -123,6 +157,10 @@ final class Writers implements AutoCloseable {
   private void commit(Connection connection, Event event) throws SQLException {
     client.write(connection, event);
     connection.commit();
+  }
+
+  interface Step {
+    void run() throws Exception;
   }
 
   private record Load(Outbox outbox, Connection connection, AtomicInteger count, Future<?> task) {}
