@@ -15,14 +15,20 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.outboxconnect.operations.internal.cli.Json;
 import org.outboxconnect.operations.internal.cli.Terminal;
 
-/** Runs outboxctl with an environment and an input. */
-public record Ctl(Map<String, String> environment, String input) {
+/**
+ * Runs outboxctl with an environment and an input.
+ *
+ * @param variables evaluated when a command runs, so that a server whose address is replaced before
+ *     then never starts
+ */
+public record Ctl(Map<String, Supplier<String>> variables, String input) {
 
   /** Knows no server, and has no input. */
-  public static final Ctl PLAIN = new Ctl(Map.of("HOME", "/nonexistent"), "");
+  public static final Ctl PLAIN = new Ctl(Map.of("HOME", () -> "/nonexistent"), "");
 
   public record Result(int code, String out, String err) {
 
@@ -45,7 +51,11 @@ public record Ctl(Map<String, String> environment, String input) {
   }
 
   public Ctl with(String variable, String value) {
-    Map<String, String> changed = new HashMap<>(environment);
+    return with(variable, () -> value);
+  }
+
+  Ctl with(String variable, Supplier<String> value) {
+    Map<String, Supplier<String>> changed = new HashMap<>(variables);
     changed.put(variable, value);
     return new Ctl(changed, input);
   }
@@ -59,7 +69,13 @@ public record Ctl(Map<String, String> environment, String input) {
   }
 
   public Ctl answering(String line) {
-    return new Ctl(environment, line + "\n");
+    return new Ctl(variables, line + "\n");
+  }
+
+  public Map<String, String> environment() {
+    Map<String, String> environment = new HashMap<>();
+    variables.forEach((name, value) -> environment.put(name, value.get()));
+    return environment;
   }
 
   /** Runs a command in this JVM. */
@@ -72,7 +88,7 @@ public record Ctl(Map<String, String> environment, String input) {
             new PrintWriter(out),
             new PrintWriter(err),
             false,
-            environment,
+            environment(),
             Clock.systemUTC());
     int code = Outboxctl.run(terminal, arguments);
     return new Result(code, out.toString(), err.toString());
@@ -87,7 +103,7 @@ public record Ctl(Map<String, String> environment, String input) {
     command.addAll(List.of(arguments));
     ProcessBuilder process = new ProcessBuilder(command);
     process.environment().keySet().removeIf(name -> name.matches("PG.*|OUTBOXCTL_.*"));
-    process.environment().putAll(environment);
+    process.environment().putAll(environment());
     return process.redirectErrorStream(true).redirectOutput(log.toFile()).start();
   }
 }

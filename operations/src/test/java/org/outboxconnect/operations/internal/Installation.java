@@ -21,16 +21,18 @@ import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.outboxconnect.schema.SchemaScripts;
-import org.outboxconnect.stack.EmbeddedStack;
+import org.outboxconnect.stack.connect.ConnectCluster;
 import org.outboxconnect.stack.connect.ConnectRest;
 import org.outboxconnect.stack.connect.ConnectorFile;
+import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
+import org.outboxconnect.stack.process.WorkFolder;
 
 /**
- * An empty database for one test, on servers that all tests of the JVM share. Use it in an instance
- * field with {@code @RegisterExtension}. Afterwards it deletes all connectors and slots; topics,
- * offsets and roles stay, so tests use {@link #name} for them.
+ * An empty database for one test, on servers that start on first use and that all tests of the JVM
+ * share. Use it in an instance field with {@code @RegisterExtension}. Afterwards it deletes all
+ * connectors and slots; topics, offsets and roles stay, so tests use {@link #name} for them.
  */
 public final class Installation implements BeforeEachCallback, AfterEachCallback {
 
@@ -43,38 +45,62 @@ public final class Installation implements BeforeEachCallback, AfterEachCallback
   public static final String PASSWORD = "secret";
 
   private static final AtomicInteger COUNT = new AtomicInteger();
-  private static EmbeddedStack stack;
+  private static final WorkFolder FOLDER = WorkFolder.create();
+  private static PostgresServer postgres;
+  private static KafkaBroker broker;
+  private static ConnectCluster connect;
 
   private final String name = "shop" + COUNT.incrementAndGet();
   private String slot = "outbox";
 
-  /** The servers, which stop with the JVM. */
-  public static synchronized EmbeddedStack stack() {
-    if (stack == null) {
+  /** Until a test has reached the server, a migrated copy can replace its database. */
+  private boolean isUsed;
+
+  private static synchronized PostgresServer sharedPostgres() {
+    if (postgres == null) {
+      postgres = PostgresServer.builder().start(FOLDER);
+    }
+    return postgres;
+  }
+
+  public static synchronized KafkaBroker broker() {
+    if (broker == null) {
+      broker = KafkaBroker.start(FOLDER);
+    }
+    return broker;
+  }
+
+  public static synchronized ConnectCluster connect() {
+    if (connect == null) {
       String archive = "connect-plugin/target/outbox-connect-%s.zip";
-      stack =
-          EmbeddedStack.builder()
+      connect =
+          ConnectCluster.builder()
               .pluginArchive(ROOT.resolve(archive.formatted(System.getProperty("outbox.version"))))
               .workerProperties(ROOT.resolve("connector-configs/worker.properties"))
               .workerSetting("offset.flush.interval.ms", "500")
+              .environment("OUTBOX_DB_HOST", sharedPostgres().host())
+              .environment("OUTBOX_DB_PORT", String.valueOf(sharedPostgres().port()))
+              .environment("OUTBOX_DB_NAME", "postgres")
+              .environment("OUTBOX_DB_USER", sharedPostgres().user())
               .secret("db-password", PASSWORD)
-              .start();
+              .start(FOLDER, broker().bootstrapServers());
     }
-    return stack;
+    return connect;
   }
 
   @Override
   public void beforeEach(ExtensionContext context) throws SQLException {
-    postgres().createDatabase(name);
+    sharedPostgres().createDatabase(name);
   }
 
   @Override
   public void afterEach(ExtensionContext context) throws SQLException {
     if (context.getExecutionException().isPresent()) {
-      stack()
-          .copyLogsTo(Path.of("target", "stack-logs", context.getRequiredTestMethod().getName()));
+      FOLDER.copyLogsTo(Path.of("target", "stack-logs", context.getRequiredTestMethod().getName()));
     }
-    rest().get("/connectors").forEach(connector -> rest().delete(connector.asText()));
+    if (connect != null) {
+      rest().get("/connectors").forEach(connector -> rest().delete(connector.asText()));
+    }
     // Further databases of a test start with its name, an underscore or a letter.
     String own = "'^%s([^0-9]|$)'".formatted(name);
     String slots = " FROM pg_replication_slots WHERE database ~ " + own;
@@ -115,11 +141,12 @@ public final class Installation implements BeforeEachCallback, AfterEachCallback
   }
 
   public PostgresServer postgres() {
-    return stack().postgres();
+    isUsed = true;
+    return sharedPostgres();
   }
 
   public ConnectRest rest() {
-    return stack().connect().rest();
+    return connect().rest();
   }
 
   public DataSource dataSource() {
@@ -135,8 +162,8 @@ public final class Installation implements BeforeEachCallback, AfterEachCallback
   public Ctl ctl() {
     return Ctl.PLAIN
         .with("OUTBOXCTL_URL", url(postgres().user(), postgres().password()))
-        .with("OUTBOXCTL_CONNECT", stack().connect().worker(0).restUrl())
-        .with("OUTBOXCTL_BOOTSTRAP_SERVER", stack().broker().bootstrapServers());
+        .with("OUTBOXCTL_CONNECT", () -> connect().worker(0).restUrl())
+        .with("OUTBOXCTL_BOOTSTRAP_SERVER", () -> broker().bootstrapServers());
   }
 
   /** Installs outbox, inbox, roles, and the publication and slot {@code outbox}, by the scripts. */
@@ -147,13 +174,27 @@ public final class Installation implements BeforeEachCallback, AfterEachCallback
   /** The same with another name for publication and slot, which {@link #connector} then uses. */
   public void installSchema(String slotName) throws SQLException {
     slot = slotName;
+    boolean isCloned = !isUsed;
+    if (isCloned) {
+      try (Connection server = postgres().connect();
+          Statement statement = server.createStatement()) {
+        statement.execute("DROP DATABASE %s WITH (FORCE)".formatted(name));
+      }
+      postgres().createDatabase(name, "migrated", Installation::migrate);
+    }
     try (Connection connection = dataSource().getConnection()) {
-      SchemaScripts.OUTBOX.apply(connection);
+      if (!isCloned) {
+        migrate(connection);
+      }
       run("SELECT outbox_create('public', 'outbox', '%1$s', '%1$s')".formatted(slot));
-      SchemaScripts.INBOX.apply(connection);
       SchemaScripts.ADMIN.apply(connection);
     }
     createRelayUser();
+  }
+
+  private static void migrate(Connection connection) throws SQLException {
+    SchemaScripts.OUTBOX.apply(connection);
+    SchemaScripts.INBOX.apply(connection);
   }
 
   /** Creates {@link #RELAY_USER}, once the roles of admin/1_roles.sql exist. */
@@ -170,7 +211,7 @@ public final class Installation implements BeforeEachCallback, AfterEachCallback
   public ConnectorFile connector(String preset) {
     ConnectorFile file =
         ConnectorFile.read(ROOT.resolve("connector-configs").resolve(preset))
-            .secretsFolder(stack().secretsFolder())
+            .secretsFolder(connect().secretsFolder())
             .named(name)
             .with("database.hostname", postgres().host())
             .with("database.port", String.valueOf(postgres().port()))
@@ -241,7 +282,7 @@ public final class Installation implements BeforeEachCallback, AfterEachCallback
     Map<String, Object> settings =
         Map.of(
             "bootstrap.servers",
-            stack().broker().bootstrapServers(),
+            broker().bootstrapServers(),
             "auto.offset.reset",
             "earliest",
             "allow.auto.create.topics",

@@ -89,10 +89,10 @@ public record Operator(Installation shop) {
   public Optional<JsonNode> finding(String rule) throws Exception {
     String servers =
         " --bootstrap-server "
-            + Installation.stack().broker().bootstrapServers()
+            + Installation.broker().bootstrapServers()
             + (shop.rest().get("/connectors").isEmpty() && !rule.equals("no-connector")
                 ? ""
-                : " --connect " + Installation.stack().connect().worker(0).restUrl());
+                : " --connect " + Installation.connect().worker(0).restUrl());
     return paste("outboxctl doctor -o json " + url() + servers)
         .json()
         .get("findings")

@@ -236,7 +236,6 @@ class AuditIT {
   }
 
   private static Map<String, Object> settings() {
-    return new HashMap<>(
-        Map.of("bootstrap.servers", Installation.stack().broker().bootstrapServers()));
+    return new HashMap<>(Map.of("bootstrap.servers", Installation.broker().bootstrapServers()));
   }
 }

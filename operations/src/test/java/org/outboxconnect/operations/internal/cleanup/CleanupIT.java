@@ -49,7 +49,7 @@ class CleanupIT {
 
   @Test
   void should_prune_the_inbox_only_if_kafka_cannot_redeliver() throws Exception {
-    Installation.stack().broker().createTopic(db.topic(), 1);
+    Installation.broker().createTopic(db.topic(), 1);
     db.run(
         "INSERT INTO inbox_progress VALUES ('shipping', '%s', 0, 0, 0, gen_random_uuid())"
             .formatted(db.topic()),

@@ -80,8 +80,7 @@ class DoctorIT {
         Installation.DEADLINE,
         () -> shop.rest().get("/connectors/" + name + "/status").get("tasks").isEmpty());
     try (Admin admin =
-        Admin.create(
-            Map.of("bootstrap.servers", Installation.stack().broker().bootstrapServers()))) {
+        Admin.create(Map.of("bootstrap.servers", Installation.broker().bootstrapServers()))) {
       admin
           .createTopics(
               List.of(

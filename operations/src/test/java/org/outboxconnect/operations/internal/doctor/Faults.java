@@ -151,7 +151,7 @@ final class Faults {
             "outboxctl quarantine",
             both(
                 sql("UPDATE outbox_registry SET quarantined_events = 1"),
-                shop -> Installation.stack().broker().createTopic("outbox.quarantine", 1))),
+                shop -> Installation.broker().createTopic("outbox.quarantine", 1))),
         fault(
             "no slot or publication",
             "no-relay",
@@ -455,6 +455,6 @@ final class Faults {
   }
 
   private static ConnectClient connect() {
-    return new ConnectClient(Installation.stack().connect().worker(0).restUrl());
+    return new ConnectClient(Installation.connect().worker(0).restUrl());
   }
 }

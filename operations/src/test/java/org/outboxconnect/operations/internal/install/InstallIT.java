@@ -88,7 +88,7 @@ class InstallIT {
     shop.run(
         "CREATE TABLE outbox (id bigserial PRIMARY KEY, \"order's\" text, event_type text, payload jsonb)",
         "INSERT INTO outbox VALUES (DEFAULT, 'o-1', 'Placed', '1')");
-    String reference = "${dir:%s:db-password}".formatted(Installation.stack().secretsFolder());
+    String reference = "${dir:%s:db-password}".formatted(Installation.connect().secretsFolder());
     String[] arguments = {
       "--relay=polling",
       "--db-password-ref=" + reference,
@@ -232,7 +232,7 @@ class InstallIT {
         .isEqualTo("second");
     shop.postgres().connect(role, "second").close();
 
-    String reference = "${dir:%s:db-password}".formatted(Installation.stack().secretsFolder());
+    String reference = "${dir:%s:db-password}".formatted(Installation.connect().secretsFolder());
     assertThat(install(shop.ctl(), "--db-password-ref", reference).exits(1).err())
         .contains("The worker rejects");
     install(shop.ctl().with(Login.VARIABLE, Installation.PASSWORD), "--db-password-ref", reference)
@@ -290,10 +290,7 @@ class InstallIT {
     operator
         .paste(
             "outboxctl install --outbox public.outbox --name %s --connect %s %s"
-                .formatted(
-                    shop.name(),
-                    Installation.stack().connect().worker(0).restUrl(),
-                    operator.url()))
+                .formatted(shop.name(), Installation.connect().worker(0).restUrl(), operator.url()))
         .exits(0);
 
     assertThat(shop.records(shop.topic(), 1)).hasSize(1);

@@ -182,7 +182,7 @@ class SharedServerIT {
     Operator operator = new Operator(shop);
     String options =
         "%s_copy --connect %s"
-            .formatted(operator.url(), Installation.stack().connect().worker(0).restUrl());
+            .formatted(operator.url(), Installation.connect().worker(0).restUrl());
 
     Ctl.Result refusal = operator.paste("outboxctl recover " + options).exits(1);
     assertThat(operator.paste("outboxctl install " + options).exits(1).err())

@@ -138,7 +138,7 @@ class RecoverIT {
     stop();
     String offset =
         "{\"offsets\": [{\"partition\": {\"server\": \"outbox\"}, \"offset\": {\"lsn\": 999999999999}}]}";
-    new ConnectClient(Installation.stack().connect().worker(0).restUrl())
+    new ConnectClient(Installation.connect().worker(0).restUrl())
         .call("PATCH", ConnectorModel.path(shop.name()) + "/offsets", Json.MAPPER.readTree(offset));
     write(4, 4);
     assertThat(recover().exits(0).out()).contains("beyond the end of the WAL");
@@ -149,7 +149,7 @@ class RecoverIT {
   @Test
   @Tag("ci")
   void should_delete_an_exactly_once_offset_from_another_history() throws Exception {
-    Path mode = Installation.stack().secretsFolder().resolve("exactly-once");
+    Path mode = Installation.connect().secretsFolder().resolve("exactly-once");
     Files.writeString(mode, "requested");
     shop.start(
         shop.connector("outbox-cdc.json")
@@ -165,7 +165,7 @@ class RecoverIT {
         .put("ts_usec", 1)
         .put("lsn", 999_999_999_999L)
         .put("lsn_commit", 999_999_999_999L);
-    new ConnectClient(Installation.stack().connect().worker(0).restUrl())
+    new ConnectClient(Installation.connect().worker(0).restUrl())
         .call("PATCH", ConnectorModel.path(shop.name()) + "/offsets", offsets);
     Files.writeString(mode, "required");
     write(2, 2);

@@ -65,7 +65,7 @@ class StatusIT {
   @Tag("ci")
   void should_show_every_schema_and_no_connector_of_another_database() throws Exception {
     db.installSchema();
-    Path secret = Installation.stack().secretsFolder().resolve(db.name());
+    Path secret = Installation.connect().secretsFolder().resolve(db.name());
     Files.writeString(secret, db.name());
     db.start(
         db.connector("outbox-cdc.json")

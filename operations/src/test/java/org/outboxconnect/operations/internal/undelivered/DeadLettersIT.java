@@ -27,7 +27,7 @@ class DeadLettersIT {
             .kafka(
                 Map.of(
                     "bootstrap.servers",
-                    Installation.stack().broker().bootstrapServers(),
+                    Installation.broker().bootstrapServers(),
                     "group.id",
                     db.name()))
             .topics(db.topic())
@@ -58,8 +58,8 @@ class DeadLettersIT {
   void should_have_the_consumer_apply_dead_letters_once_and_in_order() throws Exception {
     db.installSchema();
     db.run("CREATE TABLE effects (position serial, n int)");
-    Installation.stack().broker().createTopic(db.topic(), 1);
-    Installation.stack().broker().createTopic(db.name() + ".dead-letters", 1);
+    Installation.broker().createTopic(db.topic(), 1);
+    Installation.broker().createTopic(db.name() + ".dead-letters", 1);
     db.append(1, 6, 3); // the keys have 1 and 4, 2 and 5, 3 and 6
     db.start(db.connector("outbox-polling.json"));
     poison.addAll(List.of("1", "2", "3"));
