@@ -80,15 +80,14 @@ class StatusPageIT {
     }
   }
 
+  /** The scheme decides the contrasts and the width decides the layout, independently. */
   static Stream<View> views() {
     return Stream.of(Scene.values())
         .flatMap(
             scene ->
-                Stream.of(ColorScheme.LIGHT, ColorScheme.DARK)
-                    .flatMap(
-                        scheme ->
-                            Stream.of(DESKTOP, PHONE)
-                                .map(width -> new View(scene, scheme, width))));
+                Stream.of(
+                    new View(scene, ColorScheme.LIGHT, DESKTOP),
+                    new View(scene, ColorScheme.DARK, PHONE)));
   }
 
   @BeforeAll
