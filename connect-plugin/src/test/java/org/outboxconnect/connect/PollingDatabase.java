@@ -37,12 +37,8 @@ final class PollingDatabase implements AutoCloseable {
 
   PollingDatabase(PostgresServer server) throws SQLException {
     this.server = server;
-    try (Connection postgres = server.connect();
-        Statement statement = postgres.createStatement()) {
-      statement.execute("CREATE DATABASE " + name);
-    }
+    server.createDatabase(name, "migrated", SchemaScripts.OUTBOX::apply);
     admin = connect();
-    SchemaScripts.OUTBOX.apply(admin);
   }
 
   PostgresServer server() {

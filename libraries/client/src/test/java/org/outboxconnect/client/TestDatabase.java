@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
-import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.WorkFolder;
@@ -22,7 +21,6 @@ final class TestDatabase implements BeforeAllCallback {
 
   private final String name;
   private final List<SchemaScripts> migrations;
-  private Server server;
 
   private TestDatabase(String name, List<SchemaScripts> migrations) {
     this.name = name;
@@ -41,30 +39,31 @@ final class TestDatabase implements BeforeAllCallback {
 
   @Override
   public void beforeAll(ExtensionContext context) throws SQLException {
-    server =
-        context
-            .getRoot()
-            .getStore(Namespace.create(TestDatabase.class))
-            .getOrComputeIfAbsent(Server.class);
-    server.postgres.createDatabase(name);
+    boolean startsWithOutbox = migrations.indexOf(SchemaScripts.OUTBOX) == 0;
+    if (startsWithOutbox) {
+      Shared.SERVER.createDatabase(name, "migrated", SchemaScripts.OUTBOX::apply);
+    } else {
+      Shared.SERVER.createDatabase(name);
+    }
     try (Connection connection = connect()) {
-      for (SchemaScripts scripts : migrations) {
+      for (SchemaScripts scripts :
+          migrations.subList(startsWithOutbox ? 1 : 0, migrations.size())) {
         scripts.apply(connection);
       }
     }
   }
 
   PostgresServer server() {
-    return server.postgres;
+    return Shared.SERVER;
   }
 
   /** Settings of the driver can be added before it connects. */
   PGSimpleDataSource dataSource() {
     PGSimpleDataSource source = new PGSimpleDataSource();
-    source.setServerNames(new String[] {server.postgres.host()});
-    source.setPortNumbers(new int[] {server.postgres.port()});
-    source.setUser(server.postgres.user());
-    source.setPassword(server.postgres.password());
+    source.setServerNames(new String[] {Shared.SERVER.host()});
+    source.setPortNumbers(new int[] {Shared.SERVER.port()});
+    source.setUser(Shared.SERVER.user());
+    source.setPassword(Shared.SERVER.password());
     source.setDatabaseName(name);
     return source;
   }
@@ -115,16 +114,8 @@ final class TestDatabase implements BeforeAllCallback {
     return values;
   }
 
-  /** The server of this JVM; JUnit closes it after the last test class. */
-  static final class Server implements AutoCloseable {
-
-    private final WorkFolder folder = WorkFolder.create();
-    private final PostgresServer postgres = PostgresServer.builder().start(folder);
-
-    @Override
-    public void close() {
-      postgres.close();
-      folder.close();
-    }
+  /** Starts on first use, and ends with the JVM. */
+  private static final class Shared {
+    static final PostgresServer SERVER = PostgresServer.builder().start(WorkFolder.create());
   }
 }

@@ -42,27 +42,16 @@ final class CdcDatabase implements AutoCloseable {
   }
 
   private CdcDatabase(String version, PostgresServerBuilder builder) throws SQLException {
-    if (!SERVERS.containsKey(version)) {
-      SERVERS.put(version, startWithTemplate(builder));
-    }
-    server = SERVERS.get(version);
-    try (Connection postgres = server.connect()) {
-      run(postgres, "CREATE DATABASE " + name + " TEMPLATE migrated");
-    }
+    server = SERVERS.computeIfAbsent(version, absent -> builder.start(WorkFolder.create()));
+    server.createDatabase(name, "migrated", CdcDatabase::migrate);
     admin = connect();
     install();
   }
 
-  private static PostgresServer startWithTemplate(PostgresServerBuilder builder)
-      throws SQLException {
-    PostgresServer server = builder.start(WorkFolder.create());
-    server.createDatabase("migrated");
-    try (Connection template = server.dataSource("migrated").getConnection()) {
-      SchemaScripts.OUTBOX.apply(template);
-      SchemaScripts.ROLES.apply(template);
-      run(template, "CREATE ROLE relay LOGIN REPLICATION PASSWORD 'secret' IN ROLE outbox_relay");
-    }
-    return server;
+  private static void migrate(Connection template) throws SQLException {
+    SchemaScripts.OUTBOX.apply(template);
+    SchemaScripts.ROLES.apply(template);
+    run(template, "CREATE ROLE relay LOGIN REPLICATION PASSWORD 'secret' IN ROLE outbox_relay");
   }
 
   static boolean isDirect() {

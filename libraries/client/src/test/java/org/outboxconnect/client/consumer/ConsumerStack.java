@@ -13,7 +13,6 @@ import javax.sql.DataSource;
 import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
-import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -23,15 +22,13 @@ import org.postgresql.ds.PGSimpleDataSource;
 /** A database with an inbox and a broker, one pair for all test classes of the consumer. */
 final class ConsumerStack implements BeforeAllCallback {
 
-  private Servers servers;
+  private static Servers servers;
 
   @Override
-  public void beforeAll(ExtensionContext context) {
-    servers =
-        context
-            .getRoot()
-            .getStore(Namespace.create(ConsumerStack.class))
-            .getOrComputeIfAbsent(Servers.class);
+  public void beforeAll(ExtensionContext context) throws SQLException {
+    if (servers == null) {
+      servers = new Servers();
+    }
   }
 
   PostgresServer postgres() {
@@ -85,8 +82,8 @@ final class ConsumerStack implements BeforeAllCallback {
     }
   }
 
-  /** JUnit closes them after the last test class. */
-  static final class Servers implements AutoCloseable {
+  /** They end with the JVM. JUnit's root store would close them after each class. */
+  private static final class Servers {
 
     private final WorkFolder folder = WorkFolder.create();
     private final PostgresServer postgres;
@@ -120,15 +117,6 @@ final class ConsumerStack implements BeforeAllCallback {
       pool.addDataSourceProperty("options", "-c synchronous_commit=off");
       broker = starting.join();
       admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrapServers()));
-    }
-
-    @Override
-    public void close() {
-      admin.close();
-      pool.close();
-      broker.close();
-      postgres.close();
-      folder.close();
     }
   }
 }

@@ -12,9 +12,7 @@ final class DailyInbox {
     this.database = database;
   }
 
-  /** Makes it anew, whatever another test has left in the database. */
   static DailyInbox create(TestDatabase database) throws SQLException {
-    database.run("RESET ALL", "DROP SCHEMA public CASCADE", "CREATE SCHEMA public");
     SchemaScripts.INBOX.apply(database.admin());
     database.run("SELECT inbox_create_partitioned(1)");
     return new DailyInbox(database);

@@ -19,16 +19,8 @@ final class DailyOutbox {
     this.database = database;
   }
 
-  /** Makes it anew, whatever another test has left in the database. */
+  /** Creates it in a database that has the outbox migrations. */
   static DailyOutbox create(TestDatabase database) throws SQLException {
-    database.dropSlot();
-    database.run(
-        "RESET ALL",
-        "DROP PUBLICATION IF EXISTS daily, outbox",
-        "DROP SCHEMA public CASCADE",
-        "CREATE SCHEMA public",
-        "GRANT USAGE ON SCHEMA public TO PUBLIC");
-    SchemaScripts.OUTBOX.apply(database.admin());
     database.run("SELECT outbox_create_partitioned('public', 'daily', 1)");
     return new DailyOutbox(database);
   }

@@ -9,7 +9,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -17,14 +16,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class InboxConsumerTablesIT extends OldestAndNewest {
 
-  @BeforeParameterizedClassInvocation
-  static void migrate() throws SQLException {
-    SchemaScripts.INBOX.apply(database.admin());
-  }
-
   @BeforeEach
-  void empty() throws SQLException {
-    database.run("TRUNCATE inbox_progress, inbox_attempt, inbox_parked");
+  void migrate() throws SQLException {
+    SchemaScripts.INBOX.apply(database.admin());
   }
 
   @ParameterizedTest

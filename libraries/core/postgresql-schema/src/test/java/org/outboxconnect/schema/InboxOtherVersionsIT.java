@@ -22,6 +22,7 @@ class InboxOtherVersionsIT {
       database.run(DailyInbox.receive("2025-03-30 12:00", "2025-03-30 13:00", 1));
       assertThat(database.texts("SELECT inbox_prune('30 days')")).containsExactly("1");
 
+      database.run("DROP SCHEMA public CASCADE", "CREATE SCHEMA public");
       DailyInbox inbox = DailyInbox.create(database);
       inbox.makeDays("2025-03-30", 0);
       database.run(

@@ -9,7 +9,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -18,14 +17,9 @@ class InboxPruneIT extends OldestAndNewest {
 
   private static final String LEFT = "SELECT consumer FROM inbox ORDER BY received_at DESC";
 
-  @BeforeParameterizedClassInvocation
-  static void migrate() throws SQLException {
-    SchemaScripts.INBOX.apply(database.admin());
-  }
-
   @BeforeEach
-  void empty() throws SQLException {
-    database.run("TRUNCATE inbox");
+  void migrate() throws SQLException {
+    SchemaScripts.INBOX.apply(database.admin());
   }
 
   @Test

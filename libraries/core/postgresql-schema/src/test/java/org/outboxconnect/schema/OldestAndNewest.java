@@ -1,12 +1,15 @@
 package org.outboxconnect.schema;
 
 import java.sql.SQLException;
-import org.junit.jupiter.params.AfterParameterizedClassInvocation;
-import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 
-/** Runs a class on each of the {@link PostgresVersions}, each time with an empty database. */
+/**
+ * Runs a class on each of the {@link PostgresVersions}. Each test has a new database with the
+ * outbox migrations; cloning one costs a twentieth of applying them.
+ */
 @ParameterizedClass(name = "PostgreSQL {0}")
 @PostgresVersions
 abstract class OldestAndNewest {
@@ -15,13 +18,13 @@ abstract class OldestAndNewest {
 
   @Parameter int major;
 
-  @BeforeParameterizedClassInvocation
-  static void createDatabase(int major) throws SQLException {
-    database = TestDatabase.empty(major);
+  @BeforeEach
+  final void createDatabase() throws SQLException {
+    database = TestDatabase.withOutbox(major);
   }
 
-  @AfterParameterizedClassInvocation
-  static void dropDatabase() throws SQLException {
+  @AfterEach
+  final void dropDatabase() throws SQLException {
     database.close();
   }
 }

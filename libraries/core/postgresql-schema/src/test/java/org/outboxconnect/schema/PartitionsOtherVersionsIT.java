@@ -21,7 +21,7 @@ class PartitionsOtherVersionsIT {
   @ParameterizedTest(name = "PostgreSQL {0}")
   @ValueSource(ints = {15, 16, 17})
   void should_make_fill_keep_and_drop_a_partition(int major) throws SQLException {
-    try (TestDatabase database = TestDatabase.empty(major)) {
+    try (TestDatabase database = TestDatabase.withOutbox(major)) {
       DailyOutbox outbox = DailyOutbox.create(database);
       database.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
       try (Connection writer = database.connect()) {

@@ -24,8 +24,9 @@ class SchemaMigratorIT {
   void should_recognize_each_version_that_another_tool_has_installed(SchemaScripts scripts)
       throws Exception {
     int latest = scripts.scripts().size();
-    try (TestDatabase database = TestDatabase.empty(18)) {
-      for (int version = 0; version <= latest; version++) {
+    for (int version = 0; version <= latest; version++) {
+      // A session gets slower with every function that it has run.
+      try (TestDatabase database = TestDatabase.empty(18)) {
         database.run("CREATE SCHEMA v" + version, "SET search_path = v" + version);
         for (SchemaScripts.Script script : scripts.scripts().subList(0, version)) {
           database.run(script.text());

@@ -1,7 +1,5 @@
 package org.outboxconnect.schema;
 
-import java.sql.Connection;
-import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -10,9 +8,6 @@ import org.outboxconnect.stack.process.WorkFolder;
 
 /** One server per version for all tests of this JVM; the end of the JVM stops it. */
 final class SharedPostgres {
-
-  /** A database with the outbox migrations applied, for tests to clone. */
-  static final String OUTBOX_TEMPLATE = "outbox_template";
 
   private static final Map<Integer, PostgresServer> SERVERS = new ConcurrentHashMap<>();
 
@@ -27,19 +22,9 @@ final class SharedPostgres {
   }
 
   private static PostgresServer start(int major) {
-    PostgresServer server =
-        PostgresServer.builder()
-            .major(major)
-            .setting("max_prepared_transactions", "10")
-            .start(WorkFolder.create());
-    try {
-      server.createDatabase(OUTBOX_TEMPLATE);
-      try (Connection template = server.dataSource(OUTBOX_TEMPLATE).getConnection()) {
-        SchemaScripts.OUTBOX.apply(template);
-      }
-    } catch (SQLException failure) {
-      throw new IllegalStateException("Cannot create the template database", failure);
-    }
-    return server;
+    return PostgresServer.builder()
+        .major(major)
+        .setting("max_prepared_transactions", "10")
+        .start(WorkFolder.create());
   }
 }

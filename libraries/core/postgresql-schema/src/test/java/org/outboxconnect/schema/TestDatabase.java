@@ -16,13 +16,10 @@ final class TestDatabase implements AutoCloseable {
   private final String name = "schema_test_" + NUMBER.incrementAndGet();
   private final Connection admin;
 
+  /** The template is either PostgreSQL's empty one, or is created with the outbox migrations. */
   private TestDatabase(int major, String template) throws SQLException {
     server = SharedPostgres.of(major);
-    // Without fsync, copying files is cheaper than writing the database to the WAL.
-    String strategy = major >= 15 ? " STRATEGY file_copy" : "";
-    try (Connection postgres = server.connect()) {
-      Sql.run(postgres, "CREATE DATABASE %s TEMPLATE %s%s".formatted(name, template, strategy));
-    }
+    server.createDatabase(name, template, SchemaScripts.OUTBOX::apply);
     admin = connect();
   }
 
@@ -31,7 +28,7 @@ final class TestDatabase implements AutoCloseable {
   }
 
   static TestDatabase withOutbox(int major) throws SQLException {
-    return new TestDatabase(major, SharedPostgres.OUTBOX_TEMPLATE);
+    return new TestDatabase(major, "migrated");
   }
 
   static TestDatabase withOutboxAndSlot(int major) throws SQLException {

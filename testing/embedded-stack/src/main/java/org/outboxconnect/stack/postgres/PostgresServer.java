@@ -131,6 +131,8 @@ public final class PostgresServer implements AutoCloseable {
       try (Connection connection = dataSource(template).getConnection()) {
         setup.apply(connection);
       }
+      // Tools that look into every database must not find it, and a session would block the copy.
+      execute("ALTER DATABASE %s IS_TEMPLATE true ALLOW_CONNECTIONS false".formatted(template));
     }
     // Without fsync, copying files is cheaper than writing the database to the WAL.
     boolean copiesFiles = major() >= 15 && ask("SHOW fsync").equals("off");
@@ -145,10 +147,14 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   private void create(String database, String options) throws SQLException {
+    // The driver's own enquoteIdentifier refuses a name with a quote.
+    execute("CREATE DATABASE \"" + database.replace("\"", "\"\"") + "\"" + options);
+  }
+
+  private void execute(String sql) throws SQLException {
     try (Connection connection = connect();
         Statement statement = connection.createStatement()) {
-      // The driver's own enquoteIdentifier refuses a name with a quote.
-      statement.execute("CREATE DATABASE \"" + database.replace("\"", "\"\"") + "\"" + options);
+      statement.execute(sql);
     }
   }
 

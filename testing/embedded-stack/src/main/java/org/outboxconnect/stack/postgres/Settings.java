@@ -20,7 +20,12 @@ final class Settings {
   /** Safe where it matters for what we test, small where it doesn't. In file order. */
   static Map<String, String> durable() {
     Map<String, String> settings = new LinkedHashMap<>();
-    settings.put("fsync", System.getProperty("outbox.stack.fsync", "on"));
+    String fsync = System.getProperty("outbox.stack.fsync", "on");
+    settings.put("fsync", fsync);
+    if (fsync.equals("off")) {
+      // Such a server runs short tests, and would analyze the catalogs of each of their databases.
+      settings.put("autovacuum_naptime", "1d");
+    }
     settings.put("full_page_writes", "on");
     settings.put("synchronous_commit", "on");
     settings.put("wal_level", "logical");

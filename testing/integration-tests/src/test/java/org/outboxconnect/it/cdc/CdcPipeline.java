@@ -51,8 +51,11 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
   static final String DATABASE = "shop";
   static final String PASSWORD = "secret";
 
+  private static final int POSTGRES = Integer.getInteger("cdc.postgres", 18);
+
   private final EmbeddedStackBuilder builder;
   private final boolean shares;
+  private final int postgres;
   private final OutboxWriter writer = OutboxWriter.builder().build();
   private boolean isDirect = "direct".equals(System.getProperty("cdc.reader"));
   private SharedStack shared;
@@ -60,12 +63,19 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
 
   /** One worker with the packaged worker properties, on the {@link SharedStack}. */
   public CdcPipeline() {
+    this(POSTGRES);
+  }
+
+  /** The same with this major version of PostgreSQL. */
+  public CdcPipeline(int postgres) {
+    this.postgres = postgres;
     this.builder = defaults();
     this.shares = true;
   }
 
   /** The packaged worker properties and what the test changes, on a stack of its own. */
   public CdcPipeline(UnaryOperator<EmbeddedStackBuilder> settings) {
+    this.postgres = POSTGRES;
     this.builder = settings.apply(defaults());
     this.shares = false;
   }
@@ -79,7 +89,7 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
   /** A worker with the packaged archive and properties. */
   public static EmbeddedStackBuilder defaults() {
     return EmbeddedStack.builder()
-        .postgres(Integer.getInteger("cdc.postgres", 18))
+        .postgres(POSTGRES)
         .pluginArchive(archive())
         .workerProperties(workerLines())
         .environment("OUTBOX_DB_NAME", DATABASE)
@@ -91,7 +101,7 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
   @Override
   public void beforeAll(ExtensionContext context) throws SQLException {
     builder.keepLogsOfFailedStart(keptLogs(context));
-    shared = shares ? SharedStack.acquire(builder::start) : null;
+    shared = shares ? SharedStack.acquire(builder, postgres) : null;
     stack = shares ? shared.stack() : builder.start();
     installSchema();
   }

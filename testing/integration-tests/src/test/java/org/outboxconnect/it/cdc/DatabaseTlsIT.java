@@ -87,7 +87,7 @@ class DatabaseTlsIT {
   }
 
   private static void install(ServerCertificate certificate) throws Exception {
-    certificate.installInto(PIPELINE.stack().workFolder().path().resolve("postgres-1/data"));
+    certificate.installInto(Path.of(PIPELINE.texts("SHOW data_directory").get(0)));
     PIPELINE.stack().postgres().set("ssl", "on");
   }
 

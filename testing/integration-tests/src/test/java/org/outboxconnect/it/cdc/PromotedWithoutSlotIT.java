@@ -20,8 +20,7 @@ import org.outboxconnect.stack.process.Wait;
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class PromotedWithoutSlotIT {
 
-  @RegisterExtension
-  static final CdcPipeline PIPELINE = new CdcPipeline(builder -> builder.postgres(14));
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(14);
 
   @Test
   void should_deliver_events_that_were_written_after_the_promotion() throws Exception {

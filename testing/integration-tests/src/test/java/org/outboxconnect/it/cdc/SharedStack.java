@@ -1,17 +1,12 @@
 package org.outboxconnect.it.cdc;
 
 import java.nio.file.Files;
-import java.sql.Connection;
-import java.sql.ResultSet;
-import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -20,35 +15,38 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.outboxconnect.stack.EmbeddedStack;
+import org.outboxconnect.stack.EmbeddedStackBuilder;
 import org.outboxconnect.stack.connect.ConnectRest;
+import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 
 /**
  * Passes a stack with default settings from one test class to the next within a JVM.
  *
- * <p>The next class finds no connectors, offsets, topics, databases, roles or slots, and an empty
- * worker log. If a class has stopped a server, added a worker or changed a PostgreSQL setting, the
- * next one gets a new stack. The end of the JVM stops the last one.
+ * <p>The next class finds no connectors, offsets or topics, an empty worker log, and a new
+ * PostgreSQL server. If a class has stopped the broker or the worker, or added a worker, the next
+ * one gets a new stack. The end of the JVM stops the last one.
  */
 final class SharedStack {
 
   private static final TopicPartition OFFSETS = new TopicPartition("connect-offsets", 0);
-  private static final String CONFIGURATION_LOADED = "SELECT pg_conf_load_time()";
 
   private static SharedStack idle;
 
   private final EmbeddedStack stack;
-  private final List<String> configurationLoaded;
 
-  private SharedStack(EmbeddedStack stack) throws SQLException {
+  private SharedStack(EmbeddedStack stack) {
     this.stack = stack;
-    this.configurationLoaded = query(CONFIGURATION_LOADED);
   }
 
   /** Returns the idle stack, or starts one. */
-  static SharedStack acquire(Supplier<EmbeddedStack> start) throws SQLException {
-    SharedStack acquired = idle == null ? new SharedStack(start.get()) : idle;
+  static SharedStack acquire(EmbeddedStackBuilder builder, int postgres) {
+    SharedStack acquired = idle;
     idle = null;
+    if (acquired == null) {
+      return new SharedStack(builder.postgres(postgres).start());
+    }
+    acquired.stack.replacePostgres(PostgresServer.builder().major(postgres));
     return acquired;
   }
 
@@ -63,7 +61,6 @@ final class SharedStack {
         deleteConnectors();
         deleteOffsets();
         deleteTopics();
-        cleanPostgres();
         Files.writeString(stack.secretsFolder().resolve("db-password"), CdcPipeline.PASSWORD);
         Files.writeString(stack.connect().worker(0).logFile(), "");
         idle = this;
@@ -75,12 +72,10 @@ final class SharedStack {
     }
   }
 
-  private boolean isReusable() throws SQLException {
+  private boolean isReusable() {
     return stack.broker().alive()
         && stack.connect().workers().size() == 1
-        && stack.connect().worker(0).alive()
-        && stack.postgres().isAlive()
-        && query(CONFIGURATION_LOADED).equals(configurationLoaded);
+        && stack.connect().worker(0).alive();
   }
 
   /** Stops them first: a task that is still shutting down would store offsets again. */
@@ -130,43 +125,7 @@ final class SharedStack {
     }
   }
 
-  private void cleanPostgres() throws SQLException {
-    Wait.require(
-        "the slots to be dropped",
-        CdcPipeline.GENEROUS,
-        () ->
-            query("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots")
-                .isEmpty());
-    List<String> drops =
-        query(
-            """
-            SELECT format('DROP DATABASE %I WITH (FORCE)', datname) FROM pg_database
-            WHERE NOT datistemplate AND datname <> current_database()
-            UNION ALL
-            SELECT format('DROP ROLE %I', rolname) FROM pg_roles
-            WHERE rolname !~ '^pg_' AND rolname <> current_user
-            ORDER BY 1""");
-    try (Connection connection = stack.postgres().connect();
-        Statement statement = connection.createStatement()) {
-      for (String drop : drops) {
-        statement.execute(drop);
-      }
-    }
-  }
-
   private Map<String, Object> client() {
     return Map.of("bootstrap.servers", stack.broker().bootstrapServers(), "fetch.max.wait.ms", 10);
-  }
-
-  private List<String> query(String sql) throws SQLException {
-    try (Connection connection = stack.postgres().connect();
-        Statement statement = connection.createStatement();
-        ResultSet rows = statement.executeQuery(sql)) {
-      List<String> values = new ArrayList<>();
-      while (rows.next()) {
-        values.add(rows.getString(1));
-      }
-      return values;
-    }
   }
 }

@@ -22,8 +22,7 @@ import org.outboxconnect.testing.RequiredTool;
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class UndecodableSlotRecoveryIT {
 
-  @RegisterExtension
-  static final CdcPipeline PIPELINE = new CdcPipeline(stack -> stack.postgres(17));
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(17);
 
   @Test
   void should_deliver_every_event_in_order_after_the_publication_was_recreated() throws Exception {

@@ -27,8 +27,7 @@ class PromotionIT {
   @Nested
   @Tag("soak")
   class On_17 {
-    @RegisterExtension
-    static final CdcPipeline PIPELINE = new CdcPipeline(builder -> builder.postgres(17));
+    @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(17);
 
     @Test
     void should_deliver_everything_that_the_new_primary_knows() throws Exception {
@@ -38,8 +37,7 @@ class PromotionIT {
 
   @Nested
   class On_18 {
-    @RegisterExtension
-    static final CdcPipeline PIPELINE = new CdcPipeline(builder -> builder.postgres(18));
+    @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(18);
 
     @Test
     void should_deliver_everything_that_the_new_primary_knows() throws Exception {
