@@ -174,6 +174,9 @@
     <nullaway.version>0.14.3</nullaway.version>
     <google-java-format.version>1.28.0</google-java-format.version>
 
+    <!-- The profile "lint" turns the format check on. -->
+    <format.phase>none</format.phase>
+
     <!-- Tiers: untagged tests always; "ci" with -Pci; "soak" with -Psoak. -->
     <test.groups/>
     <test.excludedGroups>ci,soak</test.excludedGroups>
@@ -778,16 +781,6 @@
                 <compilerArgs combine.children="append">
                   <!-- The group "missing" would demand @param and @return tags that only repeat the signature. -->
                   <arg>-Xdoclint:all/protected,-missing</arg>
-                  <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:KnownInitializers=org.apache.kafka.common.Configurable.configure,org.apache.kafka.connect.connector.Task.start,org.apache.kafka.connect.connector.Connector.start</arg>
-                </compilerArgs>
-              </configuration>
-            </execution>
-            <execution>
-              <id>default-testCompile</id>
-              <configuration>
-                <compilerArgs combine.children="append">
-                  <!-- NullAway guards main code; tests pass null on purpose. -->
-                  <arg>-Xplugin:ErrorProne -Xep:NullAway:OFF</arg>
                 </compilerArgs>
               </configuration>
             </execution>
@@ -840,16 +833,9 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-enforcer-plugin</artifactId>
           <version>3.7.0</version>
-          <dependencies>
-            <dependency>
-              <groupId>org.codehaus.mojo</groupId>
-              <artifactId>extra-enforcer-rules</artifactId>
-              <version>1.10.0</version>
-            </dependency>
-          </dependencies>
           <executions>
             <execution>
-              <id>dependency-rules</id>
+              <id>tool-versions</id>
               <goals>
                 <goal>enforce</goal>
               </goals>
@@ -861,12 +847,6 @@
                   <requireMavenVersion>
                     <version>[3.8.1,)</version>
                   </requireMavenVersion>
-                  <dependencyConvergence/>
-                  <banDuplicateClasses>
-                    <findAllDuplicates>true</findAllDuplicates>
-                    <!-- The SMT and plugin jars contain copies of other modules. -->
-                    <ignoreWhenIdentical>true</ignoreWhenIdentical>
-                  </banDuplicateClasses>
                 </rules>
               </configuration>
             </execution>
@@ -1096,7 +1076,86 @@
       </properties>
     </profile>
     <profile>
-      <!-- For scripts/check, which marks the modules to verify: the others are only compiled and packaged. -->
+      <!-- For .ci/run, and for the module that scripts/check marks. It takes four times as long as compiling. -->
+      <id>lint</id>
+      <activation>
+        <property>
+          <name>check.marker</name>
+        </property>
+        <file>
+          <exists>${basedir}/target/${check.marker}</exists>
+        </file>
+      </activation>
+      <properties>
+        <format.phase>verify</format.phase>
+      </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <executions>
+                <execution>
+                  <id>default-compile</id>
+                  <configuration>
+                    <compilerArgs combine.children="append">
+                      <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:KnownInitializers=org.apache.kafka.common.Configurable.configure,org.apache.kafka.connect.connector.Task.start,org.apache.kafka.connect.connector.Connector.start</arg>
+                    </compilerArgs>
+                  </configuration>
+                </execution>
+                <execution>
+                  <id>default-testCompile</id>
+                  <configuration>
+                    <compilerArgs combine.children="append">
+                      <!-- NullAway guards main code; tests pass null on purpose. -->
+                      <arg>-Xplugin:ErrorProne -Xep:NullAway:OFF</arg>
+                    </compilerArgs>
+                  </configuration>
+                </execution>
+              </executions>
+            </plugin>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-enforcer-plugin</artifactId>
+              <dependencies>
+                <dependency>
+                  <groupId>org.codehaus.mojo</groupId>
+                  <artifactId>extra-enforcer-rules</artifactId>
+                  <version>1.10.0</version>
+                </dependency>
+              </dependencies>
+              <executions>
+                <execution>
+                  <id>dependency-rules</id>
+                  <goals>
+                    <goal>enforce</goal>
+                  </goals>
+                  <configuration>
+                    <rules>
+                      <dependencyConvergence/>
+                      <banDuplicateClasses>
+                        <findAllDuplicates>true</findAllDuplicates>
+                        <!-- The SMT and plugin jars contain copies of other modules. -->
+                        <ignoreWhenIdentical>true</ignoreWhenIdentical>
+                        <!-- What users get. The class paths of tests repeat the same large SDKs in many modules. -->
+                        <scopes>
+                          <scope>compile</scope>
+                          <scope>provided</scope>
+                          <scope>runtime</scope>
+                        </scopes>
+                      </banDuplicateClasses>
+                    </rules>
+                  </configuration>
+                </execution>
+              </executions>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
+    </profile>
+    <profile>
+      <!-- For scripts/check, which marks the module to verify: the others are only compiled and packaged. -->
       <id>unchecked</id>
       <activation>
         <property>
@@ -1109,32 +1168,8 @@
       <properties>
         <maven.test.skip>true</maven.test.skip>
         <skipTests>true</skipTests>
-        <enforcer.skip>true</enforcer.skip>
         <forbiddenapis.skip>true</forbiddenapis.skip>
-        <spotless.check.skip>true</spotless.check.skip>
       </properties>
-      <build>
-        <pluginManagement>
-          <plugins>
-            <plugin>
-              <groupId>org.apache.maven.plugins</groupId>
-              <artifactId>maven-compiler-plugin</artifactId>
-              <configuration>
-                <compilerArgs combine.self="override"/>
-                <annotationProcessorPaths combine.self="override"/>
-              </configuration>
-              <executions>
-                <execution>
-                  <id>default-compile</id>
-                  <configuration>
-                    <compilerArgs combine.self="override"/>
-                  </configuration>
-                </execution>
-              </executions>
-            </plugin>
-          </plugins>
-        </pluginManagement>
-      </build>
     </profile>
     <profile>
       <!-- Sets outbox.commit for the manifests. scripts/release passes it instead, because its copy has no .git. -->
@@ -1199,7 +1234,7 @@
         <pluginManagement>
           <plugins>
             <plugin>
-              <!-- No Error Prone and no lint: they belong to "mvn verify" and do not change the class files. -->
+              <!-- No warnings and no Error Prone on the processor path: they do not change the class files. -->
               <groupId>org.apache.maven.plugins</groupId>
               <artifactId>maven-compiler-plugin</artifactId>
               <configuration>
@@ -1272,7 +1307,7 @@
                 <goals>
                   <goal>check</goal>
                 </goals>
-                <phase>verify</phase>
+                <phase>${format.phase}</phase>
               </execution>
             </executions>
           </plugin>
