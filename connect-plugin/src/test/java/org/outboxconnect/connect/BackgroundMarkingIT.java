@@ -10,11 +10,13 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.relay.internal.engine.Marker;
 import org.outboxconnect.stack.process.Wait;
 
 /** During a backlog, the task returns the next batch while it marks the previous ones. */
+@Tag("ci")
 class BackgroundMarkingIT {
 
   private static final int EVENTS = 3_000;

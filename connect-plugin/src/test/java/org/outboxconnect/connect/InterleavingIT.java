@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** Whatever order transactions commit in: nothing is skipped, and aggregates keep their order. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
+@Tag("ci")
 class InterleavingIT {
 
   private static final int SUBJECTS = 10;
@@ -43,7 +44,6 @@ class InterleavingIT {
   }
 
   @Test
-  @Tag("ci")
   void should_relay_everything_in_order_in_500_interleavings() throws Exception {
     interleave(500, 0);
   }

@@ -119,6 +119,7 @@ class PollingOutboxTaskIT {
   }
 
   @Test
+  @Tag("ci")
   void should_end_a_batch_where_payloads_get_too_large() throws Exception {
     database.run(
         "SELECT outbox_append(ARRAY[NULL::uuid], '{Order}', ARRAY['a' || n % 10], '{Made}', ARRAY[to_jsonb(repeat('x', 800000))::text], '{NULL}') FROM generate_series(1, 60) AS n");
@@ -130,6 +131,7 @@ class PollingOutboxTaskIT {
   }
 
   @Test
+  @Tag("ci")
   void should_end_a_batch_where_headers_get_too_large() throws Exception {
     database.fill("outbox", 800);
     database.run("UPDATE outbox SET headers = jsonb_build_object('h', repeat('x', 60000))");
@@ -276,6 +278,7 @@ class PollingOutboxTaskIT {
   }
 
   @Test
+  @Tag("ci")
   void should_republish_events_with_the_statement_that_the_offset_error_recommends()
       throws Exception {
     try (DrivenTask task = new DrivenTask(database.settings())) {

@@ -11,6 +11,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -18,6 +19,7 @@ import org.outboxconnect.schema.SchemaScripts;
 
 /** Names, time zones and defaults that others have chosen. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
+@Tag("ci")
 class SurroundingsIT {
 
   private static final int QUIET = 5;

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +30,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /** Inbox tables that someone has altered, and sessions with other settings. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
+@Tag("ci")
 class InboxDefinitionIT {
 
   @RegisterExtension

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -86,6 +87,7 @@ class InboxListIT {
 
   /** The lists run against each other; the control inserts in their own orders, and deadlocks. */
   @Test
+  @Tag("ci")
   void should_not_deadlock_when_two_lists_overlap_in_opposite_orders() throws Exception {
     assertThat(everDeadlocks(inbox::recordAll)).isFalse();
     assertThat(everDeadlocks(this::oneByOne)).as("the control must show the fault").isTrue();

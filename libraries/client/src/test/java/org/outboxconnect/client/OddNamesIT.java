@@ -8,11 +8,13 @@ import java.sql.SQLException;
 import java.util.UUID;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.schema.SchemaScripts;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
+@Tag("ci")
 class OddNamesIT {
 
   @RegisterExtension

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,6 +29,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /** What a caller sees of errors that only the server knows: the rule, and none of the values. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
+@Tag("ci")
 class ServerRefusalIT {
 
   @RegisterExtension

@@ -13,6 +13,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,6 +63,7 @@ class DiscoveryIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"outbox_write", "outbox_append", "outbox_emit"})
+  @Tag("ci")
   void should_know_at_the_first_poll_how_long_the_relay_has_been_stopped(String function)
       throws Exception {
     sql("SELECT outbox_set_relay('cdc', true)");
@@ -103,6 +105,7 @@ class DiscoveryIT {
   }
 
   @Test
+  @Tag("ci")
   void should_keep_a_finding_while_the_table_is_locked() throws Exception {
     beat();
     stopped8MinutesAgo();
@@ -154,6 +157,7 @@ class DiscoveryIT {
   }
 
   @Test
+  @Tag("ci")
   void should_give_the_relay_one_poll_to_publish_a_released_event() throws Exception {
     park();
     try (Monitor monitor = start(Duration.ofMillis(100))) {
@@ -184,6 +188,7 @@ class DiscoveryIT {
   }
 
   @Test
+  @Tag("ci")
   void should_name_the_roles_of_the_installation() throws Exception {
     sql(
         "SELECT pg_drop_replication_slot('outbox')",
@@ -204,6 +209,7 @@ class DiscoveryIT {
   }
 
   @Test
+  @Tag("ci")
   void should_report_a_connector_that_can_be_or_is_a_synchronous_standby() throws Exception {
     beat();
     try {
@@ -263,6 +269,7 @@ class DiscoveryIT {
   }
 
   @Test
+  @Tag("ci")
   void should_report_a_disabled_adoption_and_dead_letters() throws Exception {
     try (Connection admin = DATABASE.server().connect()) {
       SchemaScripts.INBOX.apply(admin);

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.monitor.TestClock;
@@ -18,6 +19,7 @@ import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.WorkFolder;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
+@Tag("ci")
 class WalDirectoryIT {
 
   private static final LagSource NO_LAG = (confirmed, head, now) -> Optional.empty();

@@ -132,6 +132,7 @@ class MonitorIT {
   }
 
   @Test
+  @Tag("ci")
   void should_get_over_a_killed_server_with_threads_as_many_as_before() throws Exception {
     try (Monitor monitor = monitor()) {
       awaitUp(monitor);
@@ -224,6 +225,7 @@ class MonitorIT {
   }
 
   @Test
+  @Tag("ci")
   void should_drop_the_history_when_an_older_backup_takes_the_servers_place() throws Exception {
     server.stop();
     Path data = work.path().resolve("postgres-1/data");

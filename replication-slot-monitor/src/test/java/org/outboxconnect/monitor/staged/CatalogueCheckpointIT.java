@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.Consumer;
 import org.outboxconnect.monitor.Consumer.Manner;
@@ -17,6 +18,7 @@ import org.outboxconnect.stack.process.Wait;
 
 /** Beside the catalogue: a frozen consumer whose slot is at the cap stops all checkpoints. */
 @OnServers
+@Tag("ci")
 class CatalogueCheckpointIT extends CatalogueServer {
 
   private static final Duration GENEROUS = Duration.ofSeconds(30);

@@ -3,6 +3,7 @@ package org.outboxconnect.monitor.staged;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.monitor.StagePlan;
@@ -14,6 +15,7 @@ import org.outboxconnect.monitor.verdict.Verdict;
 
 /** A failover to a standby that has no copy of the slot. */
 @OnServers
+@Tag("ci")
 class CatalogueFailoverIT extends StandbyServers {
 
   CatalogueFailoverIT(int major) {

@@ -6,6 +6,7 @@ import static org.outboxconnect.monitor.ChangedThresholds.with;
 
 import java.sql.SQLException;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.Consumer;
 import org.outboxconnect.monitor.Consumer.Manner;
@@ -67,6 +68,7 @@ class CatalogueNobodyIT extends CatalogueServer {
       severity = Severity.CRITICAL,
       cause = "is connected to the slot",
       held = "PT30M")
+  @Tag("ci")
   void should_be_critical_when_nobody_has_come_back_for_half_an_hour() throws Exception {
     Course course = course();
     othersWriteMuch();
@@ -82,6 +84,7 @@ class CatalogueNobodyIT extends CatalogueServer {
       severity = Severity.WARNING,
       cause = "idle",
       held = "PT15M")
+  @Tag("ci")
   void should_warn_of_retained_bytes_when_everything_else_is_green() throws Exception {
     StagePlan plan = StagePlan.USUAL.with(with("retainedWarningBytes", 64L << 20));
     try (Consumer consumer = consume(Manner.TAKES)) {

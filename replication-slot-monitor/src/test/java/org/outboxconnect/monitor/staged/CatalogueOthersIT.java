@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.Consumer;
 import org.outboxconnect.monitor.Consumer.Manner;
@@ -23,6 +24,7 @@ import org.outboxconnect.stack.process.Wait;
 
 /** Slots that nobody knows, consumers that come and go, and what is not the slot at all. */
 @OnServers
+@Tag("ci")
 class CatalogueOthersIT extends CatalogueServer {
 
   private static final Duration GENEROUS = Duration.ofSeconds(30);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.Consumer;
 import org.outboxconnect.monitor.Consumer.Manner;
@@ -17,6 +18,7 @@ import org.outboxconnect.stack.process.Wait;
 
 /** Beside the catalogue: a consumer that is slow, or catches up, and what can't be told. */
 @OnServers
+@Tag("ci")
 class CataloguePaceIT extends CatalogueServer {
 
   private static final long MEBIBYTE = 1L << 20;

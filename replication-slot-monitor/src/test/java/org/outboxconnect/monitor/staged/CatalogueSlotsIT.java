@@ -7,6 +7,7 @@ import static org.outboxconnect.monitor.Scene.says;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.Consumer;
 import org.outboxconnect.monitor.Consumer.Manner;
@@ -45,6 +46,7 @@ class CatalogueSlotsIT extends CatalogueServer {
   }
 
   @Test
+  @Tag("ci")
   void should_stay_critical_for_days_and_over_a_restart_until_the_slot_is_made_anew()
       throws Exception {
     lose();

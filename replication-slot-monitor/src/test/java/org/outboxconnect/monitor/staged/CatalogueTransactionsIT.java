@@ -6,6 +6,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.Consumer;
 import org.outboxconnect.monitor.Consumer.Manner;
@@ -18,6 +19,7 @@ import org.outboxconnect.stack.process.Wait;
 
 /** Open and large transactions. */
 @OnServers
+@Tag("ci")
 class CatalogueTransactionsIT extends CatalogueServer {
 
   private static final Duration GENEROUS = Duration.ofSeconds(30);

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.process.Wait;
@@ -53,6 +54,7 @@ class FallbackRowsIT {
   }
 
   @Test
+  @Tag("ci")
   void should_publish_them_after_older_events_that_wait_in_the_slot() throws Exception {
     database.write("outbox_write", 1, 3);
     database.run("ALTER PUBLICATION outbox DROP TABLE outbox");
@@ -118,6 +120,7 @@ class FallbackRowsIT {
   }
 
   @Test
+  @Tag("ci")
   void should_publish_each_row_through_the_shard_of_its_aggregate() throws Exception {
     Assumptions.assumeTrue(database.server().major() >= 15, "shards need row filters");
     database.run("SELECT outbox_create('public', 'outbox', shards => 2)");

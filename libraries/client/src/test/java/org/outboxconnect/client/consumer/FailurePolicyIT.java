@@ -31,6 +31,7 @@ import org.outboxconnect.stack.process.Wait;
 
 /** Handlers that wait for a dependency, reject a record or hang. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
+@Tag("ci")
 class FailurePolicyIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();
@@ -104,7 +105,6 @@ class FailurePolicyIT {
   }
 
   @Test
-  @Tag("ci")
   void should_make_a_record_wait_for_the_maximum_only_once() {
     List.of("down 1", "up 1", "down 2", "up 2", "down 3", "up 3").forEach(value -> send(0, value));
     List<String> calls = new CopyOnWriteArrayList<>();
@@ -133,7 +133,6 @@ class FailurePolicyIT {
   }
 
   @Test
-  @Tag("ci")
   void should_count_attempts_after_one_wait_per_outage_and_redrive_on_schedule() {
     List<DeadLetterNotice> notices = new CopyOnWriteArrayList<>();
     IntStream.range(0, 3).forEach(number -> send(0, "" + number));
@@ -159,7 +158,6 @@ class FailurePolicyIT {
   }
 
   @Test
-  @Tag("ci")
   void should_dead_letter_at_once_if_the_policy_says_so() {
     send(0, "invalid");
 
@@ -176,7 +174,6 @@ class FailurePolicyIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  @Tag("ci")
   void should_end_a_handler_that_hangs(boolean inDatabase) {
     send(0, "hangs");
     send(0, "next");

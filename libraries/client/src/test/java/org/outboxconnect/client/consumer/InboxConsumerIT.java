@@ -18,6 +18,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -83,6 +84,7 @@ class InboxConsumerIT {
   /** Or a record that ends the process could go uncounted: see {@code Batch.release}. */
   @ParameterizedTest
   @ValueSource(strings = {"classic", "consumer"})
+  @Tag("ci")
   void should_handle_a_batch_only_when_the_offsets_before_it_are_committed(String protocol) {
     IntStream.range(0, 200).forEach(number -> scene.send("a", "1"));
     scene.flush();

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What outbox_adopt proves, asks or refuses before it changes a table. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
+@Tag("ci")
 class AdoptionQuestionsIT {
 
   private static final String SENT = "state, published_at";
@@ -76,7 +77,6 @@ class AdoptionQuestionsIT {
         "CREATE TRIGGER append_only BEFORE UPDATE ON app.events EXECUTE FUNCTION app.fail()",
         "ALTER TABLE app.events REPLICA IDENTITY NOTHING; CREATE PUBLICATION audit FOR TABLE app.events"
       })
-  @Tag("ci")
   void should_adopt_without_marking_if_marking_would_fail(String rule) throws SQLException {
     app.run(
         table(SERIAL, MARKER),
@@ -339,7 +339,6 @@ class AdoptionQuestionsIT {
         "SELECT 1 | order_by => 'id; SELECT 1' | has no column",
         "UPDATE app.events SET published_at = NULL | sample_rows => 9 | send_unpublished => true"
       })
-  @Tag("ci")
   void should_refuse_and_say_why(String change, String argument, String reason)
       throws SQLException {
     app.run(

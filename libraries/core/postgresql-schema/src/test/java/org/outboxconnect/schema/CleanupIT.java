@@ -11,6 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
@@ -171,6 +172,7 @@ class CleanupIT {
   }
 
   @Test
+  @Tag("ci")
   void should_fail_no_writer_when_all_are_serializable() throws Exception {
     for (int pair = 0; pair < 40; pair++) {
       insertPublished("old", "2 days");

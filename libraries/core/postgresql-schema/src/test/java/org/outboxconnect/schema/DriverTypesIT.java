@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -15,6 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Calls as the drivers of other languages make them. A literal is untyped, like their parameters.
  */
 @DisplayNameGeneration(ReplaceUnderscores.class)
+@Tag("ci")
 class DriverTypesIT {
 
   private static final String ID = "0198f1c7-9a3e-7b60-8a52-3f0d2c4b5a69";

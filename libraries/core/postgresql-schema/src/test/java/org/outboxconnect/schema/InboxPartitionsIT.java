@@ -11,12 +11,14 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The inbox by days of ids: the same message is recognised wherever it lies, and days go whole. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
+@Tag("ci")
 class InboxPartitionsIT extends OldestAndNewest {
 
   private static final String RANDOM_ID = "'f3b1a1f0-8d8e-4a6e-9c3b-0d6f1a2b3c4d'";

@@ -7,12 +7,14 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.testing.SuspendedWalWriter;
 import org.postgresql.PGConnection;
 
 /** The position behind the last row of a partition is noted when no more rows can come. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
+@Tag("ci")
 class PartitionEndIT extends OldestAndNewest {
 
   private static final String NOTED = "SELECT lsn FROM outbox_partition_ends";

@@ -9,10 +9,12 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The administrator's files on a partitioned outbox. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
+@Tag("ci")
 class PartitionPublicationIT extends OldestAndNewest {
 
   /** How many rows pgoutput has under which name. It also describes tables that have none. */

@@ -10,10 +10,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Names that pgoutput changes when Debezium sends them unquoted. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
+@Tag("ci")
 class PublicationNameIT {
 
   private TestDatabase database;

@@ -228,6 +228,7 @@ class RegistryIT {
   }
 
   @Test
+  @Tag("ci")
   void should_count_a_large_backlog_of_fallback_rows_apart_from_the_delay() throws SQLException {
     database.run(
         "SELECT outbox_set_relay('cdc')",

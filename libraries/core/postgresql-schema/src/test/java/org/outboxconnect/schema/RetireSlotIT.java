@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.outboxconnect.testing.RequiredTool;
@@ -20,6 +21,7 @@ import org.outboxconnect.testing.RequiredTool;
 /** recovery/retire_slot.sql drops a slot without losing an event. */
 @RequiredTool("psql")
 @DisplayNameGeneration(ReplaceUnderscores.class)
+@Tag("ci")
 class RetireSlotIT {
 
   private static final String SLOTS = "SELECT slot_name FROM pg_replication_slots";

@@ -11,6 +11,7 @@ import java.util.concurrent.Future;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -21,6 +22,7 @@ class SchemaMigratorIT {
   /** Also proves that the migrator has a marker for each script. */
   @ParameterizedTest
   @ValueSource(strings = {"OUTBOX", "INBOX"})
+  @Tag("ci")
   void should_recognize_each_version_that_another_tool_has_installed(SchemaScripts scripts)
       throws Exception {
     int latest = scripts.scripts().size();

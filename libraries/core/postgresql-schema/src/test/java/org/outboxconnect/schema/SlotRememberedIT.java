@@ -13,6 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @ParameterizedClass(name = "{1} on PostgreSQL {0}")
 @CsvSource({"18, outbox_write", "15, outbox_write", "18, outbox_emit"})
 @DisplayNameGeneration(ReplaceUnderscores.class)
+@Tag("ci")
 class SlotRememberedIT {
 
   private static final String KEPT = "SELECT payload FROM outbox WHERE published_at IS NULL";

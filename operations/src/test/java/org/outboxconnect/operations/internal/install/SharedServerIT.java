@@ -22,6 +22,7 @@ import org.outboxconnect.stack.process.WorkFolder;
 
 /** Several services, databases and administrators on one PostgreSQL server. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
+@Tag("ci")
 class SharedServerIT {
 
   private static final String WRITE = "SELECT outbox_write('order', '1', 'Placed', '{}')";
@@ -103,7 +104,6 @@ class SharedServerIT {
   }
 
   @Test
-  @Tag("ci")
   void should_report_a_shared_role_that_was_granted_for_another_database() throws Exception {
     try (WorkFolder folder = WorkFolder.create();
         PostgresServer server = PostgresServer.builder().start(folder)) {
@@ -164,7 +164,6 @@ class SharedServerIT {
   }
 
   @Test
-  @Tag("ci")
   void should_give_a_copy_its_own_relay_and_report_the_roles_that_it_shares() throws Exception {
     String name = shop.name();
     shop.run("CREATE ROLE %s_app LOGIN".formatted(name));
@@ -206,7 +205,6 @@ class SharedServerIT {
   }
 
   @Test
-  @Tag("ci")
   void should_tell_the_primary_from_a_standby() throws Exception {
     try (WorkFolder folder = WorkFolder.create();
         PostgresServer primary = PostgresServer.builder().start(folder);

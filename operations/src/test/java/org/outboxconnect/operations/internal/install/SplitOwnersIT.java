@@ -10,6 +10,7 @@ import java.sql.Statement;
 import java.util.List;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -17,6 +18,7 @@ import org.outboxconnect.stack.process.WorkFolder;
 
 /** An installation that the roles script of an earlier release has divided between two owners. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
+@Tag("ci")
 class SplitOwnersIT {
 
   private static final String WRITE = "SELECT outbox_write('order', '1', 'Placed', '{}')";

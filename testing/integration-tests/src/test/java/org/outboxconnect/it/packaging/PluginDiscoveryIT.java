@@ -98,6 +98,7 @@ class PluginDiscoveryIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"3.7", "4.4"})
+  @Tag("ci")
   void should_still_start_when_two_debezium_versions_share_our_folder(String connect)
       throws IOException {
     Path folder = pluginPath.unpack("outbox-connect", "");
@@ -113,6 +114,7 @@ class PluginDiscoveryIT {
   }
 
   @Test
+  @Tag("ci")
   void should_find_our_plugins_but_not_debezium_when_jars_lie_directly_in_the_plugin_path()
       throws IOException {
     Path folder = pluginPath.unpack("outbox-connect", "");
@@ -127,6 +129,7 @@ class PluginDiscoveryIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"3.7", "4.4"})
+  @Tag("ci")
   void should_still_work_but_run_the_workers_copy_when_its_libs_hold_our_jar_too(String connect)
       throws IOException {
     Path folder = pluginPath.unpack("outbox-connect", "");
@@ -146,6 +149,7 @@ class PluginDiscoveryIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"3.7", "4.4"})
+  @Tag("ci")
   void should_write_the_trace_headers_when_no_tracing_library_is_installed(String connect) {
     pluginPath.unpack("outbox-connect", "");
 

@@ -20,6 +20,7 @@ import javax.sql.DataSource;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.KafkaPayloadSerializer;
 import org.outboxconnect.client.OutboxEvent;
@@ -199,6 +200,7 @@ class ListenersIT {
   }
 
   @Test
+  @Tag("ci")
   void should_dead_letter_what_cannot_be_read_flushed_or_applied_and_redrive_it() throws Exception {
     String tooLong = "d-too-long-for-its-column";
     faults.fail("d-failing", ALWAYS);
@@ -222,6 +224,7 @@ class ListenersIT {
   }
 
   @Test
+  @Tag("ci")
   void should_apply_or_dead_letter_what_a_plain_kafka_listener_drops() throws Exception {
     faults.fail("e-recovers", ATTEMPTS - 1);
     faults.fail("plain e-recovers", ATTEMPTS - 1);
