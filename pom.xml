@@ -61,14 +61,6 @@
     <module>examples</module>
   </modules>
 
-  <!-- -DaltDeploymentRepository=ID::URL replaces it. -->
-  <distributionManagement>
-    <repository>
-      <id>outbox-folder</id>
-      <url>file://${outbox.root}/target/maven</url>
-    </repository>
-  </distributionManagement>
-
   <properties>
     <!-- The floor of Kafka Connect 4. -->
     <maven.compiler.release>17</maven.compiler.release>
@@ -90,6 +82,8 @@
     <maven.javadoc.skip>${publish.skip}</maven.javadoc.skip>
     <maven.install.skip>${publish.skip}</maven.install.skip>
     <maven.deploy.skip>${publish.skip}</maven.deploy.skip>
+    <!-- Not in distributionManagement, from which the SBOMs would copy this machine's path. -->
+    <altDeploymentRepository>outbox-folder::file://${outbox.root}/target/maven</altDeploymentRepository>
 
     <!-- The oldest worker that the archives run on. -->
     <connect.oldest.version>3.7.2</connect.oldest.version>
