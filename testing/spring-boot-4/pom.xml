@@ -176,9 +176,6 @@
         <configuration>
           <testExcludes>
             <testExclude>**/AvroRegistryIT.java</testExclude>
-            <!-- These test our consumer's decisions. ListenersIT tests how it joins each version of Spring. -->
-            <testExclude>**/ListenerFailuresIT.java</testExclude>
-            <testExclude>**/TenantsIT.java</testExclude>
           </testExcludes>
         </configuration>
       </plugin>
