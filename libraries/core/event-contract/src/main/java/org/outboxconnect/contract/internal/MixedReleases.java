@@ -45,8 +45,8 @@ public final class MixedReleases {
         return Optional.ofNullable(entries.getValue(Attributes.Name.IMPLEMENTATION_VERSION))
             .filter(version -> isOurs(entries));
       }
-    } catch (IOException unreadable) {
-      return Optional.empty(); // another library's broken manifest must not stop the relay
+    } catch (IOException | SecurityException unreadable) {
+      return Optional.empty(); // another library's broken manifest or signature must not stop the relay
     }
   }
 
