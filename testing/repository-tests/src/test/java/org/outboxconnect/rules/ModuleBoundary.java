@@ -44,7 +44,11 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.junit..",
               JACKSON,
               "org.apache.kafka.common.config.."),
-          of("testing/suite-queue", "org.outboxconnect.queue..", "org.junit.platform.."),
+          of(
+              "testing/suite-queue",
+              "org.outboxconnect.queue..",
+              "org.junit.platform..",
+              "com.sun.management.."),
           of(
               "testing/embedded-stack",
               "org.outboxconnect.stack..",

@@ -19,15 +19,15 @@ import java.util.concurrent.Future;
 /** Runs every job that has not passed yet, a few at a time, and continues after failures. */
 final class SuiteQueue {
 
-  /** Tests spend about half their time waiting. With more workers, servers miss their timeouts. */
-  private static final int WORKERS =
-      Integer.getInteger("workers", Math.min(8, 2 * Runtime.getRuntime().availableProcessors()));
+  /** Each keeps its servers, also while {@link Admission} makes it wait. */
+  private static final int WORKERS = Math.min(8, Runtime.getRuntime().availableProcessors() + 3);
 
-  private static final Duration LIMIT = Duration.ofMinutes(15);
+  private static final Duration LIMIT = Duration.ofMinutes(20);
 
   private final Path folder;
   private final Duration limit;
   private final Report report;
+  private final Admission admission = new Admission();
 
   SuiteQueue(Path folder, Duration limit, PrintStream out) {
     this.folder = folder;
@@ -79,21 +79,26 @@ final class SuiteQueue {
     }
   }
 
-  private boolean runSuites(Schedule schedule) throws IOException {
+  private boolean runSuites(Schedule schedule) throws IOException, InterruptedException {
     for (Optional<Suite> suite = schedule.join(); suite.isPresent(); suite = schedule.join()) {
       runJobs(schedule, suite.get());
     }
     return true;
   }
 
-  private void runJobs(Schedule schedule, Suite suite) throws IOException {
+  private void runJobs(Schedule schedule, Suite suite) throws IOException, InterruptedException {
     try (Worker worker = new Worker(suite, limit)) {
       while (!worker.hasEnded()) {
         Optional<String> job = schedule.nextJob(suite);
         if (job.isEmpty()) {
           return;
         }
-        report.add(worker.run(job.get(), folder.resolve("logs")));
+        admission.enter();
+        try {
+          report.add(worker.run(job.get(), folder.resolve("logs")));
+        } finally {
+          admission.leave();
+        }
       }
     } finally {
       schedule.leave(suite);
