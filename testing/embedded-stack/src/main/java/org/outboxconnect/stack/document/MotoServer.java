@@ -3,6 +3,7 @@ package org.outboxconnect.stack.document;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -11,9 +12,12 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -44,6 +48,8 @@ public final class MotoServer implements AutoCloseable {
           "AWS_EC2_METADATA_DISABLED",
           "true");
 
+  private static final String PATCH = "sitecustomize.py";
+
   private final WorkFolder folder;
   private final int emulatorPort = FreePorts.next();
   private final ChildProcess process;
@@ -67,13 +73,22 @@ public final class MotoServer implements AutoCloseable {
         Listeners.start(
             "moto",
             List.of(program.toString(), "-H", Listeners.HOST, "-p", Integer.toString(emulatorPort)),
-            ENVIRONMENT,
+            environmentWithPatch(folder.folder("python")),
             folder,
             emulatorPort);
     proxy = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 100);
     proxy.createContext("/", this::forward);
     proxy.setExecutor(thread);
     proxy.start();
+  }
+
+  private static Map<String, String> environmentWithPatch(Path modules) throws IOException {
+    try (InputStream patch = MotoServer.class.getResourceAsStream(PATCH)) {
+      Files.copy(Objects.requireNonNull(patch, PATCH), modules.resolve(PATCH));
+    }
+    Map<String, String> environment = new HashMap<>(ENVIRONMENT);
+    environment.put("PYTHONPATH", modules.toString());
+    return environment;
   }
 
   /** Starts it, and gives the AWS SDK in this JVM the dummy credentials. */
