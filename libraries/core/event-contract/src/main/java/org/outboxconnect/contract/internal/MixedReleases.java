@@ -46,7 +46,8 @@ public final class MixedReleases {
             .filter(version -> isOurs(entries));
       }
     } catch (IOException | SecurityException unreadable) {
-      return Optional.empty(); // another library's broken manifest or signature must not stop the relay
+      return Optional
+          .empty(); // another library's broken manifest or signature must not stop the relay
     }
   }
 
@@ -74,6 +75,6 @@ public final class MixedReleases {
     return new Hinted(
         "Several releases of Outbox Connect are on one class path, which would mix their classes: "
             + releases,
-        "keep one release, delete the jars of the others with the libraries that came with them, and restart");
+        "keep one release, delete the jars of the others with the libraries that came with them, and restart the worker or tool");
   }
 }
