@@ -20,7 +20,7 @@ import java.util.concurrent.Future;
 final class SuiteQueue {
 
   /** Each keeps its servers, also while {@link Admission} makes it wait. */
-  private static final int WORKERS = Math.min(8, Runtime.getRuntime().availableProcessors() + 3);
+  private static final int WORKERS = Math.min(8, Runtime.getRuntime().availableProcessors() + 4);
 
   private static final Duration LIMIT = Duration.ofMinutes(20);
 
