@@ -42,7 +42,7 @@ record Suite(String name, Path directory, List<String> command, List<String> job
   /** A suite whose only job passes if a Bash command exits with 0. */
   static Suite ofCommand(Path root, String name, String command) {
     String script =
-        "read -r; bash -euo pipefail -c \"$0\" </dev/null && echo '%s' && read -r"
+        "read -r && bash -euo pipefail -c \"$0\" </dev/null && echo '%s' && read -r"
             .formatted(Worker.PASSED);
     return new Suite(
         "command/" + name, root, List.of("bash", "-c", script, command), List.of(name));

@@ -54,6 +54,13 @@ class SuiteQueueTest {
   }
 
   @Test
+  void should_not_run_a_command_when_another_worker_has_taken_it() throws Exception {
+    new Worker(Suite.ofCommand(folder, "once", "touch ran"), GENEROUS).close();
+
+    assertThat(folder.resolve("ran")).doesNotExist();
+  }
+
+  @Test
   void should_kill_a_job_that_hangs() throws Exception {
     Suite hangs = Suite.ofCommand(folder, "hangs", "tail -f /dev/null; true");
 
