@@ -1132,12 +1132,6 @@
                         <findAllDuplicates>true</findAllDuplicates>
                         <!-- The SMT and plugin jars contain copies of other modules. -->
                         <ignoreWhenIdentical>true</ignoreWhenIdentical>
-                        <!-- What users get. The class paths of tests repeat the same large SDKs in many modules. -->
-                        <scopes>
-                          <scope>compile</scope>
-                          <scope>provided</scope>
-                          <scope>runtime</scope>
-                        </scopes>
                       </banDuplicateClasses>
                     </rules>
                   </configuration>
