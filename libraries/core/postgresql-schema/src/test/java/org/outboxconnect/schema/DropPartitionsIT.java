@@ -226,8 +226,11 @@ class DropPartitionsIT extends OldestAndNewest {
     assertThat(outbox.partitions()).hasSize(1);
   }
 
+  /** A slot that is at the end of the WAL would let the next call drop the partition at once. */
   private static void createSlot(String slot) throws SQLException {
-    database.run("SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(slot));
+    database.run(
+        "SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(slot),
+        "SELECT pg_logical_emit_message(true, 'test', '')");
   }
 
   private static List<String> expired(String slots) throws SQLException {

@@ -32,6 +32,7 @@ class PartitionFailoverIT {
             "SELECT outbox_create_partitioned('public', 'daily', 1)",
             "SELECT outbox_create_partitions('daily', 0, '2025-01-01')",
             "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')",
+            "SELECT pg_logical_emit_message(true, 'test', 'puts the slot behind the end')",
             DailyOutbox.drop("{outbox}", 1),
             "SELECT pg_replication_slot_advance('outbox', pg_current_wal_lsn())");
         assertThat(Sql.texts(connection, EXPIRED.formatted("outbox"))).containsExactly("null");
