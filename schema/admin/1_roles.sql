@@ -228,6 +228,13 @@ BEGIN
     EXECUTE format('GRANT SELECT, INSERT, UPDATE, DELETE ON %s TO outbox_housekeeper%2$s', name, suffix);
   END LOOP;
   FOR name IN
+    SELECT oid::regclass FROM pg_class WHERE relnamespace = ANY (homes) AND relname = 'outbox_held' AND relowner = owner
+  LOOP
+    EXECUTE format(
+      'GRANT SELECT (outbox_table, event_id, committed_at, topic, state, reason, attempts, first_at, last_at, holds_topic) ON %s TO outbox_monitor%2$s, outbox_housekeeper%2$s',
+      name, suffix);
+  END LOOP;
+  FOR name IN
     SELECT oid::regclass FROM pg_class
     WHERE relnamespace = ANY (homes) AND relname IN ('outbox_registry', 'outbox_adoptions', 'outbox_status') AND relowner = owner
   LOOP
@@ -242,13 +249,15 @@ BEGIN
         outbox_confirmed, outbox_last_position, outbox_publication_entry, outbox_baseline, outbox_start_marks,
         outbox_release, outbox_discard, outbox_need_parked_table, outbox_parked_table, outbox_clear_gap, outbox_clear_quarantine,
         outbox_discard_stale_marks, outbox_is_forwarded, outbox_cleanup_adopted, outbox_column_type, outbox_is_replaying,
-        outbox_highest_position, outbox_marks_await_read, outbox_adoption_fault, outbox_adoption_has_marker}'::name[]),
+        outbox_highest_position, outbox_marks_await_read, outbox_adoption_fault, outbox_adoption_has_marker, outbox_resolve_held}'::name[]),
       ('outbox_relay', '{
         outbox_beat, outbox_note_gap, outbox_cdc_check, outbox_cdc_register, outbox_cdc_confirm, outbox_cdc_undecodable,
         outbox_cdc_fallback, outbox_cdc_delivered, outbox_cdc_messages_until,
-        outbox_cdc_watch, outbox_cdc_probe, outbox_cdc_confirm_reads, outbox_cdc_probe_lost}'),
+        outbox_cdc_watch, outbox_cdc_probe, outbox_cdc_confirm_reads, outbox_cdc_probe_lost,
+        outbox_cdc_held_begin, outbox_cdc_held_changes, outbox_cdc_held_aggregates, outbox_cdc_held_among, outbox_cdc_hold,
+        outbox_cdc_held_page, outbox_cdc_held_outcomes, outbox_cdc_standby_behind, outbox_cdc_keep_quarantined}'),
       ('outbox_poller', '{outbox_polling_register}'),
-      ('outbox_relay, outbox_poller', '{outbox_relay_report}'),
+      ('outbox_relay, outbox_poller', '{outbox_relay_report, outbox_explicit_topics}'),
       ('outbox_relay, outbox_poller, outbox_monitor, outbox_housekeeper', '{outbox_read_status, outbox_is_replaying}')
     ) AS privilege (grantees, functions) ON proname = ANY (functions)
     WHERE pronamespace = ANY (homes) AND proowner = owner

@@ -130,6 +130,9 @@ BEGIN
       MESSAGE = format('outbox_beat: slot "%s" does not exist in database %I.', slot, current_database()),
       HINT = 'Pass the value of the connector''s slot.name.';
   END IF;
+  -- Only a connector that releases held events has this setting.
+  UPDATE public.outbox_held_slots SET is_served = NOT is_served
+  WHERE slot_name = slot AND is_served <> (current_setting('outbox.parks', true) IS NOT DISTINCT FROM 'true');
   DELETE FROM public.outbox_heartbeat WHERE slot_name = slot AND beat_at < read_until;
   INSERT INTO public.outbox_heartbeat (slot_name, beat_at, lsn, system_identifier, acknowledged)
   SELECT slot, clock_timestamp(), pg_current_wal_insert_lsn() - '0/0', system_identifier,
@@ -244,15 +247,16 @@ BEGIN
        RETURNING flag.position, flag.id, flag.retained),
      marked AS (
        UPDATE %2$s AS event SET published_at = now() FROM unflagged
-       WHERE (event.id, event.position) = (unflagged.id, unflagged.position) AND unflagged.retained AND event.published_at IS NULL)
+       WHERE (event.id, event.position) = (unflagged.id, unflagged.position) AND unflagged.retained AND event.published_at IS NULL
+         AND NOT EXISTS (SELECT FROM %3$s AS held WHERE (held.event_id, held.outbox_table) = (event.id, $1)))
      DELETE FROM %2$s AS event USING unflagged
      WHERE (event.id, event.position) = (unflagged.id, unflagged.position) AND NOT unflagged.retained',
-    $name$public.outbox_fallback$name$, outbox)
+    $name$public.outbox_fallback$name$, outbox, $name$public.outbox_held$name$)
   USING outbox, lsns, positions, ids;
 END
 $function$;
 ALTER ROUTINE outbox_cdc_delivered(regclass,pg_lsn[],bigint[],uuid[]) OWNER TO outbox_owner;
-COMMENT ON ROUTINE outbox_cdc_delivered(regclass,pg_lsn[],bigint[],uuid[]) IS 'Private: deletes fallback rows that Kafka has acknowledged, or marks them if they are retained. It never changes an unflagged row.';
+COMMENT ON ROUTINE outbox_cdc_delivered(regclass,pg_lsn[],bigint[],uuid[]) IS 'Private: deletes fallback rows that Kafka has acknowledged or that are held, or marks them if they are retained and not held. It never changes an unflagged row.';
 GRANT EXECUTE ON ROUTINE outbox_cdc_delivered(regclass,pg_lsn[],bigint[],uuid[]) TO outbox_relay;
 
 CREATE OR REPLACE FUNCTION public.outbox_cdc_fallback(slot text, publication text, max_rows integer)
@@ -503,6 +507,8 @@ AS $function$
     CASE WHEN old_shards = new_shards THEN 'the old and new shard counts are equal' END,
     outbox_relay_obstacle(outbox, slot, publication, old_shards),
     outbox_relay_obstacle(outbox, slot, publication, new_shards),
+    (SELECT 'it has held events, which the new shards would not release: resolve them first (docs/operations/undeliverable-events.md)'
+     FROM outbox_held AS held WHERE held.outbox_table OPERATOR(pg_catalog.=) outbox LIMIT 1),
     -- Such a transaction (REPEATABLE READ, SERIALIZABLE) doesn't see the new publications, and would keep its rows.
     (SELECT pg_catalog.format('process %s is in a transaction that is older than the new publications: wait for it to end', a.pid)
      FROM pg_catalog.generate_series(0, new_shards - 1) AS shard

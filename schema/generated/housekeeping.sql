@@ -199,11 +199,14 @@ CREATE OR REPLACE FUNCTION public.outbox_mark_rows(batch integer DEFAULT 10000, 
  SET search_path TO 'pg_catalog', 'public', 'pg_temp'
 AS $function$
 DECLARE
+  is_not_held CONSTANT text := pg_catalog.format(
+    'AND NOT EXISTS (SELECT FROM outbox_held AS held WHERE held.event_id = event.id AND held.outbox_table OPERATOR(pg_catalog.=) %L::regclass OFFSET 0)', outbox);
   obstacle text;
   state record;
   confirmed boolean;
   marked integer := 0;
   visible bigint[];
+  not_held text;
 BEGIN
   PERFORM outbox_check_arguments('outbox_mark_published', batch, outbox);
   IF pg_catalog.pg_current_xact_id_if_assigned() IS NOT NULL THEN
@@ -237,22 +240,25 @@ BEGIN
     IF confirmed IS NOT TRUE THEN
       RETURN 0;
     END IF;
+    -- Only now: an event is held before the slot passes it.
+    not_held := CASE WHEN pg_catalog.pg_relation_size('outbox_held') > 0 THEN is_not_held END;
     EXECUTE pg_catalog.format(
       'UPDATE %1$s SET published_at = pg_catalog.now()
        WHERE published_at IS NULL AND position = ANY (ARRAY(
-         SELECT position FROM %1$s
-         WHERE published_at IS NULL AND position = ANY ($1)
+         SELECT position FROM %1$s AS event
+         WHERE published_at IS NULL AND position = ANY ($1) %2$s
          ORDER BY position
-         FOR NO KEY UPDATE SKIP LOCKED))', outbox)
+         FOR NO KEY UPDATE SKIP LOCKED))', outbox, not_held)
     USING state.noted_positions;
     GET DIAGNOSTICS marked = ROW_COUNT;
   END IF;
 
   EXECUTE pg_catalog.format(
     'SELECT pg_catalog.array_agg(position) FROM (
-       SELECT position FROM %s
-       WHERE published_at IS NULL AND position > $1
-       ORDER BY position LIMIT $2) AS visible', outbox)
+       SELECT position FROM %s AS event
+       WHERE published_at IS NULL AND position > $1 %s
+       ORDER BY position LIMIT $2) AS visible',
+    outbox, CASE WHEN pg_catalog.pg_relation_size('outbox_held') > 0 THEN is_not_held END)
   INTO visible
   USING state.baseline, batch;
   -- A statement of its own: the LSN has to be read after the snapshot.

@@ -116,27 +116,32 @@ CREATE OR REPLACE FUNCTION public.outbox_discard(event_ids uuid[], outbox regcla
 AS $function$
 DECLARE
   parked CONSTANT regclass := public.outbox_need_parked_table('outbox_discard'::text, outbox);
-  discarded uuid[];
+  discarded uuid[] := '{}';
   unknown text;
 BEGIN
   IF event_ids IS NULL THEN
     RAISE EXCEPTION USING
       ERRCODE = 'invalid_parameter_value',
       MESSAGE = 'outbox_discard: expected the ids of parked events, found NULL.',
-      HINT = format('Pass the ID of each event to discard. They are listed in %s.', parked);
+      HINT = format('Pass the ID of each event to discard. They are listed in %s, and by outboxctl parked list.', coalesce(parked, $name$public.outbox_held$name$));
   END IF;
 
-  EXECUTE format(
-    'WITH discarded AS (DELETE FROM %s WHERE event_id = ANY ($1) AND state = ''parked'' RETURNING event_id)
-     SELECT ARRAY(TABLE discarded)', parked)
-  INTO STRICT discarded USING event_ids;
+  IF parked IS NOT NULL THEN
+    EXECUTE format(
+      'WITH discarded AS (DELETE FROM %s WHERE event_id = ANY ($1) AND state = ''parked'' RETURNING event_id)
+       SELECT ARRAY(TABLE discarded)', parked)
+    INTO STRICT discarded USING event_ids;
+  END IF;
+  IF pg_relation_size($name$public.outbox_held$name$) > 0 THEN
+    discarded := discarded || public.outbox_resolve_held(outbox, event_ids, true);
+  END IF;
   SELECT coalesce(given.id::text, 'NULL') INTO unknown
   FROM unnest(event_ids) AS given (id) WHERE (given.id = ANY (discarded)) IS NOT TRUE LIMIT 1;
   IF FOUND THEN
     RAISE EXCEPTION USING
       ERRCODE = 'invalid_parameter_value',
       MESSAGE = format('outbox_discard: expected the ids of parked events, found %s, which is not parked.', unknown),
-      HINT = format('Look for it in %s: only events in state parked can be discarded. Nothing has been changed.', parked);
+      HINT = format('Look for it in %s: only events in state parked can be discarded. Nothing has been changed.', coalesce(parked, $name$public.outbox_held$name$));
   END IF;
 
   EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND published_at IS NULL', outbox) USING discarded;
@@ -157,7 +162,7 @@ BEGIN
 END
 $function$;
 ALTER ROUTINE outbox_discard(uuid[],regclass) OWNER TO outbox_owner;
-COMMENT ON ROUTINE outbox_discard(uuid[],regclass) IS 'Marks parked events as published without sending them, so that later events of their aggregates follow. A replay sends them only by their IDs. Returns their number. It changes nothing if one of them is not parked.';
+COMMENT ON ROUTINE outbox_discard(uuid[],regclass) IS 'Gives up parked events, so that later events of their aggregates follow. A retained row is marked as published, and a replay sends it only by its ID; a transient event is gone. Returns their number. It changes nothing if one of them is not parked.';
 GRANT EXECUTE ON ROUTINE outbox_discard(uuid[],regclass) TO outbox_housekeeper;
 
 CREATE OR REPLACE FUNCTION public.outbox_need_parked_table(called text, outbox regclass)
@@ -170,7 +175,7 @@ DECLARE
   parked CONSTANT regclass := outbox_parked_table(outbox);
 BEGIN
   PERFORM outbox_check_arguments(called, 1, outbox);
-  IF parked IS NULL THEN
+  IF parked IS NULL AND (outbox_entry(outbox)).relay IS DISTINCT FROM 'cdc' AND pg_catalog.pg_relation_size('outbox_held') = 0 THEN
     RAISE EXCEPTION USING
       ERRCODE = 'undefined_table',
       MESSAGE = pg_catalog.format('%s: outbox %s has no table of parked events.', called, outbox),
@@ -302,20 +307,25 @@ GRANT EXECUTE ON ROUTINE outbox_polling_register(regclass,boolean) TO outbox_pol
 CREATE OR REPLACE FUNCTION public.outbox_release(event_ids uuid[] DEFAULT NULL::uuid[], outbox regclass DEFAULT 'outbox'::regclass)
  RETURNS integer
  LANGUAGE plpgsql
- SET search_path TO 'pg_catalog', 'public', 'pg_temp'
+ SET search_path TO 'pg_catalog', 'pg_temp'
 AS $function$
 DECLARE
-  released integer;
+  parked CONSTANT regclass := public.outbox_need_parked_table('outbox_release'::text, outbox);
+  released integer := 0;
 BEGIN
-  EXECUTE pg_catalog.format(
-    'UPDATE %s SET state = ''released'', attempts = 0
-     WHERE state <> ''released'' AND ($1 IS NULL OR event_id = ANY ($1))',
-    outbox_need_parked_table('outbox_release', outbox))
-  USING event_ids;
-  GET DIAGNOSTICS released = ROW_COUNT;
+  IF parked IS NOT NULL THEN
+    EXECUTE format(
+      'UPDATE %s SET state = ''released'', attempts = 0
+       WHERE state <> ''released'' AND ($1 IS NULL OR event_id = ANY ($1))', parked)
+    USING event_ids;
+    GET DIAGNOSTICS released = ROW_COUNT;
+  END IF;
+  IF pg_relation_size($name$public.outbox_held$name$) > 0 THEN
+    released := released + cardinality(public.outbox_resolve_held(outbox, event_ids, false));
+  END IF;
   RETURN released;
 END
 $function$;
 ALTER ROUTINE outbox_release(uuid[],regclass) OWNER TO outbox_owner;
-COMMENT ON ROUTINE outbox_release(uuid[],regclass) IS 'Makes the polling relay retry these parked events, or all of them, and resets their attempts. Returns their number.';
+COMMENT ON ROUTINE outbox_release(uuid[],regclass) IS 'Makes the relay retry these parked events, or all of them, and resets their attempts. Returns their number.';
 GRANT EXECUTE ON ROUTINE outbox_release(uuid[],regclass) TO outbox_housekeeper;

@@ -190,8 +190,9 @@ BEGIN
       EXECUTE format(
         'UPDATE %s AS event SET published_at = now()
          WHERE published_at IS NULL AND position > $1 AND position <= $2
-           AND NOT EXISTS (SELECT FROM %s WHERE (outbox_table, position, id) = ($3, event.position, event.id))',
-        entry.outbox_table, $name$public.outbox_fallback$name$)
+           AND NOT EXISTS (SELECT FROM %s WHERE (outbox_table, position, id) = ($3, event.position, event.id))
+           AND NOT EXISTS (SELECT FROM %s AS held WHERE (held.event_id, held.outbox_table) = (event.id, $3))',
+        entry.outbox_table, $name$public.outbox_fallback$name$, $name$public.outbox_held$name$)
       USING public.outbox_baseline(entry.outbox_table, entry.slot_name::name, entry.publication_name::name, entry.shards),
             entry.retired_after, entry.outbox_table;
     END IF;

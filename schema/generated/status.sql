@@ -19,6 +19,16 @@ CREATE TABLE outbox_quarantine_resolved (
 ALTER TABLE outbox_quarantine_resolved OWNER TO outbox_owner;
 COMMENT ON TABLE outbox_quarantine_resolved IS 'Private: the records of the quarantine topic that outboxctl has retried or discarded. A topic cannot delete single records.';
 
+CREATE TABLE outbox_quarantined (
+  table_name text NOT NULL,
+  event_id uuid NOT NULL,
+  column_texts jsonb NOT NULL,
+  CONSTRAINT outbox_quarantined_pkey PRIMARY KEY (table_name, event_id)
+);
+ALTER TABLE outbox_quarantined OWNER TO outbox_owner;
+COMMENT ON TABLE outbox_quarantined IS 'Private: the events whose quarantine records omit a column, until outboxctl retries or discards them.';
+COMMENT ON COLUMN outbox_quarantined.table_name IS 'schema.table, as the record names it.';
+
 CREATE VIEW outbox_status AS
  SELECT outbox_table,
     relay,
@@ -50,19 +60,19 @@ COMMENT ON COLUMN outbox_status.relay IS 'unknown, cdc, polling or switching.';
 COMMENT ON COLUMN outbox_status.slot_name IS 'As registered, without the shard suffix.';
 COMMENT ON COLUMN outbox_status.publication_name IS 'As registered, without the shard suffix.';
 COMMENT ON COLUMN outbox_status.messages IS 'Whether the relay reads logical decoding messages.';
-COMMENT ON COLUMN outbox_status.max_event_age IS 'An upper bound on the age of undelivered events. Under CDC, the age of the newest heartbeat that the slowest shard has delivered, or of the oldest fallback row; up to two heartbeat intervals when idle. Under polling, the age of the first unpublished row. NULL if the relay is unknown, writes no heartbeats and has no fallback rows.';
+COMMENT ON COLUMN outbox_status.max_event_age IS 'An upper bound on the age of undelivered events. Under CDC, the age of the newest heartbeat that the slowest shard has delivered, or of the oldest fallback row or held event; up to two heartbeat intervals when idle. Under polling, the age of the first unpublished row. NULL if the relay is unknown, writes no heartbeats and has no fallback rows.';
 COMMENT ON COLUMN outbox_status.fallback_rows IS 'Events that stayed in the table because no working slot existed.';
 COMMENT ON COLUMN outbox_status.problem IS 'What needs an operator now, and what to do. NULL if nothing does.';
 COMMENT ON COLUMN outbox_status.possible_gap IS 'The latest reason why events may have been lost, with the period if its start is known. outbox_clear_gap resets it.';
 COMMENT ON COLUMN outbox_status.slots IS 'The slot of each shard, in shard order.';
-COMMENT ON COLUMN outbox_status.relay_delay IS 'max_event_age without fallback rows and parked events. Events that wait behind a parked one count. NULL if unknown.';
+COMMENT ON COLUMN outbox_status.relay_delay IS 'max_event_age without fallback rows and parked events. Events that wait behind a parked one or for their topic count. NULL if unknown.';
 COMMENT ON COLUMN outbox_status.heartbeat_age IS 'The age of the newest heartbeat, delivered or not, of the shard where that is oldest. NULL if a shard has none, or under polling.';
 COMMENT ON COLUMN outbox_status.fallback_age IS 'The age of the oldest fallback row.';
-COMMENT ON COLUMN outbox_status.parked_events IS 'Events that the polling relay has parked. parked_event_id and parked_reason describe the oldest.';
+COMMENT ON COLUMN outbox_status.parked_events IS 'Events that the relay has parked. parked_event_id and parked_reason describe the oldest.';
 COMMENT ON COLUMN outbox_status.publish_errors IS 'Publish errors that the relay has reported. It never decreases.';
 COMMENT ON COLUMN outbox_status.last_publish_error IS 'The cause of the latest publish error. It contains no payload.';
 COMMENT ON COLUMN outbox_status.quarantined_events IS 'Events quarantined since outbox_clear_quarantine was last called. A redelivered event counts again.';
-COMMENT ON COLUMN outbox_status.problem_code IS 'The kind of problem, for programs; NULL if there is none. Later versions may add codes. One of not_owned, adoption_unfinished, adoption_trigger_missing, adoption_table_replaced, adoption_table_changed, adoption_updates_held, adoption_nothing_waiting, relay_switching, polled_with_slot, slot_retired, slot_missing, slot_temporary, slot_plugin, slot_invalidated, slot_incomplete, slot_in_repair, slot_undecodable, slot_unproven, publication_missing, publication_name, publication_filter, publication_incomplete, publication_unread, heartbeat_unpublished, probe_lost and rows_missed.';
+COMMENT ON COLUMN outbox_status.problem_code IS 'The kind of problem, for programs; NULL if there is none. Later versions may add codes. One of not_owned, adoption_unfinished, adoption_trigger_missing, adoption_table_replaced, adoption_table_changed, adoption_updates_held, adoption_nothing_waiting, relay_switching, polled_with_slot, slot_retired, slot_missing, slot_temporary, slot_plugin, slot_invalidated, slot_incomplete, slot_in_repair, slot_undecodable, slot_unproven, publication_missing, publication_name, publication_filter, publication_incomplete, publication_unread, heartbeat_unpublished, probe_lost, rows_missed, held_stranded, topic_denied and topic_missing.';
 GRANT SELECT ON outbox_status TO outbox_housekeeper, outbox_monitor, outbox_poller, outbox_relay;
 
 CREATE OR REPLACE FUNCTION public.outbox_age(since timestamp with time zone)
@@ -74,6 +84,26 @@ AS $function$
 $function$;
 ALTER ROUTINE outbox_age(timestamp with time zone) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_age(timestamp with time zone) IS 'Private: part of outbox_status.';
+
+CREATE OR REPLACE FUNCTION public.outbox_cdc_keep_quarantined(table_name text, event_id uuid, event jsonb, if_registered boolean)
+ RETURNS boolean
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+BEGIN
+  INSERT INTO public.outbox_quarantined
+  SELECT table_name, event_id, event
+  WHERE NOT if_registered OR EXISTS (
+    SELECT FROM public.outbox_registry JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace
+    WHERE nspname || '.' || relname = table_name)
+  ON CONFLICT ON CONSTRAINT outbox_quarantined_pkey DO UPDATE SET column_texts = excluded.column_texts;
+  RETURN FOUND;
+END
+$function$;
+ALTER ROUTINE outbox_cdc_keep_quarantined(text,uuid,jsonb,boolean) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_cdc_keep_quarantined(text,uuid,jsonb,boolean) IS 'Private: stores an event that does not fit its quarantine record, and returns whether it did.';
+GRANT EXECUTE ON ROUTINE outbox_cdc_keep_quarantined(text,uuid,jsonb,boolean) TO outbox_relay;
 
 CREATE OR REPLACE FUNCTION public.outbox_clear_gap(outbox regclass DEFAULT NULL::regclass)
  RETURNS boolean
@@ -182,9 +212,10 @@ DECLARE
 BEGIN
   EXECUTE format(
     'SELECT count(*) FROM (
-       SELECT id, position FROM %s WHERE published_at IS NULL AND position <= $1
+       SELECT id, position FROM %s AS event
+       WHERE published_at IS NULL AND position <= $1 AND NOT EXISTS (SELECT FROM %s AS held WHERE (held.event_id, held.outbox_table) = (event.id, $2))
        EXCEPT ALL SELECT id, position FROM %s WHERE outbox_table = $2) AS missed',
-    outbox, $name$public.outbox_fallback$name$)
+    outbox, $name$public.outbox_held$name$, $name$public.outbox_fallback$name$)
   INTO missed
   USING public.outbox_baseline(outbox, entry.slot_name::name, entry.publication_name::name, entry.shards), outbox;
   RETURN missed;
@@ -239,6 +270,7 @@ DECLARE
   last_beat timestamptz;
   oldest_fallback timestamptz;
   skip text;
+  held record;
 BEGIN
   FOR entry IN
     SELECT * FROM public.outbox_registry WHERE public.outbox_is_outbox(outbox_table) ORDER BY outbox_table::text
@@ -288,6 +320,25 @@ BEGIN
         CASE WHEN entry.relay <> 'unknown' THEN entry.relay_since END)) AS progress (read_until)
       WHERE shard.outbox_table = entry.outbox_table;
       waiting_since := relayed_until;
+    END IF;
+
+    SELECT min(oldest.committed_at) AS since, min(oldest.committed_at) FILTER (WHERE kind <> 'parked') AS sendable_since,
+           max(oldest.event_id::text) FILTER (WHERE kind = 'parked') AS event_id, max(oldest.reason) FILTER (WHERE kind = 'parked') AS reason,
+           (SELECT count(*) FROM public.outbox_held WHERE outbox_table = entry.outbox_table AND state = 'parked') AS parked
+    INTO held
+    FROM unnest('{parked, queued, topic_denied, topic_missing}'::text[]) AS kind,
+    LATERAL (
+      SELECT committed_at, event_id, reason FROM public.outbox_held WHERE outbox_table = entry.outbox_table AND state = kind
+      ORDER BY committed_at LIMIT 1) AS oldest;
+    IF held.since IS NOT NULL THEN
+      waiting_since := least(waiting_since, held.since);
+      relayed_until := least(relayed_until, held.sendable_since);
+      parked_events := parked_events + held.parked;
+      parked_event_id := coalesce(parked_event_id, held.event_id::uuid);
+      parked_reason := coalesce(parked_reason, held.reason);
+      IF problem IS NULL THEN
+        SELECT * INTO problem_code, problem FROM public.outbox_held_problem(entry.outbox_table);
+      END IF;
     END IF;
 
     outbox_table := entry.outbox_table::text;

@@ -43,7 +43,8 @@ public final class SchemaMigrator {
               "outbox_align_owners",
               "outbox_adoption_warn_order",
               "outbox_discarded",
-              "outbox_relay_topics"),
+              "outbox_relay_topics",
+              "outbox_held"),
           SchemaScripts.INBOX,
           List.of(
               "inbox_consumer_not_blank",

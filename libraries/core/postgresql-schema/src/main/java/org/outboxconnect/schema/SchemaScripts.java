@@ -37,7 +37,8 @@ public enum SchemaScripts {
       "V15__owners.sql",
       "V16__adoption_order.sql",
       "V17__discarded_events.sql",
-      "V18__explicit_topics.sql"),
+      "V18__explicit_topics.sql",
+      "V19__held_events.sql"),
 
   /** Table {@code inbox}, its housekeeping and the tables of the consumer, for its database. */
   INBOX(

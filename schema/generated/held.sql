@@ -1,0 +1,359 @@
+-- One topic of the schema as it is installed on PostgreSQL 18, after all migrations and admin/1_roles.sql. For
+-- review only: do not run or edit this file. SchemaDumpIT rewrites it with -Doutbox.regenerate=true.
+
+CREATE TABLE outbox_held (
+  slot_name text NOT NULL,
+  place bigint NOT NULL,
+  outbox_table regclass NOT NULL,
+  event_id uuid NOT NULL,
+  lsn pg_lsn,
+  committed_at timestamp with time zone NOT NULL,
+  aggregate_hash bigint NOT NULL,
+  topic text NOT NULL,
+  state text NOT NULL,
+  reason text,
+  attempts integer NOT NULL,
+  first_at timestamp with time zone NOT NULL DEFAULT now(),
+  last_at timestamp with time zone NOT NULL DEFAULT now(),
+  is_refused boolean NOT NULL DEFAULT false,
+  holds_topic boolean NOT NULL DEFAULT false,
+  column_names text[] NOT NULL,
+  column_types text[] NOT NULL,
+  column_texts text[] NOT NULL,
+  bytes bigint NOT NULL,
+  CONSTRAINT outbox_held_pkey PRIMARY KEY (slot_name, place),
+  CONSTRAINT outbox_held_state_check CHECK ((state = ANY (ARRAY['parked'::text, 'queued'::text, 'topic_denied'::text, 'topic_missing'::text])))
+);
+CREATE INDEX outbox_held_aggregate ON public.outbox_held USING btree (aggregate_hash, slot_name, place);
+CREATE INDEX outbox_held_event ON public.outbox_held USING btree (event_id);
+CREATE INDEX outbox_held_state ON public.outbox_held USING btree (outbox_table, state, committed_at);
+ALTER TABLE outbox_held OWNER TO outbox_owner;
+COMMENT ON TABLE outbox_held IS 'Private: the events that a slot has passed and Kafka has not acknowledged. OutboxCdcSource maintains the rows; operators call outbox_release, outbox_correct or outbox_discard.';
+COMMENT ON COLUMN outbox_held.place IS 'Rises in the order of the slot.';
+COMMENT ON COLUMN outbox_held.event_id IS 'A substitute for a message that holds no event.';
+COMMENT ON COLUMN outbox_held.lsn IS 'Recognizes the event when the slot repeats it. NULL for a fallback row.';
+COMMENT ON COLUMN outbox_held.aggregate_hash IS 'Of the original aggregate type and ID. Events with the same hash leave in the order of place.';
+COMMENT ON COLUMN outbox_held.state IS 'parked waits for an operator; topic_denied and topic_missing wait for the topic; queued waits for an earlier event, or for the relay.';
+COMMENT ON COLUMN outbox_held.reason IS 'For a parked event, the violated rule or the class of the error. It contains no event data.';
+COMMENT ON COLUMN outbox_held.is_refused IS 'Kafka refused it although the relay had predicted otherwise, which cost a task restart.';
+COMMENT ON COLUMN outbox_held.holds_topic IS 'It was the second such event of its topic within ten minutes, so the topic waits while it is parked.';
+COMMENT ON COLUMN outbox_held.column_texts IS 'The published columns. A message that holds no event has prefix and content instead.';
+GRANT SELECT (attempts) ON outbox_held TO outbox_housekeeper, outbox_monitor;
+GRANT SELECT (committed_at) ON outbox_held TO outbox_housekeeper, outbox_monitor;
+GRANT SELECT (event_id) ON outbox_held TO outbox_housekeeper, outbox_monitor;
+GRANT SELECT (first_at) ON outbox_held TO outbox_housekeeper, outbox_monitor;
+GRANT SELECT (holds_topic) ON outbox_held TO outbox_housekeeper, outbox_monitor;
+GRANT SELECT (last_at) ON outbox_held TO outbox_housekeeper, outbox_monitor;
+GRANT SELECT (outbox_table) ON outbox_held TO outbox_housekeeper, outbox_monitor;
+GRANT SELECT (reason) ON outbox_held TO outbox_housekeeper, outbox_monitor;
+GRANT SELECT (state) ON outbox_held TO outbox_housekeeper, outbox_monitor;
+GRANT SELECT (topic) ON outbox_held TO outbox_housekeeper, outbox_monitor;
+
+CREATE TABLE outbox_held_slots (
+  slot_name text NOT NULL,
+  relay_session uuid NOT NULL,
+  is_served boolean NOT NULL DEFAULT true,
+  last_place bigint NOT NULL DEFAULT 0,
+  operator_changes bigint NOT NULL DEFAULT 0,
+  CONSTRAINT outbox_held_slots_pkey PRIMARY KEY (slot_name)
+);
+ALTER TABLE outbox_held_slots OWNER TO outbox_owner;
+COMMENT ON TABLE outbox_held_slots IS 'Private: the slots whose connectors have used on.violation=park.';
+COMMENT ON COLUMN outbox_held_slots.is_served IS 'Whether the connector that wrote the latest heartbeat releases held events.';
+
+CREATE OR REPLACE FUNCTION public.outbox_cdc_held_aggregates(slot text, least_hash bigint, max_rows integer)
+ RETURNS SETOF bigint
+ LANGUAGE sql
+ STABLE SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+  SELECT DISTINCT aggregate_hash FROM public.outbox_held WHERE slot_name = slot AND aggregate_hash >= least_hash ORDER BY 1 LIMIT max_rows
+$function$;
+ALTER ROUTINE outbox_cdc_held_aggregates(text,bigint,integer) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_cdc_held_aggregates(text,bigint,integer) IS 'Private: a page of the aggregates that have held events.';
+GRANT EXECUTE ON ROUTINE outbox_cdc_held_aggregates(text,bigint,integer) TO outbox_relay;
+
+CREATE OR REPLACE FUNCTION public.outbox_cdc_held_among(slot text, hashes bigint[])
+ RETURNS SETOF bigint
+ LANGUAGE sql
+ STABLE SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+  SELECT hash FROM unnest(hashes) AS hash,
+  LATERAL (SELECT FROM public.outbox_held WHERE slot_name = slot AND aggregate_hash = hash ORDER BY place DESC LIMIT 1) AS found
+$function$;
+ALTER ROUTINE outbox_cdc_held_among(text,bigint[]) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_cdc_held_among(text,bigint[]) IS 'Private: those of the given aggregates that have held events.';
+GRANT EXECUTE ON ROUTINE outbox_cdc_held_among(text,bigint[]) TO outbox_relay;
+
+CREATE OR REPLACE FUNCTION public.outbox_cdc_held_begin(slot text, session uuid)
+ RETURNS void
+ LANGUAGE sql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+  INSERT INTO public.outbox_held_slots (slot_name, relay_session) VALUES (slot, session)
+  ON CONFLICT (slot_name) DO UPDATE SET relay_session = session, is_served = true
+$function$;
+ALTER ROUTINE outbox_cdc_held_begin(text,uuid) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_cdc_held_begin(text,uuid) IS 'Private: makes a session of OutboxCdcSource the only one that may hold events of a slot.';
+GRANT EXECUTE ON ROUTINE outbox_cdc_held_begin(text,uuid) TO outbox_relay;
+
+CREATE OR REPLACE FUNCTION public.outbox_cdc_held_changes(slot text, known bigint, OUT changes bigint, OUT missing_topics text[], OUT parked_topics text[])
+ RETURNS SETOF record
+ LANGUAGE sql
+ STABLE SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+  SELECT operator_changes,
+         ARRAY(SELECT DISTINCT topic FROM public.outbox_held WHERE slot_name = slot AND state = 'topic_missing'),
+         ARRAY(SELECT DISTINCT topic FROM public.outbox_held WHERE slot_name = slot AND state = 'parked' AND holds_topic)
+  FROM public.outbox_held_slots WHERE slot_name = slot AND operator_changes <> known
+$function$;
+ALTER ROUTINE outbox_cdc_held_changes(text,bigint) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_cdc_held_changes(text,bigint) IS 'Private: the topics that wait, unless no operator has retried or discarded an event since `known`.';
+GRANT EXECUTE ON ROUTINE outbox_cdc_held_changes(text,bigint) TO outbox_relay;
+
+CREATE OR REPLACE FUNCTION public.outbox_cdc_held_outcomes(slot text, places bigint[], outcomes text[], topics text[], reasons text[])
+ RETURNS void
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+DECLARE
+  sent record;
+BEGIN
+  UPDATE public.outbox_held AS held
+  SET state = CASE outcome WHEN 'refused' THEN 'parked' ELSE outcome END, topic = given.topic, reason = given.reason,
+      attempts = attempts + (outcome IN ('parked', 'refused'))::integer, last_at = now(), is_refused = outcome = 'refused',
+      first_at = CASE WHEN attempts = 0 THEN now() ELSE first_at END,
+      holds_topic = CASE outcome WHEN 'refused' THEN EXISTS (
+        SELECT FROM public.outbox_held AS other
+        WHERE other.slot_name = slot AND other.state = 'parked' AND other.is_refused AND other.topic = given.topic
+          AND other.last_at > now() - interval '10 minutes') ELSE false END
+  FROM unnest(places, outcomes, topics, reasons) AS given (place, outcome, topic, reason)
+  WHERE outcome <> 'delivered' AND (held.slot_name, held.place) = (slot, given.place);
+
+  FOR sent IN
+    WITH deleted AS (
+      DELETE FROM public.outbox_held
+      WHERE slot_name = slot AND place = ANY (ARRAY(SELECT place FROM unnest(places, outcomes) AS given (place, outcome) WHERE outcome = 'delivered'))
+      RETURNING outbox_table, event_id)
+    SELECT outbox_table, array_agg(event_id) AS ids FROM deleted GROUP BY outbox_table
+  LOOP
+    -- The triggers of any other table would run with this function's privileges.
+    IF public.outbox_entry(sent.outbox_table) IS DISTINCT FROM NULL AND public.outbox_is_owned(sent.outbox_table) THEN
+      EXECUTE format('UPDATE %s SET published_at = now() WHERE id = ANY ($1) AND published_at IS NULL', sent.outbox_table) USING sent.ids;
+    END IF;
+  END LOOP;
+END
+$function$;
+ALTER ROUTINE outbox_cdc_held_outcomes(text,bigint[],text[],text[],text[]) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_cdc_held_outcomes(text,bigint[],text[],text[],text[]) IS 'Private: deletes the held events that Kafka has acknowledged and marks their retained rows, and records why others stay.';
+GRANT EXECUTE ON ROUTINE outbox_cdc_held_outcomes(text,bigint[],text[],text[],text[]) TO outbox_relay;
+
+CREATE OR REPLACE FUNCTION public.outbox_cdc_held_page(slot text, after bigint, max_rows integer, max_bytes bigint)
+ RETURNS TABLE(place bigint, is_last boolean, aggregate_hash bigint, topic text, state text, schema_name name, table_name name, column_names text[], column_types text[], column_texts text[])
+ LANGUAGE sql
+ STABLE SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+  WITH page AS MATERIALIZED (
+    SELECT * FROM public.outbox_held WHERE slot_name = slot AND place > after ORDER BY place LIMIT max_rows),
+  behind AS MATERIALIZED (
+    SELECT hash FROM (SELECT DISTINCT aggregate_hash FROM page) AS aggregates (hash),
+    LATERAL (
+      SELECT FROM public.outbox_held WHERE slot_name = slot AND aggregate_hash = hash AND place <= after
+      ORDER BY place LIMIT 1) AS earlier),
+  sized AS (
+    SELECT page.*, is_free, sum(bytes) FILTER (WHERE is_free) OVER (ORDER BY place ROWS UNBOUNDED PRECEDING EXCLUDE CURRENT ROW) AS bytes_before
+    FROM page, LATERAL (SELECT state <> 'parked' AND aggregate_hash NOT IN (TABLE behind)) AS verdict (is_free))
+  SELECT place, place = (SELECT max(place) FROM public.outbox_held WHERE slot_name = slot), aggregate_hash, topic, state,
+         coalesce(home.nspname, 'public'), coalesce(class.relname, 'outbox'),
+         CASE WHEN is_free THEN column_names END, CASE WHEN is_free THEN column_types END, CASE WHEN is_free THEN column_texts END
+  FROM sized LEFT JOIN pg_class AS class ON class.oid = outbox_table LEFT JOIN pg_namespace AS home ON home.oid = class.relnamespace
+  WHERE coalesce(bytes_before, 0) < max_bytes
+  ORDER BY place
+$function$;
+ALTER ROUTINE outbox_cdc_held_page(text,bigint,integer,bigint) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_cdc_held_page(text,bigint,integer,bigint) IS 'Private: the next held events of a slot. Those that are parked, or wait for an event before the page, come without their columns.';
+GRANT EXECUTE ON ROUTINE outbox_cdc_held_page(text,bigint,integer,bigint) TO outbox_relay;
+
+CREATE OR REPLACE FUNCTION public.outbox_cdc_hold(slot text, session uuid, events jsonb)
+ RETURNS bigint
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+DECLARE
+  place_before bigint;
+  -- For the events of an outbox that was renamed or dropped, and for messages that name none.
+  default_outbox CONSTANT regclass := coalesce(
+    (SELECT min(outbox_table) FROM public.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching'))::regclass,
+    $name$public.outbox$name$::regclass);
+BEGIN
+  UPDATE public.outbox_held_slots SET last_place = last_place + jsonb_array_length(events)
+  WHERE slot_name = slot AND relay_session = session
+  RETURNING last_place - jsonb_array_length(events) INTO place_before;
+  IF NOT FOUND THEN
+    RAISE EXCEPTION USING ERRCODE = 'object_in_use', MESSAGE = format('Another session has taken over slot "%s".', slot);
+  END IF;
+
+  -- After a restart, the slot repeats events that are stored here, and others that were in flight before them. Moving
+  -- each stored one to the end restores their order. A fallback row has no LSN, and can be the copy of a streamed event.
+  WITH outboxes AS MATERIALIZED (
+    SELECT outbox_table, nspname || '.' || relname AS table_name
+    FROM public.outbox_registry JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace),
+  given AS MATERIALIZED (
+    SELECT event.*, place_before + event.ordinality AS new_place,
+           (SELECT place FROM public.outbox_held AS held
+            WHERE held.event_id = event.id AND held.slot_name || '' = slot AND (event.lsn IS NULL OR held.lsn = event.lsn) LIMIT 1) AS old_place
+    FROM ROWS FROM (jsonb_to_recordset(events) AS (
+      id uuid, table_name text, lsn pg_lsn, micros bigint, hash bigint, topic text, state text, reason text,
+      names text[], types text[], texts text[])) WITH ORDINALITY AS event),
+  moved AS (
+    UPDATE public.outbox_held AS held SET place = given.new_place FROM given
+    WHERE given.old_place IS NOT NULL AND (held.slot_name, held.place) = (slot, given.old_place))
+  INSERT INTO public.outbox_held (
+    slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts,
+    column_names, column_types, column_texts, bytes)
+  SELECT slot, new_place, coalesce((SELECT min(outbox_table) FROM outboxes WHERE outboxes.table_name = given.table_name)::regclass, default_outbox),
+         id, lsn, least(now(), to_timestamp(micros / 1e6)), hash, topic, state, reason, (state = 'parked')::integer,
+         names, types, texts, (SELECT coalesce(sum(octet_length(value)), 0) FROM unnest(texts) AS value)
+  FROM given WHERE old_place IS NULL;
+  RETURN place_before;
+END
+$function$;
+ALTER ROUTINE outbox_cdc_hold(text,uuid,jsonb) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_cdc_hold(text,uuid,jsonb) IS 'Private: appends events to outbox_held, and returns the place before the first.';
+GRANT EXECUTE ON ROUTINE outbox_cdc_hold(text,uuid,jsonb) TO outbox_relay;
+
+CREATE OR REPLACE FUNCTION public.outbox_cdc_standby_behind(slot text, lsn pg_lsn)
+ RETURNS name
+ LANGUAGE sql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+  -- A standby reports a catalog_xmin only if it has logical slots. The server itself waits for a listed one that is inactive.
+  SELECT min(standby.slot_name::text)::name FROM pg_replication_slots AS standby
+  WHERE slot_type = 'physical' AND (restart_lsn >= lsn) IS NOT TRUE AND (
+    active AND catalog_xmin IS NOT NULL
+    OR standby.slot_name::text = ANY (regexp_split_to_array(lower(concat_ws(',',
+         current_setting('pg_failover_slots.standby_slot_names', true),
+         (SELECT current_setting('synchronized_standby_slots', true) FROM pg_replication_slots AS own
+          WHERE own.slot_name = slot::name AND to_jsonb(own) @> '{"failover": true}'))), '[^a-z0-9_]+')))
+$function$;
+ALTER ROUTINE outbox_cdc_standby_behind(text,pg_lsn) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_cdc_standby_behind(text,pg_lsn) IS 'Private: the physical slot of a standby that may synchronize this slot and has not received an LSN, or NULL.';
+GRANT EXECUTE ON ROUTINE outbox_cdc_standby_behind(text,pg_lsn) TO outbox_relay;
+
+CREATE OR REPLACE FUNCTION public.outbox_correct(event_id uuid, corrections jsonb, outbox regclass DEFAULT 'outbox'::regclass)
+ RETURNS void
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+#variable_conflict use_variable
+DECLARE
+  parked CONSTANT regclass := public.outbox_need_parked_table('outbox_correct'::text, outbox);
+  texts jsonb;
+  is_parked boolean;
+BEGIN
+  IF (jsonb_typeof(corrections) = 'object' AND corrections - '{aggregate_type, aggregate_id, event_type, payload, headers}'::text[] = '{}') IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = 'outbox_correct: expected an object with some of aggregate_type, aggregate_id, event_type, payload and headers.',
+      HINT = 'For example ''{"event_type": "OrderPlaced", "payload": {"total": 12}}''.';
+  END IF;
+  SELECT jsonb_object_agg(key, CASE WHEN key IN ('payload', 'headers') THEN value::text ELSE value #>> '{}' END) INTO texts FROM jsonb_each(corrections);
+
+  -- The event keeps its place, and its aggregate's later events stay behind it.
+  UPDATE public.outbox_held AS held
+  SET column_texts = ARRAY(
+    SELECT coalesce(texts ->> name, value) FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
+  WHERE held.outbox_table = outbox AND held.event_id = event_id AND held.state = 'parked' AND 'payload' = ANY (column_names);
+  is_parked := FOUND;
+  IF NOT is_parked AND parked IS NOT NULL THEN
+    EXECUTE format('SELECT true FROM %s WHERE event_id = $1 AND state = ''parked'' FOR UPDATE', parked) INTO is_parked USING event_id;
+  END IF;
+  IF is_parked IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('outbox_correct: %s is not a parked event of %s.', event_id, outbox),
+      HINT = 'outboxctl parked list shows the IDs. A message that holds no event can only be discarded.';
+  END IF;
+  EXECUTE format(
+    $sql$UPDATE %s SET
+      aggregate_type = coalesce($2 ->> 'aggregate_type', aggregate_type), aggregate_id = coalesce($2 ->> 'aggregate_id', aggregate_id),
+      event_type = coalesce($2 ->> 'event_type', event_type), payload = coalesce($2 -> 'payload', payload), headers = coalesce($2 -> 'headers', headers)
+    WHERE id = $1 AND published_at IS NULL$sql$, outbox)
+  USING event_id, corrections;
+END
+$function$;
+ALTER ROUTINE outbox_correct(uuid,jsonb,regclass) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_correct(uuid,jsonb,regclass) IS 'Replaces columns of a parked event with the members of a JSON object. The event stays parked until outbox_release. It needs the owner role.';
+
+CREATE OR REPLACE FUNCTION public.outbox_held_problem(outbox regclass, OUT code text, OUT message text)
+ RETURNS record
+ LANGUAGE sql
+ STABLE
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+  SELECT 'held_stranded', format(
+    'Events of %s are held for slot "%s", but no connector releases them, and later events of their aggregates can pass them. Run OutboxCdcSource with on.violation=park on that slot until they are delivered (docs/operations/undeliverable-events.md).',
+    outbox, known.slot_name)
+  FROM (
+    SELECT slot_name FROM public.outbox_held_slots
+    WHERE NOT is_served OR slot_name NOT IN (SELECT slot_name FROM public.outbox_shards WHERE relay IN ('cdc', 'switching')) OFFSET 0) AS known,
+  LATERAL (SELECT FROM public.outbox_held WHERE slot_name = known.slot_name AND outbox_table = outbox LIMIT 1) AS held
+  UNION ALL
+  SELECT waiting.state, format(waiting.text, outbox, held.topic)
+  FROM (VALUES
+    ('topic_denied', 'Events of %s are held, because the connector may not write to topic "%s". Grant its producer Write on that topic; they then follow in order.'),
+    ('topic_missing', 'Events of %s are held, because topic "%s" does not exist and nothing creates it. Create it; they then follow in order.')
+  ) AS waiting (state, text),
+  LATERAL (SELECT topic FROM public.outbox_held WHERE outbox_table = outbox AND state = waiting.state ORDER BY committed_at LIMIT 1) AS held
+  LIMIT 1
+$function$;
+ALTER ROUTINE outbox_held_problem(regclass) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_held_problem(regclass) IS 'Private: part of outbox_status.';
+
+CREATE OR REPLACE FUNCTION public.outbox_resolve_held(outbox regclass, event_ids uuid[], discard boolean)
+ RETURNS uuid[]
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+DECLARE
+  resolved uuid[];
+BEGIN
+  -- First, as in outbox_cdc_hold. The relay reads all its held events again when it sees the new number.
+  UPDATE public.outbox_held_slots SET operator_changes = operator_changes + 1
+  WHERE slot_name IN (SELECT slot_name FROM public.outbox_held WHERE outbox_table = outbox AND state = 'parked');
+  IF discard THEN
+    WITH discarded AS (
+      DELETE FROM public.outbox_held WHERE outbox_table = outbox AND state = 'parked' AND event_id = ANY (event_ids) RETURNING event_id)
+    SELECT ARRAY(TABLE discarded) INTO resolved;
+  ELSE
+    WITH released AS (
+      UPDATE public.outbox_held SET state = 'queued', reason = NULL, attempts = 0, is_refused = false, holds_topic = false
+      WHERE outbox_table = outbox AND state = 'parked' AND (event_ids IS NULL OR event_id = ANY (event_ids)) RETURNING event_id)
+    SELECT ARRAY(TABLE released) INTO resolved;
+  END IF;
+  RETURN resolved;
+END
+$function$;
+ALTER ROUTINE outbox_resolve_held(regclass,uuid[],boolean) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_resolve_held(regclass,uuid[],boolean) IS 'Private: part of outbox_release and outbox_discard.';
+GRANT EXECUTE ON ROUTINE outbox_resolve_held(regclass,uuid[],boolean) TO outbox_housekeeper;

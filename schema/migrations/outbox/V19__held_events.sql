@@ -1,0 +1,868 @@
+-- OutboxCdcSource stores the events that it cannot send, so that all others continue and the slot advances.
+--
+-- It does not block writers. Run it in one transaction, in the schema of V1. Then run admin/1_roles.sql again.
+--
+-- Released versions of admin/1_roles.sql grant nothing on outbox_held. The functions that they do grant therefore read
+-- it only if pg_relation_size, which needs no privilege, shows that it has been used.
+
+-- No column is named aggregate_type, by which readers of a publication of all tables recognize an outbox.
+CREATE TABLE outbox_held (
+  slot_name text NOT NULL,
+  place bigint NOT NULL,
+  outbox_table regclass NOT NULL,
+  event_id uuid NOT NULL,
+  lsn pg_lsn,
+  committed_at timestamptz NOT NULL,
+  aggregate_hash bigint NOT NULL,
+  topic text NOT NULL,
+  state text NOT NULL CHECK (state IN ('parked', 'queued', 'topic_denied', 'topic_missing')),
+  reason text,
+  attempts integer NOT NULL,
+  first_at timestamptz NOT NULL DEFAULT now(),
+  last_at timestamptz NOT NULL DEFAULT now(),
+  is_refused boolean NOT NULL DEFAULT false,
+  holds_topic boolean NOT NULL DEFAULT false,
+  column_names text[] NOT NULL,
+  column_types text[] NOT NULL,
+  column_texts text[] NOT NULL,
+  bytes bigint NOT NULL,
+  PRIMARY KEY (slot_name, place)
+);
+CREATE INDEX outbox_held_aggregate ON outbox_held (aggregate_hash, slot_name, place);
+CREATE INDEX outbox_held_event ON outbox_held (event_id);
+CREATE INDEX outbox_held_state ON outbox_held (outbox_table, state, committed_at);
+
+COMMENT ON TABLE outbox_held IS
+  'Private: the events that a slot has passed and Kafka has not acknowledged. OutboxCdcSource maintains the rows; operators call outbox_release, outbox_correct or outbox_discard.';
+COMMENT ON COLUMN outbox_held.place IS 'Rises in the order of the slot.';
+COMMENT ON COLUMN outbox_held.event_id IS 'A substitute for a message that holds no event.';
+COMMENT ON COLUMN outbox_held.lsn IS 'Recognizes the event when the slot repeats it. NULL for a fallback row.';
+COMMENT ON COLUMN outbox_held.aggregate_hash IS 'Of the original aggregate type and ID. Events with the same hash leave in the order of place.';
+COMMENT ON COLUMN outbox_held.state IS
+  'parked waits for an operator; topic_denied and topic_missing wait for the topic; queued waits for an earlier event, or for the relay.';
+COMMENT ON COLUMN outbox_held.reason IS 'For a parked event, the violated rule or the class of the error. It contains no event data.';
+COMMENT ON COLUMN outbox_held.is_refused IS 'Kafka refused it although the relay had predicted otherwise, which cost a task restart.';
+COMMENT ON COLUMN outbox_held.holds_topic IS 'It was the second such event of its topic within ten minutes, so the topic waits while it is parked.';
+COMMENT ON COLUMN outbox_held.column_texts IS 'The published columns. A message that holds no event has prefix and content instead.';
+
+CREATE TABLE outbox_held_slots (
+  slot_name text PRIMARY KEY,
+  relay_session uuid NOT NULL,
+  is_served boolean NOT NULL DEFAULT true,
+  last_place bigint NOT NULL DEFAULT 0,
+  operator_changes bigint NOT NULL DEFAULT 0
+);
+
+COMMENT ON TABLE outbox_held_slots IS 'Private: the slots whose connectors have used on.violation=park.';
+COMMENT ON COLUMN outbox_held_slots.is_served IS 'Whether the connector that wrote the latest heartbeat releases held events.';
+
+CREATE TABLE outbox_quarantined (
+  table_name text NOT NULL,
+  event_id uuid NOT NULL,
+  column_texts jsonb NOT NULL,
+  PRIMARY KEY (table_name, event_id)
+);
+
+COMMENT ON TABLE outbox_quarantined IS 'Private: the events whose quarantine records omit a column, until outboxctl retries or discards them.';
+COMMENT ON COLUMN outbox_quarantined.table_name IS 'schema.table, as the record names it.';
+
+DO $block$
+BEGIN
+  EXECUTE pg_catalog.replace(pg_catalog.replace($definitions$
+
+CREATE FUNCTION outbox_cdc_held_begin(slot text, session uuid) RETURNS void
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  INSERT INTO outbox_home.outbox_held_slots (slot_name, relay_session) VALUES (slot, session)
+  ON CONFLICT (slot_name) DO UPDATE SET relay_session = session, is_served = true
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_held_begin IS 'Private: makes a session of OutboxCdcSource the only one that may hold events of a slot.';
+
+CREATE FUNCTION outbox_cdc_held_changes(slot text, known bigint, OUT changes bigint, OUT missing_topics text[], OUT parked_topics text[])
+RETURNS SETOF record
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT operator_changes,
+         ARRAY(SELECT DISTINCT topic FROM outbox_home.outbox_held WHERE slot_name = slot AND state = 'topic_missing'),
+         ARRAY(SELECT DISTINCT topic FROM outbox_home.outbox_held WHERE slot_name = slot AND state = 'parked' AND holds_topic)
+  FROM outbox_home.outbox_held_slots WHERE slot_name = slot AND operator_changes <> known
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_held_changes IS 'Private: the topics that wait, unless no operator has retried or discarded an event since `known`.';
+
+CREATE FUNCTION outbox_cdc_held_aggregates(slot text, least_hash bigint, max_rows integer) RETURNS SETOF bigint
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+  SELECT DISTINCT aggregate_hash FROM outbox_home.outbox_held WHERE slot_name = slot AND aggregate_hash >= least_hash ORDER BY 1 LIMIT max_rows
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_held_aggregates IS 'Private: a page of the aggregates that have held events.';
+
+CREATE FUNCTION outbox_cdc_held_among(slot text, hashes bigint[]) RETURNS SETOF bigint
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+  SELECT hash FROM unnest(hashes) AS hash,
+  LATERAL (SELECT FROM outbox_home.outbox_held WHERE slot_name = slot AND aggregate_hash = hash ORDER BY place DESC LIMIT 1) AS found
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_held_among IS 'Private: those of the given aggregates that have held events.';
+
+CREATE FUNCTION outbox_cdc_hold(slot text, session uuid, events jsonb) RETURNS bigint
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  place_before bigint;
+  -- For the events of an outbox that was renamed or dropped, and for messages that name none.
+  default_outbox CONSTANT regclass := coalesce(
+    (SELECT min(outbox_table) FROM outbox_home.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching'))::regclass,
+    $name$outbox_home.outbox$name$::regclass);
+BEGIN
+  UPDATE outbox_home.outbox_held_slots SET last_place = last_place + jsonb_array_length(events)
+  WHERE slot_name = slot AND relay_session = session
+  RETURNING last_place - jsonb_array_length(events) INTO place_before;
+  IF NOT FOUND THEN
+    RAISE EXCEPTION USING ERRCODE = 'object_in_use', MESSAGE = format('Another session has taken over slot "%s".', slot);
+  END IF;
+
+  -- After a restart, the slot repeats events that are stored here, and others that were in flight before them. Moving
+  -- each stored one to the end restores their order. A fallback row has no LSN, and can be the copy of a streamed event.
+  WITH outboxes AS MATERIALIZED (
+    SELECT outbox_table, nspname || '.' || relname AS table_name
+    FROM outbox_home.outbox_registry JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace),
+  given AS MATERIALIZED (
+    SELECT event.*, place_before + event.ordinality AS new_place,
+           (SELECT place FROM outbox_home.outbox_held AS held
+            WHERE held.event_id = event.id AND held.slot_name || '' = slot AND (event.lsn IS NULL OR held.lsn = event.lsn) LIMIT 1) AS old_place
+    FROM ROWS FROM (jsonb_to_recordset(events) AS (
+      id uuid, table_name text, lsn pg_lsn, micros bigint, hash bigint, topic text, state text, reason text,
+      names text[], types text[], texts text[])) WITH ORDINALITY AS event),
+  moved AS (
+    UPDATE outbox_home.outbox_held AS held SET place = given.new_place FROM given
+    WHERE given.old_place IS NOT NULL AND (held.slot_name, held.place) = (slot, given.old_place))
+  INSERT INTO outbox_home.outbox_held (
+    slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts,
+    column_names, column_types, column_texts, bytes)
+  SELECT slot, new_place, coalesce((SELECT min(outbox_table) FROM outboxes WHERE outboxes.table_name = given.table_name)::regclass, default_outbox),
+         id, lsn, least(now(), to_timestamp(micros / 1e6)), hash, topic, state, reason, (state = 'parked')::integer,
+         names, types, texts, (SELECT coalesce(sum(octet_length(value)), 0) FROM unnest(texts) AS value)
+  FROM given WHERE old_place IS NULL;
+  RETURN place_before;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_hold IS 'Private: appends events to outbox_held, and returns the place before the first.';
+
+CREATE FUNCTION outbox_cdc_held_page(slot text, after bigint, max_rows integer, max_bytes bigint)
+RETURNS TABLE (place bigint, is_last boolean, aggregate_hash bigint, topic text, state text, schema_name name, table_name name,
+               column_names text[], column_types text[], column_texts text[])
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+  WITH page AS MATERIALIZED (
+    SELECT * FROM outbox_home.outbox_held WHERE slot_name = slot AND place > after ORDER BY place LIMIT max_rows),
+  behind AS MATERIALIZED (
+    SELECT hash FROM (SELECT DISTINCT aggregate_hash FROM page) AS aggregates (hash),
+    LATERAL (
+      SELECT FROM outbox_home.outbox_held WHERE slot_name = slot AND aggregate_hash = hash AND place <= after
+      ORDER BY place LIMIT 1) AS earlier),
+  sized AS (
+    SELECT page.*, is_free, sum(bytes) FILTER (WHERE is_free) OVER (ORDER BY place ROWS UNBOUNDED PRECEDING EXCLUDE CURRENT ROW) AS bytes_before
+    FROM page, LATERAL (SELECT state <> 'parked' AND aggregate_hash NOT IN (TABLE behind)) AS verdict (is_free))
+  SELECT place, place = (SELECT max(place) FROM outbox_home.outbox_held WHERE slot_name = slot), aggregate_hash, topic, state,
+         coalesce(home.nspname, 'public'), coalesce(class.relname, 'outbox'),
+         CASE WHEN is_free THEN column_names END, CASE WHEN is_free THEN column_types END, CASE WHEN is_free THEN column_texts END
+  FROM sized LEFT JOIN pg_class AS class ON class.oid = outbox_table LEFT JOIN pg_namespace AS home ON home.oid = class.relnamespace
+  WHERE coalesce(bytes_before, 0) < max_bytes
+  ORDER BY place
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_held_page IS
+  'Private: the next held events of a slot. Those that are parked, or wait for an event before the page, come without their columns.';
+
+CREATE FUNCTION outbox_cdc_held_outcomes(slot text, places bigint[], outcomes text[], topics text[], reasons text[]) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  sent record;
+BEGIN
+  UPDATE outbox_home.outbox_held AS held
+  SET state = CASE outcome WHEN 'refused' THEN 'parked' ELSE outcome END, topic = given.topic, reason = given.reason,
+      attempts = attempts + (outcome IN ('parked', 'refused'))::integer, last_at = now(), is_refused = outcome = 'refused',
+      first_at = CASE WHEN attempts = 0 THEN now() ELSE first_at END,
+      holds_topic = CASE outcome WHEN 'refused' THEN EXISTS (
+        SELECT FROM outbox_home.outbox_held AS other
+        WHERE other.slot_name = slot AND other.state = 'parked' AND other.is_refused AND other.topic = given.topic
+          AND other.last_at > now() - interval '10 minutes') ELSE false END
+  FROM unnest(places, outcomes, topics, reasons) AS given (place, outcome, topic, reason)
+  WHERE outcome <> 'delivered' AND (held.slot_name, held.place) = (slot, given.place);
+
+  FOR sent IN
+    WITH deleted AS (
+      DELETE FROM outbox_home.outbox_held
+      WHERE slot_name = slot AND place = ANY (ARRAY(SELECT place FROM unnest(places, outcomes) AS given (place, outcome) WHERE outcome = 'delivered'))
+      RETURNING outbox_table, event_id)
+    SELECT outbox_table, array_agg(event_id) AS ids FROM deleted GROUP BY outbox_table
+  LOOP
+    -- The triggers of any other table would run with this function's privileges.
+    IF outbox_home.outbox_entry(sent.outbox_table) IS DISTINCT FROM NULL AND outbox_home.outbox_is_owned(sent.outbox_table) THEN
+      EXECUTE format('UPDATE %s SET published_at = now() WHERE id = ANY ($1) AND published_at IS NULL', sent.outbox_table) USING sent.ids;
+    END IF;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_held_outcomes IS
+  'Private: deletes the held events that Kafka has acknowledged and marks their retained rows, and records why others stay.';
+
+CREATE FUNCTION outbox_cdc_standby_behind(slot text, lsn pg_lsn) RETURNS name
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  -- A standby reports a catalog_xmin only if it has logical slots. The server itself waits for a listed one that is inactive.
+  SELECT min(standby.slot_name::text)::name FROM pg_replication_slots AS standby
+  WHERE slot_type = 'physical' AND (restart_lsn >= lsn) IS NOT TRUE AND (
+    active AND catalog_xmin IS NOT NULL
+    OR standby.slot_name::text = ANY (regexp_split_to_array(lower(concat_ws(',',
+         current_setting('pg_failover_slots.standby_slot_names', true),
+         (SELECT current_setting('synchronized_standby_slots', true) FROM pg_replication_slots AS own
+          WHERE own.slot_name = slot::name AND to_jsonb(own) @> '{"failover": true}'))), '[^a-z0-9_]+')))
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_standby_behind IS
+  'Private: the physical slot of a standby that may synchronize this slot and has not received an LSN, or NULL.';
+
+CREATE FUNCTION outbox_cdc_keep_quarantined(table_name text, event_id uuid, event jsonb, if_registered boolean) RETURNS boolean
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  INSERT INTO outbox_home.outbox_quarantined
+  SELECT table_name, event_id, event
+  WHERE NOT if_registered OR EXISTS (
+    SELECT FROM outbox_home.outbox_registry JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace
+    WHERE nspname || '.' || relname = table_name)
+  ON CONFLICT ON CONSTRAINT outbox_quarantined_pkey DO UPDATE SET column_texts = excluded.column_texts;
+  RETURN FOUND;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_keep_quarantined IS 'Private: stores an event that does not fit its quarantine record, and returns whether it did.';
+
+CREATE FUNCTION outbox_explicit_topics(outbox regclass DEFAULT 'outbox') RETURNS text[]
+LANGUAGE plpgsql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  accepted text[];
+BEGIN
+  EXECUTE format(
+    'SELECT ARRAY(SELECT DISTINCT topic FROM %s, unnest(topics) AS topic WHERE outbox_table = $1 AND %s ORDER BY 1)',
+    $name$outbox_home.outbox_relay_topics$name$, outbox_home.outbox_topic_condition(outbox))
+  INTO accepted USING outbox;
+  RETURN accepted;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_explicit_topics IS 'Returns the explicit topics and patterns that the write functions of an outbox accept.';
+
+CREATE FUNCTION outbox_resolve_held(outbox regclass, event_ids uuid[], discard boolean) RETURNS uuid[]
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  resolved uuid[];
+BEGIN
+  -- First, as in outbox_cdc_hold. The relay reads all its held events again when it sees the new number.
+  UPDATE outbox_home.outbox_held_slots SET operator_changes = operator_changes + 1
+  WHERE slot_name IN (SELECT slot_name FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = 'parked');
+  IF discard THEN
+    WITH discarded AS (
+      DELETE FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = 'parked' AND event_id = ANY (event_ids) RETURNING event_id)
+    SELECT ARRAY(TABLE discarded) INTO resolved;
+  ELSE
+    WITH released AS (
+      UPDATE outbox_home.outbox_held SET state = 'queued', reason = NULL, attempts = 0, is_refused = false, holds_topic = false
+      WHERE outbox_table = outbox AND state = 'parked' AND (event_ids IS NULL OR event_id = ANY (event_ids)) RETURNING event_id)
+    SELECT ARRAY(TABLE released) INTO resolved;
+  END IF;
+  RETURN resolved;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_resolve_held IS 'Private: part of outbox_release and outbox_discard.';
+
+CREATE OR REPLACE FUNCTION outbox_release(event_ids uuid[] DEFAULT NULL, outbox regclass DEFAULT 'outbox') RETURNS integer
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  parked CONSTANT regclass := outbox_home.outbox_need_parked_table('outbox_release'::text, outbox);
+  released integer := 0;
+BEGIN
+  IF parked IS NOT NULL THEN
+    EXECUTE format(
+      'UPDATE %s SET state = ''released'', attempts = 0
+       WHERE state <> ''released'' AND ($1 IS NULL OR event_id = ANY ($1))', parked)
+    USING event_ids;
+    GET DIAGNOSTICS released = ROW_COUNT;
+  END IF;
+  IF pg_relation_size($name$outbox_home.outbox_held$name$) > 0 THEN
+    released := released + cardinality(outbox_home.outbox_resolve_held(outbox, event_ids, false));
+  END IF;
+  RETURN released;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_release IS 'Makes the relay retry these parked events, or all of them, and resets their attempts. Returns their number.';
+
+CREATE FUNCTION outbox_correct(event_id uuid, corrections jsonb, outbox regclass DEFAULT 'outbox') RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+#variable_conflict use_variable
+DECLARE
+  parked CONSTANT regclass := outbox_home.outbox_need_parked_table('outbox_correct'::text, outbox);
+  texts jsonb;
+  is_parked boolean;
+BEGIN
+  IF (jsonb_typeof(corrections) = 'object' AND corrections - '{aggregate_type, aggregate_id, event_type, payload, headers}'::text[] = '{}') IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = 'outbox_correct: expected an object with some of aggregate_type, aggregate_id, event_type, payload and headers.',
+      HINT = 'For example ''{"event_type": "OrderPlaced", "payload": {"total": 12}}''.';
+  END IF;
+  SELECT jsonb_object_agg(key, CASE WHEN key IN ('payload', 'headers') THEN value::text ELSE value #>> '{}' END) INTO texts FROM jsonb_each(corrections);
+
+  -- The event keeps its place, and its aggregate's later events stay behind it.
+  UPDATE outbox_home.outbox_held AS held
+  SET column_texts = ARRAY(
+    SELECT coalesce(texts ->> name, value) FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
+  WHERE held.outbox_table = outbox AND held.event_id = event_id AND held.state = 'parked' AND 'payload' = ANY (column_names);
+  is_parked := FOUND;
+  IF NOT is_parked AND parked IS NOT NULL THEN
+    EXECUTE format('SELECT true FROM %s WHERE event_id = $1 AND state = ''parked'' FOR UPDATE', parked) INTO is_parked USING event_id;
+  END IF;
+  IF is_parked IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('outbox_correct: %s is not a parked event of %s.', event_id, outbox),
+      HINT = 'outboxctl parked list shows the IDs. A message that holds no event can only be discarded.';
+  END IF;
+  EXECUTE format(
+    $sql$UPDATE %s SET
+      aggregate_type = coalesce($2 ->> 'aggregate_type', aggregate_type), aggregate_id = coalesce($2 ->> 'aggregate_id', aggregate_id),
+      event_type = coalesce($2 ->> 'event_type', event_type), payload = coalesce($2 -> 'payload', payload), headers = coalesce($2 -> 'headers', headers)
+    WHERE id = $1 AND published_at IS NULL$sql$, outbox)
+  USING event_id, corrections;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_correct IS
+  'Replaces columns of a parked event with the members of a JSON object. The event stays parked until outbox_release. It needs the owner role.';
+
+CREATE FUNCTION outbox_held_problem(outbox regclass, OUT code text, OUT message text)
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+  SELECT 'held_stranded', format(
+    'Events of %s are held for slot "%s", but no connector releases them, and later events of their aggregates can pass them. Run OutboxCdcSource with on.violation=park on that slot until they are delivered (docs/operations/undeliverable-events.md).',
+    outbox, known.slot_name)
+  FROM (
+    SELECT slot_name FROM outbox_home.outbox_held_slots
+    WHERE NOT is_served OR slot_name NOT IN (SELECT slot_name FROM outbox_home.outbox_shards WHERE relay IN ('cdc', 'switching')) OFFSET 0) AS known,
+  LATERAL (SELECT FROM outbox_home.outbox_held WHERE slot_name = known.slot_name AND outbox_table = outbox LIMIT 1) AS held
+  UNION ALL
+  SELECT waiting.state, format(waiting.text, outbox, held.topic)
+  FROM (VALUES
+    ('topic_denied', 'Events of %s are held, because the connector may not write to topic "%s". Grant its producer Write on that topic; they then follow in order.'),
+    ('topic_missing', 'Events of %s are held, because topic "%s" does not exist and nothing creates it. Create it; they then follow in order.')
+  ) AS waiting (state, text),
+  LATERAL (SELECT topic FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = waiting.state ORDER BY committed_at LIMIT 1) AS held
+  LIMIT 1
+$function$;
+
+COMMENT ON FUNCTION outbox_held_problem IS 'Private: part of outbox_status.';
+
+CREATE OR REPLACE FUNCTION outbox_need_parked_table(called text, outbox regclass)
+RETURNS regclass
+LANGUAGE plpgsql
+STABLE
+SET search_path = pg_catalog, outbox_home_schema, pg_temp
+AS $function$
+DECLARE
+  parked CONSTANT regclass := outbox_parked_table(outbox);
+BEGIN
+  PERFORM outbox_check_arguments(called, 1, outbox);
+  IF parked IS NULL AND (outbox_entry(outbox)).relay IS DISTINCT FROM 'cdc' AND pg_catalog.pg_relation_size('outbox_held') = 0 THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'undefined_table',
+      MESSAGE = pg_catalog.format('%s: outbox %s has no table of parked events.', called, outbox),
+      HINT = 'Create it with outbox_create_polling.';
+  END IF;
+  RETURN parked;
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION outbox_discard(event_ids uuid[], outbox regclass DEFAULT 'outbox')
+RETURNS integer
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  parked CONSTANT regclass := outbox_home.outbox_need_parked_table('outbox_discard'::text, outbox);
+  discarded uuid[] := '{}';
+  unknown text;
+BEGIN
+  IF event_ids IS NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = 'outbox_discard: expected the ids of parked events, found NULL.',
+      HINT = format('Pass the ID of each event to discard. They are listed in %s, and by outboxctl parked list.', coalesce(parked, $name$outbox_home.outbox_held$name$));
+  END IF;
+
+  IF parked IS NOT NULL THEN
+    EXECUTE format(
+      'WITH discarded AS (DELETE FROM %s WHERE event_id = ANY ($1) AND state = ''parked'' RETURNING event_id)
+       SELECT ARRAY(TABLE discarded)', parked)
+    INTO STRICT discarded USING event_ids;
+  END IF;
+  IF pg_relation_size($name$outbox_home.outbox_held$name$) > 0 THEN
+    discarded := discarded || outbox_home.outbox_resolve_held(outbox, event_ids, true);
+  END IF;
+  SELECT coalesce(given.id::text, 'NULL') INTO unknown
+  FROM unnest(event_ids) AS given (id) WHERE (given.id = ANY (discarded)) IS NOT TRUE LIMIT 1;
+  IF FOUND THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('outbox_discard: expected the ids of parked events, found %s, which is not parked.', unknown),
+      HINT = format('Look for it in %s: only events in state parked can be discarded. Nothing has been changed.', coalesce(parked, $name$outbox_home.outbox_held$name$));
+  END IF;
+
+  EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND published_at IS NULL', outbox) USING discarded;
+  -- Released versions of admin/1_roles.sql grant nothing on outbox_discarded.
+  IF has_table_privilege($name$outbox_home.outbox_discarded$name$, 'INSERT') THEN
+    -- Cleanup has deleted these events since.
+    EXECUTE format(
+      'DELETE FROM %s AS old WHERE outbox_table = $1 AND NOT EXISTS (SELECT FROM %s WHERE id = old.id)',
+      $name$outbox_home.outbox_discarded$name$, outbox)
+    USING outbox;
+    INSERT INTO outbox_home.outbox_discarded SELECT outbox, unnest(discarded) ON CONFLICT DO NOTHING;
+  ELSE
+    RAISE WARNING USING
+      MESSAGE = format('outbox_discard: %I may not record discarded events, so a replay can send these.', current_user),
+      HINT = 'Run outboxctl install, or the current admin/1_roles.sql.';
+  END IF;
+  RETURN cardinality(discarded);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_discard IS
+  'Gives up parked events, so that later events of their aggregates follow. A retained row is marked as published, and a replay sends it only by its ID; a transient event is gone. Returns their number. It changes nothing if one of them is not parked.';
+
+CREATE OR REPLACE FUNCTION outbox_beat(slot text DEFAULT 'outbox', acknowledged timestamptz DEFAULT NULL)
+RETURNS void
+LANGUAGE plpgsql
+SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  read_until CONSTANT timestamptz := outbox_home.outbox_read_until(slot);
+BEGIN
+  IF NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot AND database = current_database()) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'undefined_object',
+      MESSAGE = format('outbox_beat: slot "%s" does not exist in database %I.', slot, current_database()),
+      HINT = 'Pass the value of the connector''s slot.name.';
+  END IF;
+  -- Only a connector that releases held events has this setting.
+  UPDATE outbox_home.outbox_held_slots SET is_served = NOT is_served
+  WHERE slot_name = slot AND is_served <> (current_setting('outbox.parks', true) IS NOT DISTINCT FROM 'true');
+  DELETE FROM outbox_home.outbox_heartbeat WHERE slot_name = slot AND beat_at < read_until;
+  INSERT INTO outbox_home.outbox_heartbeat (slot_name, beat_at, lsn, system_identifier, acknowledged)
+  SELECT slot, clock_timestamp(), pg_current_wal_insert_lsn() - '0/0', system_identifier,
+         CASE WHEN acknowledged <= clock_timestamp() THEN acknowledged END
+  FROM pg_control_system()
+  ON CONFLICT DO NOTHING;
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION outbox_cdc_delivered(outbox regclass, lsns pg_lsn[], positions bigint[], ids uuid[])
+RETURNS void
+LANGUAGE plpgsql
+SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+BEGIN
+  -- The triggers of any other table would run with this function's privileges.
+  IF outbox_home.outbox_entry(outbox) IS NULL OR NOT outbox_home.outbox_is_owned(outbox) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'wrong_object_type',
+      MESSAGE = format('%s is not a registered outbox of %I.', outbox, current_user),
+      HINT = 'Run admin/1_roles.sql for it.';
+  END IF;
+  EXECUTE format(
+    'WITH unflagged AS (
+       DELETE FROM %1$s AS flag USING unnest($2, $3, $4) AS given (lsn, position, id)
+       WHERE flag.outbox_table = $1 AND (flag.lsn, flag.position, flag.id) = (given.lsn, given.position, given.id)
+       RETURNING flag.position, flag.id, flag.retained),
+     marked AS (
+       UPDATE %2$s AS event SET published_at = now() FROM unflagged
+       WHERE (event.id, event.position) = (unflagged.id, unflagged.position) AND unflagged.retained AND event.published_at IS NULL
+         AND NOT EXISTS (SELECT FROM %3$s AS held WHERE (held.event_id, held.outbox_table) = (event.id, $1)))
+     DELETE FROM %2$s AS event USING unflagged
+     WHERE (event.id, event.position) = (unflagged.id, unflagged.position) AND NOT unflagged.retained',
+    $name$outbox_home.outbox_fallback$name$, outbox, $name$outbox_home.outbox_held$name$)
+  USING outbox, lsns, positions, ids;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_delivered IS
+  'Private: deletes fallback rows that Kafka has acknowledged or that are held, or marks them if they are retained and not held. It never changes an unflagged row.';
+
+CREATE OR REPLACE FUNCTION outbox_mark_rows(batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', shards integer DEFAULT 1)
+RETURNS integer
+LANGUAGE plpgsql
+SET enable_seqscan = off
+SET search_path = pg_catalog, outbox_home_schema, pg_temp
+AS $function$
+DECLARE
+  is_not_held CONSTANT text := pg_catalog.format(
+    'AND NOT EXISTS (SELECT FROM outbox_held AS held WHERE held.event_id = event.id AND held.outbox_table OPERATOR(pg_catalog.=) %L::regclass OFFSET 0)', outbox);
+  obstacle text;
+  state record;
+  confirmed boolean;
+  marked integer := 0;
+  visible bigint[];
+  not_held text;
+BEGIN
+  PERFORM outbox_check_arguments('outbox_mark_published', batch, outbox);
+  IF pg_catalog.pg_current_xact_id_if_assigned() IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'active_sql_transaction',
+      MESSAGE = 'outbox_mark_published: expected a transaction that has written nothing yet, found one that has.',
+      HINT = 'Call it in a separate transaction. Otherwise the rows that this one has written would be recorded before they are committed.';
+  END IF;
+  obstacle := outbox_relay_obstacle(outbox, slot, publication, shards);
+  IF obstacle IS NOT NULL THEN
+    DELETE FROM outbox_marks AS mark
+    WHERE mark.outbox_table OPERATOR(pg_catalog.=) outbox
+      AND mark.slot_name = slot AND mark.shards = outbox_mark_rows.shards;
+    RAISE WARNING 'outbox_mark_published: nothing is marked, because %.', obstacle;
+    RETURN 0;
+  END IF;
+
+  IF outbox_baseline(outbox, slot, publication, shards) IS NULL THEN
+    PERFORM outbox_start_marks(outbox, slot, publication, shards);
+    RETURN 0;
+  END IF;
+  SELECT * INTO state FROM outbox_marks AS mark
+  WHERE mark.outbox_table OPERATOR(pg_catalog.=) outbox FOR UPDATE SKIP LOCKED;
+  IF NOT FOUND THEN
+    RETURN 0; -- another call is at it
+  END IF;
+
+  -- An LSN that lies ahead is one of another history: the note says nothing here.
+  IF state.noted_lsn <= pg_catalog.pg_current_wal_insert_lsn() THEN
+    confirmed := outbox_confirmed(slot, shards) >= state.noted_lsn;
+    IF confirmed IS NOT TRUE THEN
+      RETURN 0;
+    END IF;
+    -- Only now: an event is held before the slot passes it.
+    not_held := CASE WHEN pg_catalog.pg_relation_size('outbox_held') > 0 THEN is_not_held END;
+    EXECUTE pg_catalog.format(
+      'UPDATE %1$s SET published_at = pg_catalog.now()
+       WHERE published_at IS NULL AND position = ANY (ARRAY(
+         SELECT position FROM %1$s AS event
+         WHERE published_at IS NULL AND position = ANY ($1) %2$s
+         ORDER BY position
+         FOR NO KEY UPDATE SKIP LOCKED))', outbox, not_held)
+    USING state.noted_positions;
+    GET DIAGNOSTICS marked = ROW_COUNT;
+  END IF;
+
+  EXECUTE pg_catalog.format(
+    'SELECT pg_catalog.array_agg(position) FROM (
+       SELECT position FROM %s AS event
+       WHERE published_at IS NULL AND position > $1 %s
+       ORDER BY position LIMIT $2) AS visible',
+    outbox, CASE WHEN pg_catalog.pg_relation_size('outbox_held') > 0 THEN is_not_held END)
+  INTO visible
+  USING state.baseline, batch;
+  -- A statement of its own: the LSN has to be read after the snapshot.
+  UPDATE outbox_marks AS mark
+  SET noted_positions = visible,
+      noted_lsn = CASE WHEN visible IS NOT NULL THEN pg_catalog.pg_current_wal_insert_lsn() END
+  WHERE mark.outbox_table OPERATOR(pg_catalog.=) outbox;
+  RETURN marked;
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION outbox_missed_rows(outbox regclass)
+RETURNS bigint
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
+  missed bigint;
+BEGIN
+  EXECUTE format(
+    'SELECT count(*) FROM (
+       SELECT id, position FROM %s AS event
+       WHERE published_at IS NULL AND position <= $1 AND NOT EXISTS (SELECT FROM %s AS held WHERE (held.event_id, held.outbox_table) = (event.id, $2))
+       EXCEPT ALL SELECT id, position FROM %s WHERE outbox_table = $2) AS missed',
+    outbox, $name$outbox_home.outbox_held$name$, $name$outbox_home.outbox_fallback$name$)
+  INTO missed
+  USING outbox_home.outbox_baseline(outbox, entry.slot_name::name, entry.publication_name::name, entry.shards), outbox;
+  RETURN missed;
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION outbox_forget_slots(slots text[])
+RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  entry outbox_home.outbox_registry;
+BEGIN
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  FOR entry IN
+    SELECT * FROM outbox_home.outbox_registry
+    WHERE outbox_table IN (
+      SELECT outbox_table FROM outbox_home.outbox_shards
+      WHERE slot_name = ANY (slots) AND outbox_home.outbox_is_published(outbox_table, publication_name))
+  LOOP
+    IF entry.retired_after IS NULL THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'object_not_in_prerequisite_state',
+        MESSAGE = format('The writers of %s rely on slot "%s" again. The slot was not changed.', entry.outbox_table, entry.slot_name),
+        HINT = 'Another session ran admin/3_slot.sql or added an outbox. Run this file again.';
+    END IF;
+    -- The slots have delivered the retained rows that they saw and no longer hold.
+    IF entry.relay = 'cdc' THEN
+      EXECUTE format(
+        'UPDATE %s AS event SET published_at = now()
+         WHERE published_at IS NULL AND position > $1 AND position <= $2
+           AND NOT EXISTS (SELECT FROM %s WHERE (outbox_table, position, id) = ($3, event.position, event.id))
+           AND NOT EXISTS (SELECT FROM %s AS held WHERE (held.event_id, held.outbox_table) = (event.id, $3))',
+        entry.outbox_table, $name$outbox_home.outbox_fallback$name$, $name$outbox_home.outbox_held$name$)
+      USING outbox_home.outbox_baseline(entry.outbox_table, entry.slot_name::name, entry.publication_name::name, entry.shards),
+            entry.retired_after, entry.outbox_table;
+    END IF;
+    DELETE FROM outbox_home.outbox_marks WHERE outbox_table = entry.outbox_table;
+  END LOOP;
+  DELETE FROM outbox_home.outbox_slots WHERE slot_name = ANY (slots);
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION outbox_change_obstacle(old_shards integer, new_shards integer, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox')
+RETURNS text
+LANGUAGE sql
+SET search_path = pg_catalog, outbox_home_schema, pg_temp
+AS $function$
+  WITH shard_slot AS MATERIALIZED (
+    SELECT of_set.shards, s.*
+    FROM (VALUES (old_shards), (new_shards)) AS of_set (shards)
+    CROSS JOIN pg_catalog.generate_series(0, of_set.shards - 1) AS shard
+    JOIN pg_catalog.pg_replication_slots AS s ON s.slot_name = outbox_shard_name(slot::text, of_set.shards, shard))
+  SELECT coalesce(
+    CASE WHEN old_shards = new_shards THEN 'the old and new shard counts are equal' END,
+    outbox_relay_obstacle(outbox, slot, publication, old_shards),
+    outbox_relay_obstacle(outbox, slot, publication, new_shards),
+    (SELECT 'it has held events, which the new shards would not release: resolve them first (docs/operations/undeliverable-events.md)'
+     FROM outbox_held AS held WHERE held.outbox_table OPERATOR(pg_catalog.=) outbox LIMIT 1),
+    -- Such a transaction (REPEATABLE READ, SERIALIZABLE) doesn't see the new publications, and would keep its rows.
+    (SELECT pg_catalog.format('process %s is in a transaction that is older than the new publications: wait for it to end', a.pid)
+     FROM pg_catalog.generate_series(0, new_shards - 1) AS shard
+     JOIN pg_catalog.pg_publication AS p ON p.pubname = outbox_shard_name(publication::text, new_shards, shard)
+     JOIN pg_catalog.pg_stat_activity AS a ON pg_catalog.age(a.backend_xmin) >= pg_catalog.age(p.xmin)
+     WHERE a.datname = pg_catalog.current_database() AND a.backend_type = 'client backend'
+       AND a.pid <> pg_catalog.pg_backend_pid()
+     LIMIT 1),
+    (SELECT pg_catalog.format('the new slots begin at %s, and the old ones have confirmed only %s: keep the old connectors running',
+                              pg_catalog.max(s.confirmed_flush_lsn), outbox_confirmed(slot, old_shards))
+     FROM shard_slot AS s
+     WHERE s.shards = new_shards
+     HAVING (pg_catalog.max(s.confirmed_flush_lsn) <= outbox_confirmed(slot, old_shards)) IS NOT TRUE),
+    (SELECT pg_catalog.format('slot "%s" is being read by process %s: %s', s.slot_name, s.active_pid,
+                              CASE WHEN s.shards = new_shards THEN 'delete its connector' ELSE 'stop its connector' END)
+     FROM shard_slot AS s
+     WHERE s.active
+     ORDER BY s.shards = new_shards
+     LIMIT 1))
+$function$;
+
+CREATE OR REPLACE FUNCTION outbox_read_status()
+RETURNS TABLE(outbox_table text, relay text, slot_name text, publication_name text, shards integer, messages boolean, max_event_age interval, fallback_rows bigint, problem text, possible_gap text, possible_gap_at timestamptz, slots text[], relay_delay interval, heartbeat_age interval, fallback_age interval, parked_events bigint, parked_event_id uuid, parked_reason text, publish_errors bigint, last_publish_error text, last_publish_error_at timestamptz, quarantined_events bigint, problem_code text)
+LANGUAGE plpgsql
+SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET jit = off
+AS $function$
+#variable_conflict use_column
+DECLARE
+  entry outbox_home.outbox_registry;
+  parked regclass;
+  waiting_since timestamptz;
+  relayed_until timestamptz;
+  last_beat timestamptz;
+  oldest_fallback timestamptz;
+  skip text;
+  held record;
+BEGIN
+  FOR entry IN
+    SELECT * FROM outbox_home.outbox_registry WHERE outbox_home.outbox_is_outbox(outbox_table) ORDER BY outbox_table::text
+  LOOP
+    SELECT NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL
+    INTO waiting_since, relayed_until, last_beat, oldest_fallback, skip, fallback_rows, parked_events, parked_event_id, parked_reason;
+    IF NOT outbox_home.outbox_is_owned(entry.outbox_table) THEN
+      problem_code := 'not_owned';
+      problem := format('%s does not belong to %I. Run admin/1_roles.sql for it.', entry.outbox_table, current_user);
+    ELSE
+      SELECT * INTO problem_code, problem FROM outbox_home.outbox_find_problem(entry.outbox_table);
+      -- A flag can outlive its row. Looking up every row of a long outage would take seconds.
+      EXECUTE format(
+        'SELECT CASE WHEN count(*) < 10000 THEN count(*) ELSE (SELECT count(*) FROM %1$s WHERE outbox_table = $1) END, min(created_at)
+         FROM (
+           SELECT created_at FROM (SELECT position, id FROM %1$s WHERE outbox_table = $1 ORDER BY position OFFSET 0) AS flag,
+           LATERAL (SELECT position, created_at, published_at FROM %2$s WHERE id = flag.id OFFSET 0) AS event
+           WHERE event.position = flag.position AND published_at IS NULL LIMIT 10000) AS oldest',
+        $name$outbox_home.outbox_fallback$name$, entry.outbox_table)
+      INTO fallback_rows, oldest_fallback USING entry.outbox_table;
+      parked := outbox_home.outbox_parked_table(entry.outbox_table);
+      IF parked IS NOT NULL THEN
+        -- One statement has one snapshot: an event that is being released counts as parked or as late, never as both.
+        EXECUTE format(
+          'SELECT * FROM (
+             SELECT count(*), (array_agg(event_id ORDER BY first_at, event_id))[1], (array_agg(reason ORDER BY first_at, event_id))[1]
+             FROM %s WHERE state = ''parked'') AS parked (events, event_id, reason)
+           LEFT JOIN %s($1) ON $2', parked, $name$outbox_home.outbox_polled_until$name$)
+        INTO parked_events, parked_event_id, parked_reason, waiting_since, relayed_until
+        USING entry.outbox_table, entry.relay = 'polling';
+      ELSIF entry.relay = 'polling' THEN
+        SELECT * INTO waiting_since, relayed_until FROM outbox_home.outbox_polled_until(entry.outbox_table);
+      END IF;
+    END IF;
+
+    IF entry.relay <> 'polling' THEN
+      SELECT CASE WHEN count(read_until) = count(*) THEN min(read_until) END,
+             CASE WHEN count(beats.newest) = count(*) THEN min(beats.newest) END,
+             min(outbox_home.outbox_slot_skip(slot_name))
+      INTO relayed_until, last_beat, skip
+      FROM outbox_home.outbox_shards AS shard,
+      LATERAL (
+        SELECT min(beat_at), max(beat_at), max(acknowledged)
+        FROM outbox_home.outbox_heartbeat AS beat WHERE beat.slot_name = shard.slot_name) AS beats (oldest, newest, acknowledged),
+      LATERAL (SELECT coalesce(
+        greatest(outbox_home.outbox_read_until(shard.slot_name), beats.acknowledged), beats.oldest,
+        CASE WHEN entry.relay <> 'unknown' THEN entry.relay_since END)) AS progress (read_until)
+      WHERE shard.outbox_table = entry.outbox_table;
+      waiting_since := relayed_until;
+    END IF;
+
+    SELECT min(oldest.committed_at) AS since, min(oldest.committed_at) FILTER (WHERE kind <> 'parked') AS sendable_since,
+           max(oldest.event_id::text) FILTER (WHERE kind = 'parked') AS event_id, max(oldest.reason) FILTER (WHERE kind = 'parked') AS reason,
+           (SELECT count(*) FROM outbox_home.outbox_held WHERE outbox_table = entry.outbox_table AND state = 'parked') AS parked
+    INTO held
+    FROM unnest('{parked, queued, topic_denied, topic_missing}'::text[]) AS kind,
+    LATERAL (
+      SELECT committed_at, event_id, reason FROM outbox_home.outbox_held WHERE outbox_table = entry.outbox_table AND state = kind
+      ORDER BY committed_at LIMIT 1) AS oldest;
+    IF held.since IS NOT NULL THEN
+      waiting_since := least(waiting_since, held.since);
+      relayed_until := least(relayed_until, held.sendable_since);
+      parked_events := parked_events + held.parked;
+      parked_event_id := coalesce(parked_event_id, held.event_id::uuid);
+      parked_reason := coalesce(parked_reason, held.reason);
+      IF problem IS NULL THEN
+        SELECT * INTO problem_code, problem FROM outbox_home.outbox_held_problem(entry.outbox_table);
+      END IF;
+    END IF;
+
+    outbox_table := entry.outbox_table::text;
+    relay := entry.relay;
+    slot_name := entry.slot_name;
+    publication_name := entry.publication_name;
+    shards := entry.shards;
+    messages := entry.messages_until = 'infinity';
+    slots := ARRAY(SELECT slot_name FROM outbox_home.outbox_shards WHERE outbox_table = entry.outbox_table ORDER BY shard);
+    relay_delay := outbox_home.outbox_age(relayed_until);
+    heartbeat_age := outbox_home.outbox_age(last_beat);
+    fallback_age := outbox_home.outbox_age(oldest_fallback);
+    max_event_age := outbox_home.outbox_age(least(waiting_since, oldest_fallback));
+    possible_gap_at := CASE WHEN skip IS NULL THEN entry.possible_gap_at ELSE now() END;
+    possible_gap := coalesce(skip, entry.possible_gap) || coalesce((
+      SELECT format(' (between %s and %s)', to_char(since AT TIME ZONE 'UTC', iso), to_char((possible_gap_at + '1 s') AT TIME ZONE 'UTC', iso))
+      FROM outbox_home.outbox_gap_starts, (VALUES ('YYYY-MM-DD"T"HH24:MI:SS"Z"')) AS utc (iso) WHERE outbox_table = entry.outbox_table), '');
+    publish_errors := entry.publish_errors;
+    last_publish_error := entry.publish_error;
+    last_publish_error_at := entry.publish_error_at;
+    quarantined_events := entry.quarantined_events;
+    RETURN NEXT;
+  END LOOP;
+END
+$function$;
+
+$definitions$, 'outbox_home.', pg_catalog.quote_ident(current_schema()) || '.'), 'outbox_home_schema', pg_catalog.quote_ident(current_schema()));
+END
+$block$;
+
+COMMENT ON COLUMN outbox_status.parked_events IS 'Events that the relay has parked. parked_event_id and parked_reason describe the oldest.';
+COMMENT ON COLUMN outbox_status.max_event_age IS
+  'An upper bound on the age of undelivered events. Under CDC, the age of the newest heartbeat that the slowest shard has delivered, or of the oldest fallback row or held event; up to two heartbeat intervals when idle. Under polling, the age of the first unpublished row. NULL if the relay is unknown, writes no heartbeats and has no fallback rows.';
+COMMENT ON COLUMN outbox_status.relay_delay IS
+  'max_event_age without fallback rows and parked events. Events that wait behind a parked one or for their topic count. NULL if unknown.';
+COMMENT ON COLUMN outbox_status.problem_code IS
+  'The kind of problem, for programs; NULL if there is none. Later versions may add codes. One of not_owned, adoption_unfinished, adoption_trigger_missing, adoption_table_replaced, adoption_table_changed, adoption_updates_held, adoption_nothing_waiting, relay_switching, polled_with_slot, slot_retired, slot_missing, slot_temporary, slot_plugin, slot_invalidated, slot_incomplete, slot_in_repair, slot_undecodable, slot_unproven, publication_missing, publication_name, publication_filter, publication_incomplete, publication_unread, heartbeat_unpublished, probe_lost, rows_missed, held_stranded, topic_denied and topic_missing.';
+
+SELECT outbox_secure_objects(ARRAY[
+  'outbox_held', 'outbox_held_slots', 'outbox_quarantined', 'outbox_cdc_held_begin', 'outbox_cdc_held_changes', 'outbox_cdc_held_aggregates',
+  'outbox_cdc_held_among', 'outbox_cdc_hold', 'outbox_cdc_held_page', 'outbox_cdc_held_outcomes', 'outbox_cdc_standby_behind',
+  'outbox_cdc_keep_quarantined', 'outbox_explicit_topics', 'outbox_resolve_held', 'outbox_correct', 'outbox_held_problem']::text[]);
+
+-- Relays and housekeepers can use the new objects before admin/1_roles.sql has run again.
+DO $block$
+DECLARE
+  command text;
+BEGIN
+  FOR command IN
+    SELECT pg_catalog.format(wanted.grants, grantee::pg_catalog.regrole)
+    FROM (VALUES
+      ('outbox_cdc_delivered', 'GRANT EXECUTE ON FUNCTION
+         outbox_cdc_held_begin, outbox_cdc_held_changes, outbox_cdc_held_aggregates, outbox_cdc_held_among, outbox_cdc_hold, outbox_cdc_held_page,
+         outbox_cdc_held_outcomes, outbox_cdc_standby_behind, outbox_cdc_keep_quarantined, outbox_explicit_topics TO %s'),
+      ('outbox_polling_register', 'GRANT EXECUTE ON FUNCTION outbox_explicit_topics TO %s'),
+      ('outbox_release', 'GRANT EXECUTE ON FUNCTION outbox_resolve_held TO %s'),
+      ('outbox_mark_rows', 'GRANT SELECT (outbox_table, event_id, committed_at, topic, state, reason, attempts, first_at, last_at, holds_topic) ON outbox_held TO %s')
+    ) AS wanted (like_function, grants)
+    JOIN pg_catalog.pg_proc ON pg_proc.oid = wanted.like_function::pg_catalog.regproc::pg_catalog.oid, pg_catalog.aclexplode(proacl)
+    WHERE grantee NOT IN (0, proowner)
+  LOOP
+    EXECUTE command;
+  END LOOP;
+END
+$block$;
