@@ -55,12 +55,14 @@ public final class Unpublished {
   public static Optional<Duration> behindSlot(OutboxSample outbox, @Nullable SlotHistory slot) {
     if (outbox.progress().isPresent()) {
       // The delay of a sharded outbox is that of its slowest shard, which may be another.
+      // Held events are late too, but not because of the slot.
+      boolean isOfSlot = outbox.slots().size() == 1 && !outbox.progress().get().holdsEvents();
       return outbox
           .progress()
           .map(RelayStatus::relayDelay)
           .map(
               delay ->
-                  slot == null || outbox.slots().size() == 1
+                  slot == null || isOfSlot
                       ? delay
                       : Collections.min(List.of(delay, slot.confirmedFlat())));
     }

@@ -58,7 +58,7 @@ final class TableMetrics {
           .gauge(
               "outbox_table_parked_events",
               null,
-              "Events that the polling connector has parked",
+              "Events that the relay has parked",
               table -> reported(table, status -> status.parked().count()))
           .gauge(
               "outbox_table_quarantined_events",

@@ -56,7 +56,9 @@ public record OutboxSample(
    */
   public Optional<WaitingRows> kept() {
     return switch (watch.mode()) {
-      case TRANSIENT, WAL_MESSAGE -> waiting.value();
+      // The retained row of a held event is unmarked too.
+      case TRANSIENT, WAL_MESSAGE ->
+          status != null && status.holdsEvents() ? Optional.of(status.fallback()) : waiting.value();
       case RETAINED, CDC -> Optional.ofNullable(status).map(RelayStatus::fallback);
       case POLLING -> Optional.empty();
     };

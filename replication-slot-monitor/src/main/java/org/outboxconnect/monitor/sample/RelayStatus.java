@@ -3,6 +3,7 @@ package org.outboxconnect.monitor.sample;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.schema.internal.OutboxProblem;
 
 /**
  * One row of {@code outbox_status}; docs/reference/sql.md describes the columns.
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *     behind those; null if unknown
  * @param heartbeatAge the age of the newest heartbeat; null if there is none
  * @param fallback events that stayed in the table because no working slot existed
- * @param parked events that the polling relay has stopped retrying
+ * @param parked events that the relay has stopped retrying
  * @param errors what the relay failed to publish
  * @param quarantined events quarantined since the last acknowledgement
  * @param problem what needs an operator, and what to do; null if nothing does
@@ -146,6 +147,19 @@ public record RelayStatus(
   /** Whether the relay is {@code OutboxCdcSource}. */
   public boolean isCdc() {
     return relay.equals("cdc");
+  }
+
+  /** Whether the relay holds the events of a topic that it cannot write to. */
+  public boolean waitsForTopic() {
+    return problem != null
+        && problemCode != null
+        && new OutboxProblem(problemCode, problem).isAboutTopic();
+  }
+
+  /** Whether events that the slot has passed are undelivered, so the delay is not the slot's. */
+  public boolean holdsEvents() {
+    return !isPolling()
+        && (parked.count() > 0 || waitsForTopic() || "held_stranded".equals(problemCode));
   }
 
   /** Whether the relay polls, in Kafka Connect or embedded. */

@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.outboxconnect.monitor.sample.RelayStatus;
+import org.outboxconnect.schema.internal.OutboxProblem;
 
 /** Diagnoses the events of an outbox that its relay has parked, quarantined, failed on or lost. */
 record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
@@ -23,7 +24,9 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
   private static final Duration RECENT = Duration.ofMinutes(5);
 
   List<Diagnosis> diagnoses() {
-    return Stream.of(parked(), errors(), quarantined(), gap()).flatMap(Optional::stream).toList();
+    return Stream.of(parked(), topic().or(this::errors), quarantined(), gap())
+        .flatMap(Optional::stream)
+        .toList();
   }
 
   private Optional<Diagnosis> parked() {
@@ -33,7 +36,7 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
         parked.count() > 0,
         EVENTS_PARKED,
         new Delay(age, false).severity(limits).atLeast(Severity.WARNING),
-        "Event %s is not being published, and later events of its aggregate may wait behind it: the polling relay parked it (%s; %s parked in all)"
+        "Event %s is not being published, and later events of its aggregate may wait behind it: the relay parked it (%s; %s parked in all)"
             .formatted(parked.oldestId(), parked.reason(), events(parked.count())),
         status.home().isEmpty()
             ? "Fix the cause, then retry it: "
@@ -46,6 +49,19 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
             + (status.home().isEmpty()
                 ? commands.outboxctl("parked discard " + shellWord(parked.oldestId()), status)
                 : call("outbox_discard", "'{%s}', ".formatted(parked.oldestId()))));
+  }
+
+  /** It is no NEEDS_REPAIR, which would count as the cause of a failed or missing connector. */
+  private Optional<Diagnosis> topic() {
+    OutboxProblem problem =
+        new OutboxProblem(
+            Objects.toString(status.problemCode(), ""), Objects.toString(status.problem(), ""));
+    return when(
+        problem.isAboutTopic(),
+        PUBLISH_ERRORS,
+        Severity.WARNING,
+        problem.text().replaceFirst("\\.$", ""),
+        "To deliver them, " + problem.remedy());
   }
 
   private Optional<Diagnosis> errors() {

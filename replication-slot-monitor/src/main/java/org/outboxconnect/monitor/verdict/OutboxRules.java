@@ -150,9 +150,6 @@ public record OutboxRules(
       return Optional.empty();
     }
     RelayStatus status = outbox.status();
-    if (status != null && status.isPolling() && status.parked().count() > 0) {
-      return Optional.of(lateBehindParked(delay, severity, status));
-    }
     String late = "Events have not been published for up to %s: ".formatted(text(delay.time()));
     for (SlotAssessment each : slots) {
       Judgement slot = each.judgement();
@@ -164,7 +161,17 @@ public record OutboxRules(
             new Diagnosis(OLDEST_UNPUBLISHED_TOO_OLD, severity, late + why, slot.actions()));
       }
     }
-    if (status != null && status.isPolling() && connector == null) {
+    if (status != null && status.parked().count() > 0) {
+      return Optional.of(lateBehindParked(delay, severity, status));
+    } else if (status != null && status.holdsEvents()) {
+      return Optional.of(
+          Diagnosis.of(
+              OLDEST_UNPUBLISHED_TOO_OLD,
+              severity,
+              late + "they are held (%s)".formatted(status.problemCode()),
+              "Read why, because a restart does not release them: "
+                  + commands.outboxctl("status", status)));
+    } else if (status != null && status.isPolling() && connector == null) {
       return Optional.of(latePolling(late, severity, status));
     }
     return Optional.of(
@@ -251,7 +258,7 @@ public record OutboxRules(
   }
 
   private Optional<Diagnosis> problem(RelayStatus status, boolean late) {
-    if (status.problem() == null) {
+    if (status.problem() == null || status.waitsForTopic()) { // EventRules reports the latter
       return Optional.empty();
     }
     OutboxProblem problem =

@@ -128,6 +128,48 @@ class OutboxRulesTest {
         .doesNotContain("NAME");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "1, ,              EVENTS_PARKED,  outbox_release",
+    "0, topic_denied,  PUBLISH_ERRORS, Write on the topic",
+    "0, topic_missing, PUBLISH_ERRORS, create the topic",
+    "0, held_stranded, NEEDS_REPAIR,   on.violation=park"
+  })
+  void should_not_blame_the_connector_or_the_slot_for_held_events(
+      int parked, String code, FindingKind kind, String advice) {
+    Duration age = Duration.ofMinutes(10);
+    RelayStatus status =
+        new RelayStatus(
+            "public",
+            "public.outbox",
+            "cdc",
+            List.of("outbox"),
+            true,
+            age,
+            age,
+            Duration.ofSeconds(2),
+            WaitingRows.NONE,
+            new RelayStatus.Parked(parked, "id", "topic-key"),
+            new RelayStatus.Errors(0, "", null),
+            0,
+            code == null ? null : "Events are held.",
+            null,
+            code,
+            List.of(),
+            "");
+    OutboxSample outbox = outbox(OutboxMode.TRANSIENT, new WaitingRows(1, age), status);
+
+    List<Diagnosis> found =
+        new OutboxRules(outbox, age, List.of(), Thresholds.DEFAULTS).diagnoses();
+
+    assertThat(found)
+        .extracting(Diagnosis::kind)
+        .containsExactlyInAnyOrder(kind, FindingKind.OLDEST_UNPUBLISHED_TOO_OLD);
+    assertThat(found.stream().map(Diagnosis::actions).toList().toString())
+        .contains(advice)
+        .doesNotContain("/restart", "recover");
+  }
+
   private static List<FindingKind> kinds(
       OutboxSample outbox, Duration estimate, SlotAssessment... slots) {
     return new OutboxRules(outbox, estimate, List.of(slots), Thresholds.DEFAULTS)

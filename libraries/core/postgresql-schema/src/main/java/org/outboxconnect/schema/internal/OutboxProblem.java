@@ -52,6 +52,11 @@ public record OutboxProblem(String code, String text) {
     };
   }
 
+  /** Whether the relay works, and holds only the events of a topic that it cannot write to. */
+  public boolean isAboutTopic() {
+    return code.equals("topic_denied") || code.equals("topic_missing");
+  }
+
   /**
    * What to do with outboxctl at hand: an imperative without a full stop, with commands in
    * backticks.
@@ -80,6 +85,12 @@ public record OutboxProblem(String code, String text) {
           "choose a new name in lower case, as in `outboxctl recover --connect URL --publication outbox_events`";
       case "probe_lost" ->
           "wait for the running connector to clear this; if it lasts, check the publication and update PostgreSQL (docs/compatibility.md)";
+      case "held_stranded" ->
+          "run OutboxCdcSource on the slot that the problem names, as with `outboxctl install --connect URL --set transforms.guard.on.violation=park`";
+      case "topic_denied" ->
+          "grant the connector's producer Write on the topic that the problem names; the connector needs no restart";
+      case "topic_missing" ->
+          "create the topic that the problem names; the connector needs no restart";
       default -> needsRecovery() ? "run `outboxctl recover`" : "do what the problem says";
     };
   }
