@@ -21,7 +21,7 @@ final class TopicRules {
       if (setup.is(prefix + "include", "[^,|]*heartbeat[^,|]*")) {
         continue;
       }
-      if (setup.is(prefix + "cleanup.policy", ".*compact.*")) {
+      if (!group.equals("explicit") && setup.is(prefix + "cleanup.policy", ".*compact.*")) {
         setup.warn(
             "topic-compacted",
             prefix + "cleanup.policy",
@@ -68,7 +68,7 @@ final class TopicRules {
       setup.error(
           rule,
           key,
-          "an event of up to %d bytes passes the size check, is rejected later, and blocks the events behind it"
+          "an event of up to %d bytes passes the size check, is rejected later, and blocks the later events of its aggregate or of the whole relay"
               .formatted(largest.get()),
           "keep %s at least %d bytes below this limit".formatted(largestKey, OVERHEAD));
     }

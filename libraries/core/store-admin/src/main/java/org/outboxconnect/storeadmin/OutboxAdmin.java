@@ -64,7 +64,7 @@ public interface OutboxAdmin extends Installable {
    * The state of an outbox. Ages are by the store's clock.
    *
    * @param waiting unpublished events, counted up to 100,000; under CDC, or without the privilege
-   *     to count them, only the fallback rows
+   *     to count them, only the fallback rows and the held events
    * @param oldestAge of the oldest unpublished event that is no replay; zero if there is none
    * @param delay the same without parked events, but with the events that wait for them
    * @param oldestParked null if none is parked, or without the privilege to read it

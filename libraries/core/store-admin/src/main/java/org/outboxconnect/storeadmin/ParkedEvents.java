@@ -2,11 +2,16 @@ package org.outboxconnect.storeadmin;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The events of one outbox that wait for an operator. */
 public interface ParkedEvents {
+
+  /** The columns that can be corrected. */
+  List<String> COLUMNS =
+      List.of("aggregate_type", "aggregate_id", "event_type", "payload", "headers");
 
   /**
    * The oldest first.
@@ -26,10 +31,22 @@ public interface ParkedEvents {
   /** Its headers and payload. */
   Optional<Content> content(String id);
 
+  /**
+   * Replaces columns of an event, which stays parked.
+   *
+   * @param columns the new texts, for some of {@link #COLUMNS}
+   */
+  default void correct(String id, Map<String, String> columns) {
+    throw new StoreAdminException(
+        StoreAdminException.Kind.REFUSED,
+        "Events in this kind of store cannot be corrected by this command, so nothing was retried",
+        "edit the item with the store's own client (parked show prints its key), then retry it without corrections");
+  }
+
   /** Lets the relay try these events again. */
   void release(List<String> ids);
 
-  /** Marks these events as published without sending them, if they are still parked. */
+  /** Gives these events up, if they are still parked. A stored one is marked as published. */
   void discard(List<String> ids);
 
   /** Why and since when an event is parked. */

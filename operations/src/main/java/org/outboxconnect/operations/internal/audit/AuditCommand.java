@@ -143,6 +143,8 @@ public final class AuditCommand extends Subcommand {
           reader.read(part, rows -> new Comparison(fitting(rows), routing, topics, report));
       topics.readOn(comparison.topicNames(), comparison::compare);
       boolean confirmed = comparison.dependsOnSlot() && reader.awaitSlots(slotWait);
+      // In this order: an event is held before its slot passes it, and until Kafka has it.
+      reader.readHeld(comparison::noteHeld);
       if (confirmed) {
         topics.readOn(comparison.topicNames(), comparison::compare);
       }

@@ -70,7 +70,7 @@ final class Comparison implements Consumer<Row> {
     if (row.published) {
       rows.set(number, Flag.PUBLISHED);
     } else if (row.parked || row.fallback) {
-      rows.set(number, row.parked ? Flag.PARKED : Flag.FALLBACK);
+      rows.set(number, row.parked ? Flag.PARKED : Flag.WAITING);
     }
   }
 
@@ -199,6 +199,13 @@ final class Comparison implements Consumer<Row> {
     }
   }
 
+  void noteHeld(UUID id, boolean isParked) {
+    int row = rows.find(id, each -> !rows.is(each, Flag.PUBLISHED));
+    if (row != NONE) {
+      rows.set(row, isParked ? Flag.PARKED : Flag.WAITING);
+    }
+  }
+
   private IntStream absentRows() {
     return IntStream.range(0, rows.size())
         .filter(row -> !rows.is(row, Flag.ARRIVED) && !rows.is(row, Flag.REPLAYED));
@@ -240,8 +247,7 @@ final class Comparison implements Consumer<Row> {
       return Kind.QUARANTINED;
     } else if (rows.is(row, Flag.PARKED)) {
       return Kind.PARKED;
-    } else if (!rows.is(row, Flag.PUBLISHED)
-        && (!slotHasConfirmed || rows.is(row, Flag.FALLBACK))) {
+    } else if (!rows.is(row, Flag.PUBLISHED) && (!slotHasConfirmed || rows.is(row, Flag.WAITING))) {
       return Kind.IN_FLIGHT;
     }
     return mayBeDeleted(row) || mayBeCompacted(row) ? Kind.EXPIRED : Kind.MISSING;

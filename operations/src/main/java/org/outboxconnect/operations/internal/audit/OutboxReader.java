@@ -6,6 +6,9 @@ import java.nio.ByteBuffer;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
@@ -102,6 +105,18 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
       if (copy.isActive()) {
         copy.cancelCopy(); // or the rollback would wait forever
       }
+    }
+  }
+
+  /** Passes the ID of each event that the CDC relay holds now, and whether it is parked. */
+  void readHeld(BiConsumer<UUID, Boolean> sink) throws SQLException {
+    if (database.holds("SELECT pg_relation_size(to_regclass('outbox_held')) > 0")) {
+      database
+          .query(
+              "SELECT event_id, state = 'parked' FROM outbox_held WHERE outbox_table = ?::regclass",
+              row -> Map.entry(row.getObject(1, UUID.class), row.getBoolean(2)),
+              outbox.table())
+          .forEach(event -> sink.accept(event.getKey(), event.getValue()));
     }
   }
 

@@ -12,8 +12,8 @@ final class Rows {
   enum Flag {
     /** {@code published_at} is set. */
     PUBLISHED,
-    /** The relay reads it from the table, not from the slot. */
-    FALLBACK,
+    /** A fallback row or a held event, of which the position of the slot says nothing. */
+    WAITING,
     PARKED,
     QUARANTINED,
     /** A record that is not a replay has arrived. */

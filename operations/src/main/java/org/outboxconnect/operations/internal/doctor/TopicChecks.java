@@ -14,6 +14,8 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.config.ConfigResource;
+import org.outboxconnect.contract.internal.ExplicitTopics;
+import org.outboxconnect.contract.internal.InvalidInputException;
 import org.outboxconnect.contract.internal.TopicNaming;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.operations.internal.cli.Context;
@@ -27,6 +29,9 @@ final class TopicChecks {
   private static final String AGGREGATE_TYPES =
       "SELECT DISTINCT aggregate_type FROM (SELECT aggregate_type FROM %s LIMIT 10000) AS sample";
   private static final String LIMIT = "payload.max.bytes";
+  private static final String COMPRESSION = "producer.override.compression.type";
+  private static final String TOO_LARGE =
+      "A larger event is parked with its aggregate; under CDC without on.violation=park, it is quarantined or stops the relay";
   private static final long DEFAULT_LIMIT =
       Long.parseLong(String.valueOf(new OutboxGuard<>().config().defaultValues().get(LIMIT)));
 
@@ -65,14 +70,21 @@ final class TopicChecks {
         .forEach(name -> missing(name, "check --topic, or create it"));
     for (Relay relay : relays) {
       Set<String> names = topicsOf(relay, existing);
+      ExplicitTopics listed = listedTopics(relay);
+      existing.stream().filter(listed::matches).forEach(names::add);
       names.addAll(named);
       names.retainAll(existing);
       for (Topic topic : describe(names)) {
-        check(
-            topic,
-            relay.number(relay.connector().model().ruleKey(LIMIT), DEFAULT_LIMIT),
-            relay.connector().model().ruleKey(LIMIT));
-        against(relay, topic);
+        String key = relay.connector().model().ruleKey(LIMIT);
+        long largest = relay.number(key, DEFAULT_LIMIT);
+        boolean isListed = listed.matches(topic.description().name());
+        if (isListed) {
+          checkListed(relay, topic, largest);
+        } else {
+          checkDerived(topic, largest, key);
+        }
+        checkAvailability(topic);
+        against(relay, topic, isListed);
       }
     }
     if (relays.isEmpty()) {
@@ -83,7 +95,21 @@ final class TopicChecks {
               existing.stream()
                   .filter(name -> named.isEmpty() ? name.endsWith(".events") : named.contains(name))
                   .toList())
-          .forEach(topic -> check(topic, DEFAULT_LIMIT, "the relay's " + LIMIT));
+          .forEach(
+              topic -> {
+                checkDerived(topic, DEFAULT_LIMIT, "the relay's " + LIMIT);
+                checkAvailability(topic);
+              });
+    }
+  }
+
+  private ExplicitTopics listedTopics(Relay relay) {
+    try {
+      return new ExplicitTopics(ConnectorModel.split(relay.connector().model().explicitTopics()));
+    } catch (InvalidInputException unresolved) {
+      report.unchecked(
+          "Explicit topics", "the connector's settings do not show their names. Add --topic.");
+      return new ExplicitTopics(List.of());
     }
   }
 
@@ -151,7 +177,7 @@ final class TopicChecks {
         "topic-missing",
         "topic " + topic,
         "The topic does not exist, or you may not describe it",
-        "Any records that it had are gone, and all events wait if nothing creates it",
+        "Any records that it had are gone, and its events wait if nothing creates it; so do all others under CDC without on.violation=park",
         fix);
   }
 
@@ -183,14 +209,33 @@ final class TopicChecks {
         .formatted(context.kafka().toolOptions(), topic.description().name(), setting);
   }
 
-  private void check(Topic topic, long largest, String limitKey) {
+  /** The application has chosen the settings of a listed topic, and its producer met them. */
+  private void checkListed(Relay relay, Topic topic, long largest) {
+    if (topic.number("max.message.bytes") < largest + OVERHEAD) {
+      boolean compresses = !relay.connector().model().setting(COMPRESSION, "none").equals("none");
+      report.warn(
+          "topic-limit",
+          topic.subject(),
+          "It is listed in explicit.topics and its max.message.bytes is %s, but the outbox accepts records of up to %d bytes"
+              .formatted(topic.setting("max.message.bytes"), largest),
+          TOO_LARGE,
+          (compresses
+                  ? "if records can be larger after compression, run "
+                  : "if the application's producer compressed its records, set %s to the same type; if records can still be larger, run "
+                      .formatted(COMPRESSION))
+              + alter(topic, "max.message.bytes=" + (largest + OVERHEAD)));
+    }
+  }
+
+  /** For the topic of an aggregate type. */
+  private void checkDerived(Topic topic, long largest, String limitKey) {
     if (topic.number("max.message.bytes") < largest + OVERHEAD) {
       report.error(
           "topic-limit",
           topic.subject(),
           "max.message.bytes is %s, but the relay sends events of up to %d bytes"
               .formatted(topic.setting("max.message.bytes"), largest),
-          "A larger event is parked with its aggregate, or under CDC stops the relay",
+          TOO_LARGE,
           alter(topic, "max.message.bytes=" + (largest + OVERHEAD)) + ", or lower " + limitKey);
     }
     if (topic.setting("cleanup.policy").contains("compact")) {
@@ -201,6 +246,9 @@ final class TopicChecks {
           "Kafka deletes all but the last event of each aggregate",
           alter(topic, "cleanup.policy=delete") + ", unless consumers need only the latest state");
     }
+  }
+
+  private void checkAvailability(Topic topic) {
     if (topic.setting("unclean.leader.election.enable").equals("true")) {
       report.error(
           "topic-unclean-election",
@@ -225,7 +273,7 @@ final class TopicChecks {
     }
   }
 
-  private void against(Relay relay, Topic topic) {
+  private void against(Relay relay, Topic topic, boolean isListed) {
     long batch = relay.number("producer.override.batch.size", 16_384);
     if (batch > topic.number("max.message.bytes")) {
       report.warn(
@@ -238,7 +286,7 @@ final class TopicChecks {
     long wanted = relay.number("topic.creation.default.partitions", 1);
     boolean hasOwnGroup =
         !relay.connector().model().setting("topic.creation.groups", "").matches("heartbeat|");
-    if (topic.description().partitions().size() == 1 && wanted > 1 && !hasOwnGroup) {
+    if (topic.description().partitions().size() == 1 && wanted > 1 && !hasOwnGroup && !isListed) {
       report.warn(
           "topic-partitions",
           topic.subject(),

@@ -296,7 +296,9 @@ public final class InstallCommand extends Subcommand {
     String table = target.planned().table();
     OutboxProblem problem = target.planned().problem(context.database());
     context.output().field("outbox", table);
-    if (problem != null) {
+    if (problem != null && problem.isAboutTopic()) {
+      context.output().warning(problem.text());
+    } else if (problem != null) {
       throw CommandException.refused(problem.text(), problem.remedy());
     }
     context.output().message("Outbox %s is installed.".formatted(table));

@@ -206,8 +206,10 @@ final class Proof {
     String published =
         "SELECT published_at IS NOT NULL FROM %s WHERE id = ?::uuid"
             .formatted(target.planned().table());
-    Callable<Boolean> hasPassed =
+    Callable<Boolean> isRead =
         target.relay() == Relay.CDC ? slotsPassNow() : () -> database.holds(published, id);
+    String held = "SELECT true FROM outbox_held WHERE event_id = ?::uuid";
+    Callable<Boolean> hasPassed = () -> isRead.call() && !database.holds(held, id);
     if (!context.hasKafka()) {
       await(problem, hasPassed);
       return;

@@ -28,6 +28,7 @@ final class Undelivered {
       """
       SELECT count(*) FROM %s AS event WHERE published_at IS NULL AND (NOT (%s) OR EXISTS (
         SELECT FROM outbox_fallback AS flag WHERE (flag.outbox_table, flag.position, flag.id) = (?::regclass, event.position, event.id)))
+        AND NOT EXISTS (SELECT FROM outbox_held AS held WHERE (held.event_id, held.outbox_table) = (event.id, ?::regclass))
       """;
   private static final String IN_SLOT =
       """
@@ -63,13 +64,14 @@ final class Undelivered {
     return events + rows();
   }
 
-  /** Counts rows, except those that the last {@link #count} left to the slots. */
+  /** Counts held events and rows, except those that the last {@link #count} left to the slots. */
   long rows() throws SQLException {
-    long rows = 0;
+    long rows = database.number("SELECT count(*) FROM outbox_held");
     for (Outbox outbox : outboxes) {
       rows +=
           database.number(
               ROWS.formatted(outbox.table(), seen.getOrDefault(outbox.table(), "false")),
+              outbox.table(),
               outbox.table());
     }
     return rows;

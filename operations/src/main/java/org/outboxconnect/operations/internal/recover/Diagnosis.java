@@ -96,11 +96,17 @@ final class Diagnosis {
         + (mayBeDebezium() ? fallbackRows() : 0);
   }
 
-  /** A repair can void the marks, and then every unpublished row counts as missed. */
+  /**
+   * A repair can void the marks, and then every unpublished row that is not held counts as missed.
+   */
   long unpublishedRows() throws SQLException {
     return database.number(
-        "SELECT count(*) FROM %s AS event WHERE published_at IS NULL AND (? OR NOT EXISTS (SELECT FROM outbox_fallback AS flag WHERE (flag.outbox_table, flag.position, flag.id) = (?::regclass, event.position, event.id)))"
-            .formatted(outbox.table()),
+        "SELECT count(*) FROM %s AS event WHERE published_at IS NULL AND (? OR NOT EXISTS (SELECT FROM outbox_fallback AS flag WHERE (flag.outbox_table, flag.position, flag.id) = (?::regclass, event.position, event.id)))%s"
+            .formatted(
+                outbox.table(),
+                database.qualify("outbox_held") == null
+                    ? ""
+                    : " AND NOT EXISTS (SELECT FROM outbox_held AS held WHERE held.event_id = event.id)"),
         mayBeDebezium(),
         outbox.table());
   }

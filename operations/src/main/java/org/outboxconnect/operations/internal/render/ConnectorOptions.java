@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
@@ -232,8 +233,15 @@ public final class ConnectorOptions {
 
   /** Applies {@code --set} and {@code --explicit-topics}. */
   public void applySettings(Map<String, String> config) {
+    // The connectors drop their explicit topics only for an empty value, not for a missing key.
     settings.forEach(
-        (key, value) -> config.compute(key, (same, old) -> value.isEmpty() ? null : value));
+        (key, value) ->
+            config.compute(
+                key,
+                (same, old) ->
+                    value.isEmpty() && (old == null || !key.endsWith(ExplicitTopics.KEY))
+                        ? null
+                        : value));
     explicitTopics.applyTo(config);
   }
 

@@ -53,13 +53,18 @@ final class OneRecord {
         String topic,
         @Nullable Integer partition,
         @Nullable String keyBase64,
-        @Nullable String headersBase64) {}
+        @Nullable String headersBase64,
+        @Nullable Long timestamp) {}
     Envelope.Original original = envelope.original();
     output.details(
         "record",
         original == null
-            ? new Destination(envelope.topic(), null, null, null)
+            ? new Destination(envelope.topic(), null, null, null, null)
             : new Destination(
-                envelope.topic(), original.partition(), original.key(), original.headers()));
+                envelope.topic(),
+                original.partition(),
+                original.key(),
+                original.headers(),
+                original.timestamp()));
   }
 }

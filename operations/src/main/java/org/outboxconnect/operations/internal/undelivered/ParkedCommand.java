@@ -2,6 +2,7 @@ package org.outboxconnect.operations.internal.undelivered;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -19,11 +20,11 @@ import org.outboxconnect.storeadmin.ParkedEvents.Parked;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** The commands for events that the polling relay has parked. */
+/** The commands for events that a relay has parked. */
 @Command(
     name = "parked",
     description =
-        "List, show, retry or discard the events that the polling relay has parked. On PostgreSQL it needs the outbox's housekeeper role, and show needs its owner role.",
+        "List, show, retry or discard the events that a relay has parked. On PostgreSQL it needs the outbox's housekeeper role; show and corrections need its owner role.",
     subcommands = {
       ParkedCommand.ListEvents.class,
       ParkedCommand.Show.class,
@@ -87,24 +88,27 @@ public final class ParkedCommand {
 
   /** Changes the selected events of each outbox. */
   abstract static class Change extends Subcommand {
-    @Mixin private Selection selection = new Selection();
+    @Mixin Selection selection = new Selection();
     @Mixin private OutboxOption outboxes = new OutboxOption();
     @Mixin private ChangeOptions change = new ChangeOptions();
 
+    /** Plans what precedes the change. */
+    void prepare(Plan plan, ParkedEvents events, List<String> ids) {}
+
     boolean apply(
-        Context context,
+        Plan plan,
         String verb,
         BiConsumer<ParkedEvents, List<String>> action,
         @Nullable String warning)
         throws Exception {
       List<String> wanted = selection.isAll() ? null : selection.ids();
-      Plan plan = new Plan(context);
       List<String> found = new ArrayList<>();
-      for (ParkedEvents events : of(context, outboxes)) {
+      for (ParkedEvents events : of(plan.context(), outboxes)) {
         List<Parked> parked = events.list(wanted, Integer.MAX_VALUE);
-        List<String> ids = parked.stream().map(Parked::id).toList();
+        List<String> ids = parked.stream().map(Parked::id).distinct().toList();
         found.addAll(ids);
         if (!ids.isEmpty()) {
+          prepare(plan, events, ids);
           plan.step(
               "%s %d parked event(s) of %s".formatted(verb, ids.size(), parked.get(0).outbox()),
               () -> action.accept(events, ids));
@@ -120,11 +124,32 @@ public final class ParkedCommand {
 
   @Command(
       name = "retry",
-      description = "Let the relay try parked events again. Fix the cause first.")
+      description =
+          "Let the relay try parked events again. Fix the cause first, or correct the event. It keeps its place before the later events of its aggregate.")
   static final class Retry extends Change {
+    @Mixin private Corrections corrections = new Corrections();
+
+    @Override
+    void prepare(Plan plan, ParkedEvents events, List<String> ids) {
+      if (!corrections.isEmpty()) {
+        ids.forEach(id -> corrected(events, id)); // refuses before anything has changed
+        plan.step(
+            "Correct %d parked event(s)".formatted(ids.size()),
+            () -> ids.forEach(id -> events.correct(id, corrected(events, id))));
+      }
+    }
+
+    private Map<String, String> corrected(ParkedEvents events, String id) {
+      Content content = events.content(id).orElse(new Content(null, null));
+      return corrections.of(
+          id, HeaderSet.formatOf(content.headers()), content.headers(), content.payload());
+    }
+
     @Override
     protected ExitCode run(Context context) throws Exception {
-      if (apply(context, "Release", ParkedEvents::release, null)) {
+      Plan plan = new Plan(context);
+      corrections.prepare(selection, plan);
+      if (apply(plan, "Release", ParkedEvents::release, null)) {
         context.output().message("The relay retries them now, and parks those that fail again.");
       }
       return ExitCode.OK;
@@ -134,15 +159,15 @@ public final class ParkedCommand {
   @Command(
       name = "discard",
       description =
-          "Discard parked events: mark them as published without sending them. Later events of their aggregates follow.")
+          "Discard parked events without sending them. A retained one is marked as published, and a transient one is deleted. Later events of their aggregates follow.")
   static final class Discard extends Change {
     @Override
     protected ExitCode run(Context context) throws Exception {
       if (apply(
-          context,
+          new Plan(context),
           "Discard",
           ParkedEvents::discard,
-          "No consumer will receive these events, unless a replay selects them with --id.")) {
+          "No consumer will receive these events, unless a replay selects them with --id. A transient event is gone for good.")) {
         context.output().message("Discarded.");
       }
       return ExitCode.OK;

@@ -3,6 +3,7 @@ package org.outboxconnect.operations.internal.undelivered;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +24,11 @@ final class Quarantine {
   /** Bounds the memory: only the headers of each record are kept. */
   private static final int MAX_RECORDS = 100_000;
 
+  private static final String KEPT =
+      " FROM outbox_quarantined%s WHERE table_name = array_to_string(parse_ident(?), '.') AND event_id = ?::uuid";
+
   private final PostgresDatabase database;
+  private final boolean keepsEvents;
   private final Outbox outbox;
   private final long reported;
   private final Map<String, Entry> pending = new LinkedHashMap<>();
@@ -59,6 +64,7 @@ final class Quarantine {
       throws SQLException {
     this.database = context.database();
     this.outbox = outbox;
+    this.keepsEvents = database.qualify("outbox_quarantined") != null;
     this.reported =
         database.number(
             "SELECT quarantined_events FROM outbox_status WHERE outbox_table = ?", outbox.table());
@@ -135,6 +141,43 @@ final class Quarantine {
    */
   boolean mayHaveForeignEntries() {
     return pending.size() > reported;
+  }
+
+  /** With the columns that were too large for its record, if the relay has stored them. */
+  Entry whole(Entry entry) throws SQLException {
+    if (!mayBeKept(entry)) {
+      return entry;
+    }
+    Map<String, String> columns = new HashMap<>();
+    database
+        .query(
+            "SELECT key, value"
+                + KEPT.formatted(", jsonb_each_text(jsonb_strip_nulls(column_texts))"),
+            row -> Map.entry(row.getString(1), row.getString(2)),
+            outbox.table(),
+            entry.id())
+        .forEach(column -> columns.put(column.getKey(), column.getValue()));
+    if (columns.isEmpty()) {
+      return entry;
+    }
+    String aggregateId = columns.remove("aggregate_id");
+    String payload = columns.remove("payload");
+    Map<String, String> headers = new HashMap<>(entry.headers());
+    columns.forEach((name, text) -> headers.put("outbox." + name, text));
+    return new Entry(entry.key(), entry.id(), entry.at(), aggregateId, headers, payload);
+  }
+
+  /** Deletes what {@link #whole} reads, in the current transaction. */
+  void forget(Entry entry) throws SQLException {
+    if (mayBeKept(entry)) {
+      database.execute("DELETE" + KEPT.formatted(""), outbox.table(), entry.id());
+    }
+  }
+
+  private boolean mayBeKept(Entry entry) {
+    return keepsEvents
+        && Selection.isUuid(entry.id())
+        && entry.headers().keySet().stream().anyMatch(name -> name.matches("outbox\\..*\\.sha256"));
   }
 
   /** Records the outcome in the current transaction. Returns false if another run was first. */

@@ -5,7 +5,6 @@ import java.sql.SQLException;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -101,9 +100,10 @@ public final class QuarantineCommand {
 
     @Override
     protected ExitCode run(Context context) throws SQLException {
-      List<Entry> entries = read(context, id -> one.withPayload() && id.equals(one.id())).entries();
-      Entry entry =
-          one.first(entries.stream().filter(each -> each.id().equals(one.id())).toList(), STATE);
+      Quarantine quarantine = read(context, id -> one.withPayload() && id.equals(one.id()));
+      List<Entry> entries =
+          quarantine.entries().stream().filter(each -> each.id().equals(one.id())).toList();
+      Entry entry = quarantine.whole(one.first(entries, STATE));
 
       context.output().details("quarantined", Row.of(entry));
       context
@@ -187,7 +187,12 @@ public final class QuarantineCommand {
       Set<String> done = new HashSet<>();
       for (Entry entry : entries) {
         if (quarantine.resolve(entry, retry ? "retried" : "discarded") && done.add(entry.id())) {
-          action.apply(entry);
+          action.apply(retry ? quarantine.whole(entry) : entry);
+        }
+      }
+      for (Entry entry : entries) {
+        if (done.contains(entry.id())) {
+          quarantine.forget(entry);
         }
       }
       connection.commit();
@@ -199,7 +204,7 @@ public final class QuarantineCommand {
       description =
           "Write quarantined events again. Fix the guard's settings first, or correct the event.")
   static final class Retry extends Change {
-    @Mixin private Republisher republisher = new Republisher();
+    @Mixin private Corrections corrections = new Corrections();
 
     @Option(
         names = "--any-origin",
@@ -213,20 +218,11 @@ public final class QuarantineCommand {
 
     @Override
     protected ExitCode run(Context context) throws Exception {
-      Map<String, byte[]> corrections = republisher.corrections();
-      if (corrections.containsKey("payload") && selection.ids().size() != 1) {
-        throw CommandException.usage("A corrected payload is for one event", "give exactly one ID");
-      }
       Plan plan = new Plan(context);
-      if (!corrections.isEmpty()) {
-        plan.note("Corrected columns: %s.".formatted(String.join(", ", corrections.keySet())));
-      }
+      corrections.prepare(selection, plan);
       Outbox target = outbox.one(context.database());
       return apply(
-          context,
-          plan,
-          true,
-          entry -> Republisher.write(context.database(), target, entry, corrections));
+          context, plan, true, new Republisher(context.database(), target, corrections)::write);
     }
   }
 

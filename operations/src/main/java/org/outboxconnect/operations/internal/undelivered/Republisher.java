@@ -1,32 +1,28 @@
 package org.outboxconnect.operations.internal.undelivered;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.outboxconnect.storeadmin.ParkedEvents.COLUMNS;
 
-import java.nio.file.Path;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Envelope;
+import org.outboxconnect.contract.internal.Hex;
+import org.outboxconnect.contract.internal.Limits;
 import org.outboxconnect.contract.internal.PayloadFormat;
-import org.outboxconnect.operations.internal.cli.CommandException;
-import org.outboxconnect.operations.internal.cli.TextFile;
+import org.outboxconnect.contract.internal.Utf8;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.undelivered.Quarantine.Entry;
 import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.records.internal.header.HeaderSet;
-import picocli.CommandLine.Option;
 
-/** The options and the SQL that write a quarantined event to the outbox again. */
-final class Republisher {
-
-  private static final List<String> COLUMNS =
-      List.of("aggregate_type", "aggregate_id", "event_type", "payload", "headers");
+/** Writes a quarantined event to the outbox again. */
+record Republisher(PostgresDatabase database, Outbox outbox, Corrections corrections) {
 
   private static final String TAKE_ROW =
       "DELETE FROM %s WHERE id = ?::uuid RETURNING aggregate_type, aggregate_id, event_type, payload::text, headers::text";
@@ -38,118 +34,78 @@ final class Republisher {
       FROM pg_catalog.pg_class WHERE oid = ?::regclass
       """;
 
-  /** Corrected headers still say how the payload is stored, and by default what it is. */
-  private static final String KEEP_FORMAT =
-      """
-      SELECT jsonb_strip_nulls(jsonb_build_object('content-type', coalesce(
-          original ->> 'content-type', CASE format WHEN 'bytes' THEN 'application/octet-stream' END)))
-        || corrected || jsonb_build_object('__connect.outbox.payload', format)
-      FROM (VALUES (?::jsonb, ?::jsonb, ?::text)) AS given (original, corrected, format)
-      """;
-
-  @Option(
-      names = "--set",
-      paramLabel = "COLUMN=VALUE",
-      description =
-          "Correct aggregate_type, aggregate_id, event_type, payload or headers. Repeatable.")
-  private Map<String, String> given = new LinkedHashMap<>();
-
-  @Option(
-      names = "--payload-file",
-      paramLabel = "FILE",
-      description = "The corrected payload: JSON, or the exact bytes if the event is binary.")
-  private @Nullable Path payloadFile;
-
-  /** The corrected columns. */
-  Map<String, byte[]> corrections() {
-    if (!COLUMNS.containsAll(given.keySet())) {
-      throw CommandException.usage("--set names an unknown column", "use one of " + COLUMNS);
-    }
-    Map<String, byte[]> all = new LinkedHashMap<>();
-    given.forEach((column, value) -> all.put(column, value.getBytes(UTF_8)));
-    if (payloadFile != null) {
-      all.put("payload", TextFile.bytes(payloadFile));
-    }
-    return all;
-  }
-
   /** Replaces a retained row, which also has the values that were too large for the record. */
-  static void write(
-      PostgresDatabase database, Outbox outbox, Entry entry, Map<String, byte[]> corrections)
-      throws SQLException {
+  void write(Entry entry) throws SQLException {
     if (!Selection.isUuid(entry.id())) {
-      throw CommandException.refused(
-          "%s holds no event, so nothing was retried".formatted(entry.id()), "discard it");
+      throw Corrections.refused(entry.id() + " holds no event", "discard it");
     }
     List<Map<String, String>> row =
         database.query(TAKE_ROW.formatted(outbox.table()), Republisher::columns, entry.id());
     Map<String, String> event = row.isEmpty() ? columns(entry) : row.get(0);
     PayloadFormat format =
         row.isEmpty() ? entry.format() : HeaderSet.formatOf(event.get("headers"));
-    String original = event.get("headers");
-    corrections.forEach(
-        (column, value) ->
-            event.put(
-                column,
-                column.equals("payload")
-                    ? stored(entry, format, event.get("payload"), value)
-                    : new String(value, UTF_8)));
-    if (format != PayloadFormat.JSON && corrections.containsKey("headers")) {
-      putIfPresent(
-          event,
-          "headers",
-          database.text(KEEP_FORMAT, original, event.get("headers"), format.marker()));
-    }
-    insert(database, database.text(FUNCTION, !row.isEmpty(), outbox.table()), entry, event);
-  }
-
-  /** A corrected payload keeps the explicit topic, which is stored with the original. */
-  private static String stored(
-      Entry entry, PayloadFormat format, @Nullable String original, byte[] payload) {
-    Envelope envelope = Envelopes.read(format, original);
-    if (envelope != null) {
-      return new Envelope(
-              envelope.topic(),
-              envelope.format(),
-              stored(entry, envelope.format(), payload),
-              envelope.original())
-          .toJson();
-    } else if (original == null
+    if (!event.containsKey("payload")
         && format == PayloadFormat.BYTES
         && entry.field("payload.format") == null) {
-      throw CommandException.refused(
-          "%s has an explicit topic, and was too large to keep, so nothing was retried"
-              .formatted(entry.id()),
+      throw Corrections.refused(
+          entry.id() + " has an explicit topic, and was too large to keep",
           "send it again from the application, and discard it here");
     }
-    return stored(entry, format, payload);
-  }
-
-  private static String stored(Entry entry, PayloadFormat format, byte[] payload) {
-    return switch (format) {
-      case JSON -> TextFile.text(payload);
-      case BYTES -> PayloadFormat.encode(payload);
-      case TOMBSTONE ->
-          throw CommandException.refused(
-              "%s is a tombstone, so nothing was retried".formatted(entry.id()),
-              "retry it without a payload");
-    };
-  }
-
-  private static void insert(
-      PostgresDatabase database, @Nullable String function, Entry entry, Map<String, String> event)
-      throws SQLException {
+    event.putAll(corrections.of(entry.id(), format, event.get("headers"), event.get("payload")));
     for (String column : COLUMNS) {
       if (!event.containsKey(column)) {
-        throw CommandException.refused(
-            "Neither the record nor the outbox has the %s of %s, so nothing was retried"
-                .formatted(column, entry.id()),
+        throw Corrections.refused(
+            "Neither the record nor the outbox has the %s of %s".formatted(column, entry.id()),
             "supply it with --set or --payload-file");
       }
     }
+    Envelope envelope = Envelopes.read(format, event.get("payload"));
+    if (envelope != null) {
+      follow(envelope, event);
+    }
     database.execute(
-        "SELECT %s(?::text, ?::text, ?::text, ?::jsonb, ?::jsonb, ?::uuid)".formatted(function),
+        "SELECT %s(?::text, ?::text, ?::text, ?::jsonb, ?::jsonb, ?::uuid)"
+            .formatted(database.text(FUNCTION, !row.isEmpty(), outbox.table())),
         Stream.concat(COLUMNS.stream().map(event::get), Stream.of(entry.id())).toArray());
+  }
+
+  /**
+   * Has the write function check a new topic. A producer's record joins the aggregate of its new
+   * topic and key, which decides its shard and its order.
+   */
+  private void follow(Envelope envelope, Map<String, String> event) throws SQLException {
+    if (corrections.has("topic")) {
+      putIfPresent(
+          event,
+          "headers",
+          database.text(
+              "SELECT ?::jsonb || jsonb_build_object(?::text, ?::text)",
+              event.get("headers"),
+              Envelope.TOPIC_MEMBER,
+              envelope.topic()));
+    }
+    Envelope.Original record = envelope.original();
+    if (record != null && corrections.has("topic") && !corrections.has("aggregate_type")) {
+      String type = Envelope.TYPE_PREFIX + envelope.topic();
+      event.put(
+          "aggregate_type",
+          type.substring(0, Math.min(type.length(), Limits.AGGREGATE_TYPE_LENGTH)));
+    }
+    if (record != null && corrections.has("key") && !corrections.has("aggregate_id")) {
+      byte[] key = record.keyBytes();
+      event.put(
+          "aggregate_id",
+          key == null ? "no-key:" + database.text("SELECT txid_current()") : aggregateId(key));
+    }
+  }
+
+  /** The same as that of {@code OutboxProducer}. */
+  private static String aggregateId(byte[] key) {
+    String text = key.length > 255 ? null : Utf8.decode(key);
+    if (text != null && !text.isBlank() && text.chars().noneMatch(Character::isISOControl)) {
+      return text;
+    }
+    return key.length > 32 ? "sha256:" + Hex.sha256(key) : "0x" + HexFormat.of().formatHex(key);
   }
 
   private static Map<String, String> columns(ResultSet row) throws SQLException {

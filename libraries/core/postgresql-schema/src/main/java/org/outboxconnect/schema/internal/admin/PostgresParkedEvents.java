@@ -2,20 +2,52 @@ package org.outboxconnect.schema.internal.admin;
 
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.storeadmin.ParkedEvents;
 
-/** The parked events of an outbox in PostgreSQL. */
+/** The parked events of an outbox in PostgreSQL: those of the polling relay, and held ones. */
 record PostgresParkedEvents(PostgresClient database, String outbox) implements ParkedEvents {
 
   /** Only columns that outbox_housekeeper may read. */
   private static final String PARKED =
       """
-      SELECT event_id, reason, attempts, first_at, last_at FROM %s
-      WHERE state = 'parked' AND (?::text[] IS NULL OR event_id::text = ANY (?::text[])) ORDER BY first_at, event_id LIMIT ?
+      SELECT event_id, reason, attempts, first_at, last_at FROM %s WHERE state = 'parked'
+      """;
+
+  private static final String SELECTED =
+      "SELECT * FROM (%s) AS parked WHERE ?::text[] IS NULL OR event_id::text = ANY (?::text[]) ORDER BY first_at, event_id LIMIT ?";
+
+  /** A message that holds no event has only the column content. */
+  private static final String HELD =
+      """
+      FROM outbox_held AS held, LATERAL (SELECT
+        column_texts[array_position(column_names, 'aggregate_type')], column_texts[array_position(column_names, 'aggregate_id')],
+        column_texts[array_position(column_names, 'event_type')], column_texts[array_position(column_names, 'headers')],
+        column_texts[coalesce(array_position(column_names, 'payload'), array_position(column_names, 'content'))]
+      ) AS event (aggregate_type, aggregate_id, event_type, headers, payload)
+      WHERE event_id = ?::uuid AND outbox_table = ?::regclass ORDER BY state <> 'parked', place LIMIT 1
+      """;
+
+  /** Without casts, because the texts of an invalid event need not be JSON. */
+  private static final String HELD_EVENT =
+      """
+      SELECT coalesce(aggregate_type, ''), coalesce(aggregate_id, ''), coalesce(event_type, ''), committed_at,
+        CASE substring(headers FROM '"__connect[.]outbox[.]payload": *"([a-z]+)"')
+          WHEN 'bytes' THEN octet_length(btrim(coalesce(substring(payload FROM '"value": *"([^"]*)'), payload), '"=')) * 3 / 4
+          WHEN 'tombstone' THEN 0 ELSE octet_length(payload) END,
+        (SELECT count(*) FROM outbox_held AS later
+         WHERE (later.aggregate_hash, later.slot_name) = (held.aggregate_hash, held.slot_name) AND later.place > held.place)
+      """;
+
+  private static final String CORRECT =
+      """
+      SELECT outbox_correct(?::uuid, jsonb_object_agg(name, CASE WHEN name IN ('payload', 'headers') THEN value::jsonb ELSE to_jsonb(value) END), ?::regclass)
+      FROM unnest(?::text[], ?::text[]) AS given (name, value)
       """;
 
   private static final String EVENT =
@@ -34,9 +66,34 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
     return database.call(
         () -> {
           String table = database.text("SELECT outbox_parked_table(?::regclass)", outbox);
-          return table == null
+          List<String> sources = new ArrayList<>();
+          if (table != null) {
+            sources.add(PARKED.formatted(table));
+          }
+          if (hasHeldEvents()) {
+            long oid = database.number("SELECT ?::regclass::oid", outbox);
+            sources.add(PARKED.formatted("outbox_held") + " AND outbox_table::oid = " + oid);
+          }
+          String sql = SELECTED.formatted(String.join(" UNION ALL ", sources));
+          return sources.isEmpty()
               ? List.of()
-              : database.query(PARKED.formatted(table), this::read, array, array, limit);
+              : database.query(sql, this::read, array, array, limit);
+        });
+  }
+
+  /** It needs no privilege, which roles of an earlier admin/1_roles.sql lack. */
+  private boolean hasHeldEvents() throws SQLException {
+    return database.holds("SELECT pg_relation_size(to_regclass('outbox_held')) > 0");
+  }
+
+  /** The held copy comes first, because a transient event has no row. */
+  private <T> Optional<T> find(
+      String id, String ofHeld, String ofRow, Queries.RowMapper<T> mapper) {
+    return database.call(
+        () -> {
+          List<T> held =
+              hasHeldEvents() ? database.query(ofHeld + HELD, mapper, id, outbox) : List.of();
+          return (held.isEmpty() ? database.query(ofRow, mapper, id) : held).stream().findFirst();
         });
   }
 
@@ -61,17 +118,27 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
                 row.getTimestamp(4).toInstant(),
                 row.getLong(5),
                 row.getLong(6));
-    return database.call(() -> database.query(EVENT.formatted(outbox), event, id)).stream()
-        .findFirst();
+    return find(id, HELD_EVENT, EVENT.formatted(outbox), event);
   }
 
   @Override
   public Optional<Content> content(String id) {
-    String sql = "SELECT headers::text, payload::text FROM " + outbox + " WHERE id = ?::uuid";
-    return database
-        .call(() -> database.query(sql, row -> new Content(row.getString(1), row.getString(2)), id))
-        .stream()
-        .findFirst();
+    String select = "SELECT headers::text, payload::text ";
+    return find(
+        id,
+        select,
+        select + "FROM " + outbox + " WHERE id = ?::uuid",
+        row -> new Content(row.getString(1), row.getString(2)));
+  }
+
+  @Override
+  public void correct(String id, Map<String, String> columns) {
+    if (!database.call(() -> database.holds("SELECT to_regproc('outbox_correct') IS NOT NULL"))) {
+      throw PostgresClient.refused("The outbox schema is too old", "run outboxctl install");
+    }
+    String[] names = columns.keySet().toArray(String[]::new);
+    String[] texts = columns.values().toArray(String[]::new);
+    database.call(() -> database.execute(CORRECT, id, outbox, names, texts));
   }
 
   @Override

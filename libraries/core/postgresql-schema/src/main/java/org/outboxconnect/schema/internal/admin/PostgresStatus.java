@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.schema.internal.RelayInstance;
 import org.outboxconnect.storeadmin.Finding;
@@ -88,11 +89,11 @@ public record PostgresStatus(PostgresClient database, String table) {
             ? database.number(
                 "SELECT count(*) FROM (SELECT FROM %s WHERE published_at IS NULL LIMIT 100000) AS waiting"
                     .formatted(name))
-            : row.getLong("fallback_rows"),
+            : row.getLong("fallback_rows") + heldEvents(home),
         age(row.getDouble("max_event_seconds")),
         age(row.getDouble("delay_seconds")),
         row.getLong("parked_events"),
-        row.getLong("parked_events") == 0 ? null : oldestParked(row),
+        row.getLong("parked_events") == 0 ? null : oldestParked(home, row),
         row.getLong("publish_errors"),
         requireNonNullElse(row.getString("last_publish_error"), ""),
         row.getObject("error_seconds") == null ? null : age(row.getDouble("error_seconds")),
@@ -111,26 +112,39 @@ public record PostgresStatus(PostgresClient database, String table) {
     return database.holds("SELECT has_column_privilege(to_regclass(?), ?, 'SELECT')", name, column);
   }
 
-  /** The monitor's role may not read the ID from the table. */
-  private ParkedEvents.@Nullable Parked oldestParked(ResultSet status) throws SQLException {
+  private long heldEvents(String home) throws SQLException {
+    return mayRead(home + ".outbox_held", "outbox_table")
+        ? database.number(
+            "SELECT count(*) FROM (SELECT FROM %s.outbox_held WHERE outbox_table = ?::regclass LIMIT 100000) AS held"
+                .formatted(home),
+            table)
+        : 0;
+  }
+
+  /** The monitor's role may not read the ID from the polling relay's table. */
+  private ParkedEvents.@Nullable Parked oldestParked(String home, ResultSet status)
+      throws SQLException {
+    String id = status.getString("parked_event_id");
+    Queries.RowMapper<ParkedEvents.Parked> mapper =
+        row ->
+            new ParkedEvents.Parked(
+                id,
+                table,
+                status.getString("parked_reason"),
+                row.getInt(1),
+                row.getTimestamp(2).toInstant(),
+                row.getTimestamp(3).toInstant());
+    String sql = "SELECT attempts, first_at, last_at FROM %s WHERE state = 'parked' %s LIMIT 1";
     String parked = status.getString("outbox_table").replaceFirst("(\"?)$", "_parked$1");
-    return !mayRead(parked, "first_at")
-        ? null
-        : database
-            .query(
-                "SELECT attempts, first_at, last_at FROM %s WHERE state = 'parked' ORDER BY first_at LIMIT 1"
-                    .formatted(parked),
-                row ->
-                    new ParkedEvents.Parked(
-                        status.getString("parked_event_id"),
-                        table,
-                        status.getString("parked_reason"),
-                        row.getInt(1),
-                        row.getTimestamp(2).toInstant(),
-                        row.getTimestamp(3).toInstant()))
-            .stream()
-            .findFirst()
-            .orElse(null);
+    String held = home + ".outbox_held";
+    List<ParkedEvents.Parked> found =
+        mayRead(parked, "first_at")
+            ? database.query(sql.formatted(parked, "ORDER BY first_at"), mapper)
+            : List.of();
+    if (found.isEmpty() && mayRead(held, "first_at")) {
+      found = database.query(sql.formatted(held, "AND event_id = ?::uuid"), mapper, id);
+    }
+    return found.isEmpty() ? null : found.get(0);
   }
 
   private List<Finding> findings(String home, ResultSet row, @Nullable OutboxProblem problem)

@@ -1,7 +1,9 @@
 package org.outboxconnect.sql.internal.admin;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
@@ -74,6 +76,22 @@ record SqlParkedEvents(SqlAdmin admin, Table outbox) implements ParkedEvents {
                     id))
         .stream()
         .findFirst();
+  }
+
+  @Override
+  public void correct(String id, Map<String, String> columns) {
+    List<String> names = COLUMNS.stream().filter(columns::containsKey).toList();
+    admin.call(
+        sql ->
+            sql.update(
+                "UPDATE %s SET %s WHERE id = ? AND published_at IS NULL AND EXISTS (SELECT 1 FROM %s WHERE event_id = ? AND state = 'parked')"
+                    .formatted(
+                        outbox,
+                        names.stream().map(name -> name + " = ?").collect(Collectors.joining(", ")),
+                        outbox.with("parked")),
+                names.stream().map(columns::get).toList(),
+                id,
+                id));
   }
 
   @Override

@@ -1,0 +1,123 @@
+package org.outboxconnect.operations.internal.undelivered;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.sql.SQLException;
+import java.util.UUID;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.outboxconnect.operations.internal.Ctl;
+import org.outboxconnect.operations.internal.Installation;
+
+/** The commands for parked events, on rows that the test has stored in the relay's place. */
+@Tag("ci")
+class ParkedIT {
+
+  @RegisterExtension final Installation db = new Installation();
+
+  private Ctl owner() {
+    return db.ctl().withoutConnect().withoutKafka();
+  }
+
+  private Ctl memberOf(String purpose) throws SQLException {
+    String login = db.name() + purpose;
+    db.run("CREATE ROLE %s LOGIN PASSWORD 'secret' IN ROLE outbox_%s".formatted(login, purpose));
+    return owner().with("OUTBOXCTL_URL", db.url(login, "secret"));
+  }
+
+  private String hold(String state, int hash, String names, String texts) throws SQLException {
+    String id = UUID.randomUUID().toString();
+    db.run(
+        """
+        SELECT outbox_cdc_held_begin('outbox', '%1$s'), outbox_cdc_hold('outbox', '%1$s', jsonb_build_array(jsonb_build_object(
+          'id', '%1$s', 'table_name', 'public.outbox', 'lsn', '0/1', 'hash', %2$d, 'topic', 'orders', 'state', '%3$s',
+          'reason', 'topic-key', 'names', '%4$s'::text[], 'types', '{}'::text[], 'texts', ARRAY[%5$s])))
+        """
+            .formatted(id, hash, state, names, texts));
+    return id;
+  }
+
+  @Test
+  void should_resolve_held_events_with_the_privileges_of_each_role() throws Exception {
+    db.installSchema();
+    db.run("SELECT outbox_set_relay('cdc')");
+    String columns = "{aggregate_type, aggregate_id, event_type, payload, headers}";
+    String record =
+        """
+        '__topic.orders', 'k', 'KafkaRecord',
+        '{"key": "aw==", "topic": "orders", "value": "YWJj", "headers": [], "partition": 7, "timestamp": 1}',
+        '{"__connect.outbox.payload": "bytes"}'
+        """;
+    String parked = hold("parked", 1, columns, record);
+    hold("queued", 1, columns, record);
+    String message = hold("parked", 2, "{prefix, content}", "'outbox', '\\x00'");
+    Ctl housekeeper = memberOf("housekeeper");
+
+    assertThat(memberOf("monitor").run("status").exits(1).out())
+        .contains("2 event(s) are parked, the first because of: topic-key");
+    assertThat(
+            housekeeper.run("parked", "list", "-o", "json").exits(0).json().findValuesAsText("id"))
+        .containsExactly(parked, message);
+    JsonNode shown =
+        owner().run("parked", "show", parked, "--payload", "-o", "json").exits(0).json();
+    assertThat(shown.at("/event/payload_bytes").asInt()).isEqualTo(3);
+    assertThat(shown.at("/event/later_events_waiting").asInt()).isEqualTo(1);
+    assertThat(shown.at("/content/payload").asText()).isEqualTo("abc");
+    assertThat(owner().run("parked", "show", message, "--payload").exits(0).out()).contains("x00");
+    assertThat(owner().run("uninstall", "-y").exits(1).err())
+        .contains("3 event(s) are undelivered");
+
+    assertThat(owner().run("parked", "retry", "--all", "--set=key=", "-y").exits(1).err())
+        .contains(message + " has no explicit topic");
+    owner().run("parked", "retry", parked, "--set=partition=-1", "-y").exits(2);
+    owner()
+        .run(
+            "parked",
+            "retry",
+            parked,
+            "--set=topic=other",
+            "--set=partition=",
+            "--set=key=",
+            "--set=timestamp=1970-01-01T00:00:02Z",
+            "-y")
+        .exits(0);
+    assertThat(housekeeper.run("parked", "discard", message, "-y").exits(0).text())
+        .contains("gone for good");
+    assertThat(db.texts("SELECT state || ' ' || column_texts[4] FROM outbox_held ORDER BY place"))
+        .hasSize(2)
+        .first()
+        .isEqualTo(
+            "queued {\"key\": null, \"topic\": \"other\", \"value\": \"YWJj\", \"headers\": [], \"partition\": null, \"timestamp\": 2000}");
+
+    owner().run("uninstall", "--discard-undelivered", "-y").exits(0);
+    assertThat(
+            db.texts(
+                "SELECT relname FROM pg_class WHERE relname ~ '^outbox' UNION SELECT proname FROM pg_proc WHERE proname ~ '^outbox'"))
+        .isEmpty();
+  }
+
+  @Test
+  void should_correct_an_event_that_the_polling_relay_has_parked() throws Exception {
+    db.installSchema();
+    db.run("SELECT outbox_create_polling()");
+    db.append(1, 1, 1);
+    db.run(
+        "INSERT INTO outbox_parked (event_id, aggregate_type, aggregate_id, reason, attempts, state)"
+            + " SELECT id, aggregate_type, aggregate_id, 'size', 1, 'parked' FROM outbox");
+    String id = db.texts("SELECT id FROM outbox").get(0);
+
+    assertThat(owner().run("parked", "retry", id, "--set=payload={secret", "-y").exits(1).err())
+        .contains("not JSON")
+        .doesNotContain("secret");
+    owner()
+        .run("parked", "retry", id, "--set=payload=[1]", "--set=event_type=Fixed", "-y")
+        .exits(0);
+
+    assertThat(
+            db.texts(
+                "SELECT concat_ws(' ', event_type, payload, state) FROM outbox, outbox_parked"))
+        .containsExactly("Fixed [1] released");
+  }
+}
