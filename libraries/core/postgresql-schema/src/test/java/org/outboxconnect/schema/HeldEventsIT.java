@@ -1,0 +1,224 @@
+package org.outboxconnect.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The events that OutboxCdcSource holds; the test makes the relay's calls with the relay's role.
+ */
+@Tag("ci")
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class HeldEventsIT {
+
+  private static final String SESSION = "00000000-0000-0000-0000-00000000000a";
+  private static final String HELD =
+      "SELECT right(event_id::text, 1), state FROM outbox_held ORDER BY place";
+
+  private TestDatabase database;
+  private Connection relay;
+
+  @AfterEach
+  void drop() throws SQLException {
+    relay.close();
+    database.close();
+  }
+
+  @Test
+  void should_not_mark_delete_or_miss_a_held_row_until_it_is_delivered() throws Exception {
+    start(TestDatabase.withOutboxAndSlot(18));
+    database.run("SELECT outbox_mark_published()", append(1), append(2));
+    hold("outbox", 1, "parked");
+
+    mark("SELECT outbox_mark_published()");
+
+    assertThat(database.texts("SELECT outbox_cleanup('0')")).containsExactly("1");
+    assertThat(database.texts("SELECT payload, published_at FROM outbox"))
+        .containsExactly("1|null");
+    database.run("UPDATE outbox_marks SET baseline = 2"); // as after a repair of the slot
+    assertThat(database.texts("SELECT outbox_missed_rows('outbox')")).containsExactly("0");
+
+    outcome(1, "delivered");
+
+    assertThat(database.texts(HELD)).isEmpty();
+    assertThat(database.texts("SELECT outbox_cleanup('0')")).containsExactly("1");
+  }
+
+  @Test
+  void should_keep_the_partition_of_a_held_row_until_it_is_delivered() throws Exception {
+    TestDatabase created = TestDatabase.withOutbox(18);
+    DailyOutbox daily = DailyOutbox.create(created);
+    daily.makeDay("2025-01-01");
+    created.run("SET outbox.table_name = daily");
+    SchemaScripts.ADMIN.apply(created.admin());
+    start(created);
+    String mark = "SELECT outbox_mark_published(outbox => 'daily')";
+    for (int number = 1; number <= 2; number++) {
+      database.run(
+          mark,
+          DailyOutbox.insertAt("2025-01-01", false)
+              .replace("outbox_uuidv7()", "'" + id(number) + "'"));
+    }
+    hold("daily", 1, "parked");
+
+    mark(mark);
+    daily.drop("{}");
+
+    assertThat(database.texts("SELECT published_at IS NULL FROM daily ORDER BY id"))
+        .containsExactly("t", "f");
+    outcome(1, "delivered");
+    daily.drop("{}");
+    assertThat(daily.partitions()).isEmpty();
+  }
+
+  @Test
+  void should_move_a_repeated_event_to_the_end_and_refuse_a_stale_session() throws Exception {
+    start(TestDatabase.withOutboxAndSlot(18));
+    hold("outbox", 1, "parked");
+    hold("outbox", 2, "queued");
+
+    hold("outbox", 1, "queued");
+
+    assertThat(database.texts(HELD)).containsExactly("2|queued", "1|parked");
+    Sql.run(relay, "SELECT outbox_cdc_held_begin('outbox', gen_random_uuid())");
+    assertThatThrownBy(() -> hold("outbox", 3, "queued")).hasMessageContaining("taken over");
+  }
+
+  @Test
+  void should_let_the_housekeeper_release_and_discard_without_a_parked_table() throws Exception {
+    start(TestDatabase.withOutboxAndSlot(18));
+    database.run("DROP TABLE outbox_parked");
+
+    requireReleaseAndDiscard();
+  }
+
+  @Test
+  void should_work_after_an_upgrade_before_the_roles_are_granted_again() throws Exception {
+    TestDatabase old = TestDatabase.empty(18);
+    List<SchemaScripts.Script> scripts = SchemaScripts.OUTBOX.scripts();
+    for (SchemaScripts.Script script : scripts.subList(0, 18)) {
+      old.run(script.text());
+    }
+    SchemaScripts.ADMIN.apply(old.admin());
+    old.run(scripts.get(18).text());
+    start(old);
+    database.run("SELECT outbox_mark_published()");
+
+    requireReleaseAndDiscard();
+
+    assertThat(Sql.texts(relay, "SELECT state FROM outbox_cdc_held_page('outbox', 0, 10, 1000)"))
+        .containsExactly("queued", "queued");
+    outcome(1, "delivered");
+    assertThat(database.texts(HELD)).containsExactly("3|queued");
+  }
+
+  private void requireReleaseAndDiscard() throws SQLException {
+    database.run(append(1), append(2));
+    hold("outbox", 1, "parked");
+    hold("outbox", 2, "parked");
+    hold("outbox", 3, "queued");
+    try (Connection housekeeper = database.connectAs("outbox_housekeeper")) {
+      assertThatThrownBy(
+              () -> Sql.run(housekeeper, "SELECT outbox_discard('{%s}')".formatted(id(3))))
+          .hasMessageContaining("is not parked");
+      assertThat(
+              Sql.texts(
+                  housekeeper, "SELECT outbox_discard('{%s}'), outbox_release()".formatted(id(2))))
+          .containsExactly("1|1");
+      Sql.run(housekeeper, "SELECT outbox_mark_published()");
+      assertThatThrownBy(() -> Sql.run(housekeeper, "SELECT column_texts FROM outbox_held"))
+          .hasMessageContaining("permission denied");
+    }
+    assertThat(database.texts(HELD)).containsExactly("1|queued", "3|queued");
+    assertThat(database.texts("SELECT payload FROM outbox WHERE published_at IS NULL"))
+        .containsExactly("1");
+  }
+
+  @Test
+  void should_report_ages_parked_events_and_problems() throws Exception {
+    start(TestDatabase.withOutboxAndSlot(18));
+    Sql.run(relay, "SET outbox.parks = true", "SELECT outbox_beat()");
+    hold("outbox", 1, "parked");
+    assertThat(status()).isEqualTo("t|f|1|null");
+
+    hold("outbox", 2, "topic_missing");
+    assertThat(status()).isEqualTo("t|t|1|topic_missing");
+    outcome(2, "topic_denied");
+    assertThat(status()).isEqualTo("t|t|1|topic_denied");
+
+    Sql.run(relay, "RESET outbox.parks", "SELECT outbox_beat()");
+    assertThat(status()).isEqualTo("t|t|1|held_stranded");
+  }
+
+  @Test
+  void should_refuse_to_change_the_shards_while_an_event_is_held() throws Exception {
+    start(TestDatabase.withOutboxAndSlot(18));
+    hold("outbox", 1, "parked");
+    Shards.make(database, 2);
+    CdcRelay.catchUp(database.admin());
+
+    assertThatThrownBy(() -> database.run("SELECT outbox_change_shards(1, 2)"))
+        .hasMessageContaining("held events");
+  }
+
+  private void start(TestDatabase created) throws SQLException {
+    database = created;
+    relay = database.connectAs("outbox_relay");
+    CdcRelay.register(relay);
+    Sql.run(relay, "SELECT outbox_cdc_held_begin('outbox', '%s')".formatted(SESSION));
+  }
+
+  /** Holds an event that was committed two hours ago. */
+  private void hold(String table, int number, String state) throws SQLException {
+    Sql.run(
+        relay,
+        """
+        SELECT outbox_cdc_hold('outbox', '%s', jsonb_build_array(jsonb_build_object(
+          'id', '%s', 'table_name', 'public.%s', 'lsn', '0/%d', 'hash', %d, 'topic', 'Order.events', 'state', '%s',
+          'micros', (extract(epoch FROM now() - interval '2 hours') * 1e6)::bigint,
+          'names', ARRAY['payload'], 'types', ARRAY['jsonb'], 'texts', ARRAY['{}'])))"""
+            .formatted(SESSION, id(number), table, number, number, state));
+  }
+
+  private void outcome(int place, String outcome) throws SQLException {
+    Sql.run(
+        relay,
+        "SELECT outbox_cdc_held_outcomes('outbox', '{%d}', '{%s}', '{Order.events}', '{NULL}')"
+            .formatted(place, outcome));
+  }
+
+  /**
+   * Notes the rows, confirms them and marks them; twice, because an earlier note can be pending.
+   */
+  private void mark(String call) throws SQLException {
+    for (int round = 0; round < 2; round++) {
+      database.run(call, "SELECT pg_logical_emit_message(true, 'test', '', true)");
+      CdcRelay.catchUp(database.admin());
+      database.run(call);
+    }
+  }
+
+  private String status() throws SQLException {
+    return database
+        .texts(
+            "SELECT max_event_age > '1 hour', relay_delay > '1 hour', parked_events, problem_code FROM outbox_status")
+        .get(0);
+  }
+
+  private static String append(int number) {
+    return "SELECT outbox_append('Order', '42', 'Placed', '%d', id => '%s')"
+        .formatted(number, id(number));
+  }
+
+  private static String id(int number) {
+    return "00000000-0000-0000-0000-00000000000" + number;
+  }
+}
