@@ -151,6 +151,12 @@ final class BenchCommand implements Callable<Integer> {
   private boolean updateDocs;
 
   @Option(
+      names = "--held",
+      description =
+          "pipeline: only drain_vs_tuned_debezium, and the drain, slot lag and heap with 100000 held events and without.")
+  private boolean held;
+
+  @Option(
       names = "--drain",
       split = ",",
       paramLabel = "SIDE",
@@ -245,6 +251,10 @@ final class BenchCommand implements Callable<Integer> {
       throw new ParameterException(
           spec.commandLine(), "--update-docs needs a complete run: leave out --quick and --events");
     }
+    if (held && (!name.equals("pipeline") || updateDocs)) {
+      throw new ParameterException(
+          spec.commandLine(), "--held needs pipeline without --update-docs");
+    }
     if (drains.isEmpty()
         ? !settings.isEmpty()
         : (!name.equals("pipeline") || check || updateDocs)) {
@@ -261,7 +271,7 @@ final class BenchCommand implements Callable<Integer> {
             .formatted(name, events, System.getProperty("outbox.state", "unknown"));
     Path file =
         root.resolve("testing/benchmarks/target/results")
-            .resolve(name + (quick ? "-quick" : "") + ".txt");
+            .resolve(name + (held ? "-held" : "") + (quick ? "-quick" : "") + ".txt");
     if (quick) {
       Files.deleteIfExists(file); // a quick run always runs
     }
@@ -283,7 +293,7 @@ final class BenchCommand implements Callable<Integer> {
       case "embedded" -> new EmbeddedBenchmark(root, events, progress);
       case "outboxctl" -> new OutboxctlBenchmark(root, events, progress);
       case "smt" -> new SmtBenchmark(root, events, quick ? 3 : ITERATIONS, progress);
-      default -> new PipelineBenchmark(root, events, quick, progress);
+      default -> new PipelineBenchmark(root, events, quick, held, progress);
     };
   }
 }

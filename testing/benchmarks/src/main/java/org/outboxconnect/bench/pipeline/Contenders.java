@@ -78,6 +78,12 @@ final class Contenders implements AutoCloseable {
     return drain;
   }
 
+  /** Drains with and without held events, in a run of its own. */
+  Map<String, Double> drainWithHeld(int backlog) throws Exception {
+    return measure(
+        Contender.OURS, relay -> HeldDrain.measure(stack(Contender.OURS), relay, backlog));
+  }
+
   /**
    * The writer falls back to rows when it may not send messages, which would measure another mode.
    */

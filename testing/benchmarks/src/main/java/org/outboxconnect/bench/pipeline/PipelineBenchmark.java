@@ -34,6 +34,7 @@ public final class PipelineBenchmark implements Benchmark {
   private final int backlog;
   private final int busyPerSecond;
   private final int seconds;
+  private final boolean heldOnly;
 
   /**
    * Prepares the benchmark. The servers start with the first run.
@@ -41,9 +42,12 @@ public final class PipelineBenchmark implements Benchmark {
    * @param root root folder of the repository, with the plugin archive built
    * @param backlog events to drain in each run
    * @param quick lowers the rate, so that a busy machine can keep it
+   * @param heldOnly measures only the drains against Debezium and with held events
    * @param progress gets a line per step
    */
-  public PipelineBenchmark(Path root, int backlog, boolean quick, PrintStream progress) {
+  public PipelineBenchmark(
+      Path root, int backlog, boolean quick, boolean heldOnly, PrintStream progress) {
+    this.heldOnly = heldOnly;
     this.busyPerSecond = quick ? BUSY_PER_SECOND / 20 : BUSY_PER_SECOND;
     this.contenders = new Contenders(root, Map.of(), progress);
     this.seconds = quick ? 3 : SECONDS;
@@ -52,14 +56,18 @@ public final class PipelineBenchmark implements Benchmark {
 
   @Override
   public List<Line> report() {
-    return PipelineLines.all();
+    return heldOnly ? PipelineLines.heldOnly() : PipelineLines.all();
   }
 
   @Override
   public Map<String, Double> run(Side side, int round) throws Exception {
     Map<String, Double> values = new LinkedHashMap<>();
-    for (Contender contender : PipelineLines.contenders(side)) {
+    List<Contender> all = PipelineLines.contenders(side);
+    for (Contender contender : heldOnly ? all.subList(0, 1) : all) {
       values.putAll(contenders.measure(contender, relay -> measure(contender, relay, round)));
+    }
+    if (side == Side.OURS) {
+      values.putAll(contenders.drainWithHeld(backlog));
     }
     return values;
   }
@@ -67,7 +75,8 @@ public final class PipelineBenchmark implements Benchmark {
   private Map<String, Double> measure(Contender contender, RunningRelay relay, int round)
       throws Exception {
     Map<String, Double> values = new LinkedHashMap<>();
-    if (List.of(Contender.OURS, Contender.DIRECT, Contender.BARE).contains(contender)) {
+    if (!heldOnly
+        && List.of(Contender.OURS, Contender.DIRECT, Contender.BARE).contains(contender)) {
       steadyRates(contender, relay, round, values);
     }
     if (round == 0) {
@@ -78,7 +87,7 @@ public final class PipelineBenchmark implements Benchmark {
     drain
         .cpuMicros()
         .forEach((group, micros) -> values.put(PipelineLines.cpuKey(contender, group), micros));
-    if (contender == Contender.OURS) {
+    if (!heldOnly && contender == Contender.OURS) {
       int singleEvents = Math.max(2, backlog / SINGLE_EVENT_DIVISOR);
       values.put(
           contender.key(PipelineLines.SINGLE_EVENT_DRAIN),

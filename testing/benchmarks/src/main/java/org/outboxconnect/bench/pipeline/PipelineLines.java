@@ -57,12 +57,38 @@ final class PipelineLines {
     for (String group : List.of("coordinator", "task", CpuByGroup.WALSENDER, CpuByGroup.BROKER)) {
       lines.add(cpu(OURS, group));
     }
+    lines.addAll(held());
     return lines;
+  }
+
+  /** What {@code --held} reports. */
+  static List<Line> heldOnly() {
+    List<Line> lines = new ArrayList<>(List.of(versusDebezium(), drain(OURS), drain(DEBEZIUM)));
+    lines.addAll(held());
+    return lines;
+  }
+
+  private static List<Line> held() {
+    Figure with = Figure.of(Side.OURS, HeldDrain.WITH + "_" + DRAIN, RATE);
+    Figure without = Figure.of(Side.OURS, HeldDrain.WITHOUT + "_" + DRAIN, RATE);
+    List<Line> lines =
+        new ArrayList<>(
+            List.of(
+                faster("drain_with_held_vs_without", with, without).withBar(0.9), with, without));
+    for (String prefix : List.of(HeldDrain.WITH, HeldDrain.WITHOUT)) {
+      lines.add(Figure.of(Side.OURS, prefix + HeldDrain.LAG, "bytes"));
+      lines.add(Figure.of(Side.OURS, prefix + HeldDrain.HEAP, "mb"));
+    }
+    return lines;
+  }
+
+  private static Ratio versusDebezium() {
+    return faster("drain_vs_tuned_debezium", drain(OURS), drain(DEBEZIUM)).withBar(1.0);
   }
 
   private static List<Line> comparisons() {
     return List.of(
-        faster("drain_vs_tuned_debezium", drain(OURS), drain(DEBEZIUM)).withBar(1.0),
+        versusDebezium(),
         faster("drain_vs_bare_loop", drain(OURS), drain(BARE)),
         faster("direct_drain_vs_tuned_debezium", drain(DIRECT), drain(DEBEZIUM)).withBar(1.4),
         faster("direct_drain_vs_bare_loop", drain(DIRECT), drain(BARE)).withBar(0.6),

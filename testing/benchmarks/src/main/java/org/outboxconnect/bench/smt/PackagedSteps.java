@@ -25,7 +25,10 @@ final class PackagedSteps {
   }
 
   static PackagedSteps of(Path root) {
-    return new PackagedSteps(ConnectorFile.read(root.resolve("connector-configs/outbox-cdc.json")));
+    // With park, the task validates the events and the guard needs that task.
+    return new PackagedSteps(
+        ConnectorFile.read(root.resolve("connector-configs/outbox-cdc.json"))
+            .with("transforms.guard.on.violation", "fail"));
   }
 
   /** Aliases of our steps, in the order of the chain. */
