@@ -18,6 +18,7 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 /** Replaces the current connectors with others, while each slot holds a probe and then events. */
 final class ProbeSwitch {
 
+  private static final String POLICY = "transforms.guard.on.violation";
   private static final String CHAIN = "guard,headers,outbox";
 
   private final Pipeline pipeline;
@@ -30,7 +31,12 @@ final class ProbeSwitch {
     this.pipeline = pipeline;
     admin = pipeline.databases.producerAdmin;
     relays = pipeline.relays;
-    connectors = relays.currentPresets();
+    connectors = relays.currentPresets().stream().map(ProbeSwitch::withoutParking).toList();
+  }
+
+  /** Neither Debezium's class nor a release can park. */
+  private static ConnectorFile withoutParking(ConnectorFile connector) {
+    return connector.value(POLICY).equals("park") ? connector.with(POLICY, "fail") : connector;
   }
 
   /** Follows "Debezium's own class" in the connector guide. */

@@ -48,6 +48,9 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
   /** Login of the service that writes. */
   public static final String SERVICE = "order_service";
 
+  /** The key that says what the relay does with an event that it cannot send. */
+  public static final String POLICY = "transforms.guard.on.violation";
+
   static final String DATABASE = "shop";
   static final String PASSWORD = "secret";
 
@@ -253,6 +256,7 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
     run(
         "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots",
         "TRUNCATE outbox, outbox_marks, outbox_fallback, outbox_slots",
+        "TRUNCATE outbox_held, outbox_held_slots, outbox_quarantined, outbox_relay_topics",
         "UPDATE outbox_registry SET publish_errors = 0, publish_error = NULL",
         "SELECT outbox_set_relay('unknown', false), outbox_clear_gap()");
   }
@@ -277,6 +281,11 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
   /** Makes a connector confirm its position twice a second, for tests that wait for the slot. */
   static ConnectorFile confirmingOften(ConnectorFile connector) {
     return connector.with("heartbeat.interval.ms", "500").with("status.update.interval.ms", "500");
+  }
+
+  /** Makes a connector fail at an event that it cannot send, instead of parking it. */
+  public static ConnectorFile failing(ConnectorFile connector) {
+    return connector.with(POLICY, "fail");
   }
 
   /** Another packaged file with the folder of the secrets. */

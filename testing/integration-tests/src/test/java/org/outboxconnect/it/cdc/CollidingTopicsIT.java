@@ -24,12 +24,13 @@ class CollidingTopicsIT {
   void should_quarantine_the_second_spelling_when_the_hint_is_followed() throws Exception {
     TopicFaults faults = new TopicFaults(PIPELINE);
     PIPELINE.stack().broker().createTopic("older_type.events", 1);
-    PIPELINE.createConnector();
+    ConnectorFile failing = CdcPipeline.failing(PIPELINE.packagedConnector());
+    PIPELINE.create(failing);
     try (TopicReader events = PIPELINE.reader("order.item.events");
         TopicReader quarantine = PIPELINE.reader("outbox.quarantine")) {
       faults.append("order.item", "a", 1, 1, 10);
       events.await(1);
-      PIPELINE.reconfigure(PIPELINE.packagedConnector()); // the task starts after that event
+      PIPELINE.reconfigure(failing); // the task starts after that event
       faults.append("order_item", "a", 2, 2, 10);
       assertThat(PIPELINE.awaitFailure())
           .contains("[order.item.events]", "on.violation=quarantine");

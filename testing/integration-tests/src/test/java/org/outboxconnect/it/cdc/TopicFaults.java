@@ -60,7 +60,7 @@ public final class TopicFaults {
     append("Large", "a", 3, 3, 10);
     append("Large", "b", 4, 4, 10);
     String id = pipeline.texts("SELECT id FROM outbox WHERE payload::text LIKE '\"2 %'").get(0);
-    pipeline.rest().create(cdc);
+    pipeline.rest().create(CdcPipeline.failing(cdc));
     pipeline.rest().create(polling());
 
     try (TopicReader captured = pipeline.reader("Large.events");
@@ -122,7 +122,9 @@ public final class TopicFaults {
   void requireFailureThatNamesMissingTopic(ConnectorFile cdc) throws Exception {
     createLimitedTopics("Missing");
     pipeline.stack().broker().createTopic("__debezium-heartbeat.missing", 1);
-    pipeline.rest().create(withoutTopicCreation(cdc.with("topic.prefix", "missing")));
+    pipeline
+        .rest()
+        .create(withoutTopicCreation(CdcPipeline.failing(cdc).with("topic.prefix", "missing")));
     pipeline.rest().create(withoutTopicCreation(polling()));
     deleteAfterFirstEvent("Missing");
     append("Missing", "a", 2, 3, 10);

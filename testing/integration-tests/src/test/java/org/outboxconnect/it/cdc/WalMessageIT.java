@@ -212,7 +212,7 @@ class WalMessageIT {
   @Test
   @Order(Integer.MAX_VALUE) // the other connector quarantines this message
   void should_fail_and_name_the_message_when_the_guard_is_to_fail() throws Exception {
-    MESSAGES.create(MESSAGES.connector("strict"));
+    MESSAGES.create(CdcPipeline.failing(MESSAGES.connector("strict")));
 
     MESSAGES.emit("outbox.sales.strict", "DE00MARKED".getBytes(UTF_8));
 

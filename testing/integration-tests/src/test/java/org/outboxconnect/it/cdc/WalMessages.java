@@ -54,7 +54,7 @@ final class WalMessages {
 
   /** The same on Debezium's own class, which accepts any chain and any filter of messages. */
   ConnectorFile debeziumConnector(String name) throws SQLException {
-    return connector(name)
+    return CdcPipeline.failing(connector(name))
         .with("connector.class", "io.debezium.connector.postgresql.PostgresConnector")
         .with("plugin.name", "pgoutput")
         .with("snapshot.mode", "no_data")

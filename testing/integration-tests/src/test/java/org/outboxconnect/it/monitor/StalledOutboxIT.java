@@ -48,7 +48,7 @@ class StalledOutboxIT {
       ConnectorFile connector = outbox.install(PIPELINE);
       if (!outbox.isPolled()) {
         connector =
-            connector
+            CdcPipeline.failing(connector)
                 .with("heartbeat.interval.ms", "500")
                 .with("transforms.guard.aggregate.types", "order");
       } else {

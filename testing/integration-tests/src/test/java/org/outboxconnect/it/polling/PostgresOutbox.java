@@ -74,6 +74,7 @@ public final class PostgresOutbox implements OutboxUnderTest {
               .packagedConnector("outbox-polling.json")
               .named("polling-" + NUMBER.incrementAndGet())
               .with("tasks.max", "2")
+              .with("explicit.topics", "") // validation refuses to drop them by omission
               .with("database.port", Integer.toString(port))
               .with("database.dbname", outbox.database)
               .with("database.user", outbox.server.user())
