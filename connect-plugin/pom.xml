@@ -130,7 +130,7 @@
       <groupId>org.apache.kafka</groupId>
       <artifactId>connect-json</artifactId>
       <version>${kafka.version}</version>
-      <scope>test</scope>
+      <scope>provided</scope>
     </dependency>
     <!-- Annotations of pgjdbc's classes, in the version that it asks for; javac warns without them. -->
     <dependency>

@@ -32,7 +32,7 @@ spec:
     predicates.isOutboxInsert.type: "org.outboxconnect.smt.IsOutboxInsert"
     transforms: "guard,headers,outbox"
     transforms.guard.type: "org.outboxconnect.smt.OutboxGuard"
-    transforms.guard.on.violation: "fail"
+    transforms.guard.on.violation: "park"
     transforms.headers.type: "org.outboxconnect.smt.OutboxHeaders"
     transforms.headers.predicate: "isOutboxInsert"
     transforms.outbox.type: "io.debezium.transforms.outbox.EventRouter"

@@ -26,6 +26,7 @@ CREATE TABLE outbox_held (
 );
 CREATE INDEX outbox_held_aggregate ON public.outbox_held USING btree (aggregate_hash, slot_name, place);
 CREATE INDEX outbox_held_event ON public.outbox_held USING btree (event_id);
+CREATE INDEX outbox_held_fallback ON public.outbox_held USING btree (aggregate_hash, place) WHERE (lsn IS NULL);
 CREATE INDEX outbox_held_state ON public.outbox_held USING btree (outbox_table, state, committed_at);
 ALTER TABLE outbox_held OWNER TO outbox_owner;
 COMMENT ON TABLE outbox_held IS 'Private: the events that a slot has passed and Kafka has not acknowledged. OutboxCdcSource maintains the rows; operators call outbox_release, outbox_correct or outbox_discard.';
@@ -54,12 +55,14 @@ CREATE TABLE outbox_held_slots (
   relay_session uuid NOT NULL,
   is_served boolean NOT NULL DEFAULT true,
   last_place bigint NOT NULL DEFAULT 0,
+  session_place bigint NOT NULL DEFAULT 0,
   operator_changes bigint NOT NULL DEFAULT 0,
   CONSTRAINT outbox_held_slots_pkey PRIMARY KEY (slot_name)
 );
 ALTER TABLE outbox_held_slots OWNER TO outbox_owner;
 COMMENT ON TABLE outbox_held_slots IS 'Private: the slots whose connectors have used on.violation=park.';
 COMMENT ON COLUMN outbox_held_slots.is_served IS 'Whether the connector that wrote the latest heartbeat releases held events.';
+COMMENT ON COLUMN outbox_held_slots.session_place IS 'last_place when relay_session began.';
 
 CREATE OR REPLACE FUNCTION public.outbox_cdc_held_aggregates(slot text, least_hash bigint, max_rows integer)
  RETURNS SETOF bigint
@@ -96,8 +99,8 @@ CREATE OR REPLACE FUNCTION public.outbox_cdc_held_begin(slot text, session uuid)
  SECURITY DEFINER
  SET search_path TO 'pg_catalog', 'pg_temp'
 AS $function$
-  INSERT INTO public.outbox_held_slots (slot_name, relay_session) VALUES (slot, session)
-  ON CONFLICT (slot_name) DO UPDATE SET relay_session = session, is_served = true
+  INSERT INTO public.outbox_held_slots AS known (slot_name, relay_session) VALUES (slot, session)
+  ON CONFLICT (slot_name) DO UPDATE SET relay_session = session, session_place = known.last_place, is_served = true
 $function$;
 ALTER ROUTINE outbox_cdc_held_begin(text,uuid) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_cdc_held_begin(text,uuid) IS 'Private: makes a session of OutboxCdcSource the only one that may hold events of a slot.';
@@ -197,6 +200,7 @@ CREATE OR REPLACE FUNCTION public.outbox_cdc_hold(slot text, session uuid, event
 AS $function$
 DECLARE
   place_before bigint;
+  inherited bigint;
   -- For the events of an outbox that was renamed or dropped, and for messages that name none.
   default_outbox CONSTANT regclass := coalesce(
     (SELECT min(outbox_table) FROM public.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching'))::regclass,
@@ -204,13 +208,14 @@ DECLARE
 BEGIN
   UPDATE public.outbox_held_slots SET last_place = last_place + jsonb_array_length(events)
   WHERE slot_name = slot AND relay_session = session
-  RETURNING last_place - jsonb_array_length(events) INTO place_before;
+  RETURNING last_place - jsonb_array_length(events), session_place INTO place_before, inherited;
   IF NOT FOUND THEN
     RAISE EXCEPTION USING ERRCODE = 'object_in_use', MESSAGE = format('Another session has taken over slot "%s".', slot);
   END IF;
 
   -- After a restart, the slot repeats events that are stored here, and others that were in flight before them. Moving
   -- each stored one to the end restores their order. A fallback row has no LSN, and can be the copy of a streamed event.
+  -- It is stored only when nothing is in flight, and is not repeated, so it and the events before it keep their places.
   WITH outboxes AS MATERIALIZED (
     SELECT outbox_table, nspname || '.' || relname AS table_name
     FROM public.outbox_registry JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace),
@@ -222,8 +227,11 @@ BEGIN
       id uuid, table_name text, lsn pg_lsn, micros bigint, hash bigint, topic text, state text, reason text,
       names text[], types text[], texts text[])) WITH ORDINALITY AS event),
   moved AS (
-    UPDATE public.outbox_held AS held SET place = given.new_place FROM given
-    WHERE given.old_place IS NOT NULL AND (held.slot_name, held.place) = (slot, given.old_place))
+    UPDATE public.outbox_held AS held SET place = given.new_place, lsn = given.lsn FROM given
+    WHERE given.old_place IS NOT NULL AND (held.slot_name, held.place) = (slot, given.old_place) AND held.lsn IS NOT NULL AND NOT EXISTS (
+      SELECT FROM public.outbox_held AS later
+      WHERE later.lsn IS NULL AND later.aggregate_hash = held.aggregate_hash AND later.slot_name = slot
+        AND later.place > held.place AND later.place <= inherited OFFSET 0))
   INSERT INTO public.outbox_held (
     slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts,
     column_names, column_types, column_texts, bytes)

@@ -7,6 +7,7 @@ import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.header.ConnectHeaders;
 import org.apache.kafka.connect.header.Header;
 import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.delivery.EventInspector;
 import org.outboxconnect.relay.internal.engine.Message;
 import org.outboxconnect.relay.internal.engine.Outcomes;
@@ -31,6 +32,16 @@ final class EventRecord extends SourceRecord {
         @Override
         public String topic(SourceRecord record) {
           return record.topic();
+        }
+
+        @Override
+        public boolean isKeyless(SourceRecord record) {
+          return record.key() == null;
+        }
+
+        @Override
+        public @Nullable Long timestamp(SourceRecord record) {
+          return record.timestamp();
         }
 
         @Override

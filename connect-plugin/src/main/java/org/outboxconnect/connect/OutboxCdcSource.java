@@ -64,6 +64,11 @@ public final class OutboxCdcSource extends SourceConnector {
       **Fallback rows** are published before any newer change and then deleted. They can arrive \
       twice, also under exactly-once. Rows from `outbox_append` are never resent or deleted.
 
+      **Held events.** With `on.violation=park` on the guard, the connector stores an event that \
+      it cannot send in PostgreSQL, with the later events of its aggregate, and continues with all \
+      others. See [undeliverable events](../operations/undeliverable-events.md#parked-events). \
+      Released events can arrive twice, also under exactly-once.
+
       **Logical decoding messages.** If the chain contains [`OutboxMessage`](OutboxMessage.md), \
       `outbox_emit` writes messages. Otherwise it writes transient rows, and the connector ignores \
       messages except for a day after such a change, while writers may still commit some.
@@ -86,7 +91,8 @@ public final class OutboxCdcSource extends SourceConnector {
       [publish errors and quarantined events](sql.md#publish-errors).
 
       Metrics, in the worker's group `plugins` with the tags `connector` and `task`: \
-      `sessions-opened-total`, `fallback-rows-total` and `possible-gaps-total`.
+      `sessions-opened-total`, `fallback-rows-total`, `events-held-total`, \
+      `events-released-total`, `events-parked-total` and `possible-gaps-total`.
       """;
 
   /** Connect restarts a task, also a failed one, when its configuration changes. */

@@ -33,7 +33,7 @@ public final class OutboxInterceptor implements ProducerInterceptor<byte[], byte
   public void onAcknowledgement(@Nullable RecordMetadata metadata, @Nullable Exception error) {
     ProducerLink configured = link;
     if (error != null && configured != null) {
-      configured.failed(error);
+      configured.failed(error, metadata == null ? null : metadata.topic());
     }
   }
 

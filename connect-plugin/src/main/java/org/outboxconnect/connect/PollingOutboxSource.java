@@ -17,6 +17,7 @@ import org.outboxconnect.connect.internal.JdbcDriver;
 import org.outboxconnect.connect.internal.MaskedErrors;
 import org.outboxconnect.connect.internal.delivery.RestartChannel;
 import org.outboxconnect.connect.internal.delivery.StoreRestarts;
+import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.postgresql.internal.PostgresStore;
 import org.outboxconnect.postgresql.internal.Problem;
 import org.outboxconnect.postgresql.internal.Reports;
@@ -220,9 +221,12 @@ public final class PollingOutboxSource extends SourceConnector {
         return List.of(new Problem(DatabaseSettings.URL_CONFIG, String.valueOf(e.getMessage())));
       }
     }
-    return config
-        .store(new Reports(new DatabaseSettings(config), null), PostgresStore.CHECK_INTERVAL)
-        .problems();
+    PostgresStore store =
+        config.store(new Reports(new DatabaseSettings(config), null), PostgresStore.CHECK_INTERVAL);
+    List<Problem> problems = store.problems();
+    return problems.isEmpty() && given.get(ExplicitTopics.KEY) == null
+        ? store.omittedTopics()
+        : problems;
   }
 
   private static void report(Problem problem, List<ConfigValue> values) {

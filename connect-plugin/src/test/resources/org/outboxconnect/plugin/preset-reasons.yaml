@@ -45,8 +45,8 @@ cdc:
   transforms.message.type: "[`OutboxMessage`](OutboxMessage.md) converts each message of `outbox_emit` to an outbox row."
   transforms.guard.type: "[`OutboxGuard`](OutboxGuard.md) has no predicate, because it must see every record."
   transforms.guard.on.violation: >-
-    The default. It is spelled out because you should
-    [choose between failing and quarantining](../operations/undeliverable-events.md#quarantined-events).
+    With `park`, an event that cannot be sent [holds only its aggregate](../operations/undeliverable-events.md#parked-events).
+    The default, `fail`, stops all events.
   transforms.headers.type: "[`OutboxHeaders`](OutboxHeaders.md) writes the event's ID, type and headers to the record headers."
   transforms.headers.predicate: Heartbeats (topic `__debezium-heartbeat.outbox`) and other records that are not outbox rows pass unchanged.
   transforms.outbox.type: Debezium's `EventRouter` sets the record's topic, key and value. Do not set its `table.field.event.timestamp` to `created_at`, because it fails on `timestamptz`; use `created.at.header`.
@@ -86,6 +86,7 @@ debezium:
     permanently after that many dropped connections.
   event.processing.failure.handling.mode: With `warn` or `skip`, events are lost.
   event.converting.failure.handling.mode: With `warn` or `skip`, column values are lost.
+  transforms.guard.on.violation: Only `OutboxCdcSource` can park an event. The alternative is `quarantine`.
   transforms.outbox.table.field.event.id: The outbox column that holds the event ID.
   transforms.outbox.table.field.event.payload: The outbox column that becomes the record value.
   transforms.outbox.table.expand.json.payload: >-

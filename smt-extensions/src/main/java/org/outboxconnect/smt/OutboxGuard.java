@@ -9,6 +9,7 @@ import org.apache.kafka.common.metrics.PluginMetrics;
 import org.apache.kafka.connect.components.Versioned;
 import org.apache.kafka.connect.connector.ConnectRecord;
 import org.apache.kafka.connect.errors.DataException;
+import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.transforms.Transformation;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.records.internal.guard.RowRules;
@@ -16,6 +17,7 @@ import org.outboxconnect.records.internal.guard.Rule;
 import org.outboxconnect.records.internal.guard.UnknownKeys;
 import org.outboxconnect.records.internal.guard.Violation;
 import org.outboxconnect.smt.internal.guard.GuardCounters;
+import org.outboxconnect.smt.internal.guard.GuardHost;
 import org.outboxconnect.smt.internal.guard.Quarantine;
 import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
@@ -44,9 +46,11 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
 
   static final String OVERVIEW_DOC =
       """
-      Validates outbox events. An invalid event fails the task with its ID and the violated rule. \
-      With `on.violation=quarantine`, it goes to the [quarantine \
-      topic](../operations/undeliverable-events.md#quarantined-events) instead. Put the guard \
+      Validates outbox events. With `on.violation=park`, as in the presets, `OutboxCdcSource` \
+      [parks](../operations/undeliverable-events.md#parked-events) an invalid event and continues. \
+      With `fail`, the event fails the task with its ID and the violated rule. With `quarantine`, \
+      it goes to the [quarantine \
+      topic](../operations/undeliverable-events.md#quarantined-events). Put the guard \
       before `OutboxHeaders` and EventRouter, without a predicate.
 
       **Rules**, in the order in which they are checked. Only the first violation is reported. \
@@ -78,6 +82,12 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
       small header.
       - `partition`: a record from `OutboxProducer` names a partition that its topic does not have. \
       This check needs `OutboxInterceptor`.
+      - `topic-limit`, `topic-key`, `topic-timestamp`: the value exceeds the topic's \
+      `max.message.bytes` and the producer does not compress; the topic is compacted and the \
+      record has no key; or its timestamp is outside `message.timestamp.before.max.ms` or \
+      `message.timestamp.after.max.ms`. These checks run under `park` and `quarantine`. They need \
+      `OutboxCdcSource`, `OutboxInterceptor`, the privilege DescribeConfigs on the topic, and a \
+      chain that routes and converts as the presets do.
       - `message`: a logical decoding message has a prefix that begins with `outbox.`, ignoring \
       case, but is not an event in the format that `OutboxMessage` reads.
 
@@ -96,7 +106,8 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
       headers replace each omitted column: `outbox.<column>.length` in bytes, such as \
       `outbox.payload.length`, and `outbox.<column>.sha256` of its UTF-8 text. The existing \
       headers count as one column named `given`, which consists of all their names and values in \
-      order.
+      order. `OutboxCdcSource` first stores such an event whole in PostgreSQL, where `outboxctl \
+      quarantine retry` finds it.
 
       A quarantined message has no key. Its value is the content, as text or in Base64 (indicated \
       by `outbox.payload.encoding`), and `outbox.prefix` has its prefix. A binary payload or \
@@ -108,7 +119,7 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
       Updates, deletes and truncates of an outbox table are dropped, counted, \
       and logged once per operation. Heartbeats, Debezium's tombstones, transaction metadata, \
       schema changes and other applications' messages pass unchanged. These fail the task under \
-      both policies:
+      every policy:
 
       - A change of any other table. The error names the table.
       - A row with a missing column or one that is not a string, because every row would have the \
@@ -139,6 +150,7 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
 
   // Set once by configure(), read-only from then on.
   private RowRules rules;
+  private boolean parks;
   private Optional<Quarantine> quarantine = Optional.empty();
 
   /** Called by Connect. */
@@ -157,6 +169,7 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
     OutboxGuardConfig config = new OutboxGuardConfig(settings);
     rules = config.rules();
     quarantine = config.quarantine();
+    parks = config.parks();
   }
 
   /** Called by Connect once, after {@code configure}; shows what this plugin counts. */
@@ -175,9 +188,17 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
    */
   @Override
   public @Nullable R apply(R record) {
+    boolean isValidated = parks && GuardHost.current().validates();
+    if (parks && !isValidated && isFromDebeziumsClass(record)) {
+      throw new DataException(
+          "Debezium's own connector class cannot park events. No event is lost. [Hint: use OutboxCdcSource, or set on.violation to fail or quarantine]");
+    }
     Captured captured = tables.capturedBy(record);
     if (captured instanceof Captured.Insert insert) {
-      return counters.probes().drops(insert.row()) ? null : checked(record, insert.row());
+      if (counters.probes().drops(insert.row())) {
+        return null;
+      }
+      return isValidated ? passed(record) : checked(record, insert.row());
     }
     if (captured instanceof Captured.NoInsert change) {
       drop(change);
@@ -185,6 +206,14 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
     }
     Optional<LogicalMessage> message = LogicalMessage.forOutbox(record);
     return message.isEmpty() ? passed(record) : asideOrFail(record, message.get());
+  }
+
+  /** Connect's validation does not show an SMT its connector. Ours adds a key to each offset. */
+  private boolean isFromDebeziumsClass(R record) {
+    return record instanceof SourceRecord source
+        && source.sourceOffset() != null
+        && source.sourceOffset().containsKey("lsn_proc")
+        && !source.sourceOffset().containsKey("outbox_source");
   }
 
   private R checked(R record, CapturedRow row) {
@@ -218,8 +247,13 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   private Quarantine quarantineOrFail(Object subject, Violation violation) {
     if (quarantine.isEmpty()) {
       throw new DataException(
-          "Cannot send %s: rule [%s], %s. [Hint: %s. To get past this event, set on.violation=quarantine on this SMT, as transforms.guard.on.violation in the presets; updating the row does not change the WAL]"
-              .formatted(subject, violation.rule(), violation.reason(), violation.hint()));
+          "Cannot send %s: rule [%s], %s. [Hint: %s. To get past this event, %s; updating the row does not change the WAL]"
+              .formatted(
+                  subject,
+                  violation.rule(),
+                  violation.reason(),
+                  violation.hint(),
+                  GuardHost.current().remedy()));
     }
     logQuarantined(subject, violation);
     return quarantine.get();

@@ -21,7 +21,8 @@ final class OutboxGuardConfig extends AbstractConfig {
 
   static final String POLICY_CONFIG = "on.violation";
   private static final String POLICY_DOC =
-      "What to do with an invalid event. fail stops the task: nothing is lost or"
+      "What to do with an invalid event. park stores it in PostgreSQL with the later events of its"
+          + " aggregate, and continues with all others; it needs OutboxCdcSource. fail stops the task: nothing is lost or"
           + " reordered, but all events wait. quarantine sends the event to quarantine.topic"
           + " and continues, so later events of its aggregate arrive without it.";
 
@@ -32,6 +33,7 @@ final class OutboxGuardConfig extends AbstractConfig {
   private static final String FAIL = "fail";
   private static final String QUARANTINE = "quarantine";
 
+  private static final String PARK = "park";
   private static final String VIOLATIONS = "Violations";
 
   private static final String TOPIC_RULE =
@@ -47,7 +49,7 @@ final class OutboxGuardConfig extends AbstractConfig {
             POLICY_CONFIG,
             ConfigDef.Type.STRING,
             FAIL,
-            ValidString.in(FAIL, QUARANTINE),
+            ValidString.in(FAIL, QUARANTINE, PARK),
             Importance.HIGH,
             POLICY_DOC,
             VIOLATIONS,
@@ -88,6 +90,10 @@ final class OutboxGuardConfig extends AbstractConfig {
    */
   RowRules rules() {
     return RuleSettings.of(this, getString(QUARANTINE_CONFIG));
+  }
+
+  boolean parks() {
+    return getString(POLICY_CONFIG).equals(PARK);
   }
 
   /** Empty if a violation fails the task. */

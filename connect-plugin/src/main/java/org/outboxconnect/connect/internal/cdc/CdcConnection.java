@@ -10,6 +10,7 @@ import org.outboxconnect.connect.internal.JdbcDriver;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.Queries.RowMapper;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
+import org.outboxconnect.internal.standby.SynchronousStandbys;
 import org.outboxconnect.postgresql.internal.Jdbc;
 
 /**
@@ -94,6 +95,29 @@ final class CdcConnection implements AutoCloseable {
     if (!found.equals(homes)) { // comparing a list with itself is free
       homes = found;
     }
+  }
+
+  /** The homes whose schema has this function for the role. */
+  List<String> homesWith(String function) throws SQLException {
+    List<String> found =
+        query(
+            "SELECT pronamespace::regnamespace::text FROM pg_proc WHERE proname = ?::name AND has_function_privilege(oid, 'EXECUTE')",
+            row -> row.getString(1),
+            function);
+    return homes.stream().filter(found::contains).toList();
+  }
+
+  /** Calls a function, and commits like a writer: also on the synchronous standbys. */
+  <T> T oneDurably(String call, RowMapper<T> mapper, Object... parameters) throws SQLException {
+    // A connector that counts as a standby would wait for itself.
+    boolean isLocal =
+        new SynchronousStandbys(one("SHOW synchronous_standby_names", row -> row.getString(1)))
+            .matchesConnector();
+    return one(
+        "SELECT %s FROM set_config('synchronous_commit', '%s', true)"
+            .formatted(call, isLocal ? "local" : "on"),
+        mapper,
+        parameters);
   }
 
   <T> List<T> query(String sql, RowMapper<T> mapper, Object... parameters) throws SQLException {

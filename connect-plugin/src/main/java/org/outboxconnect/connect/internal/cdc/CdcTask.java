@@ -19,9 +19,11 @@ import org.outboxconnect.connect.internal.delivery.Delivery;
 import org.outboxconnect.connect.internal.delivery.Feedback;
 import org.outboxconnect.connect.internal.delivery.RestartChannel;
 import org.outboxconnect.connect.internal.delivery.SendGate;
+import org.outboxconnect.connect.internal.delivery.TopicWatch;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.postgresql.internal.Connections;
 import org.outboxconnect.postgresql.internal.Reports;
-import org.outboxconnect.records.internal.header.CloudEvents;
+import org.outboxconnect.smt.internal.guard.GuardHost;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.outboxconnect.smt.internal.plugin.SingleRelease;
 import org.slf4j.Logger;
@@ -33,15 +35,17 @@ public final class CdcTask extends SourceTask {
   private static final Logger LOG = LoggerFactory.getLogger(CdcTask.class);
   private static final Duration FIRST_BACKOFF = Duration.ofMillis(250);
   private static final long GATE_WAIT_MILLIS = 200;
-  private static final String REFUSAL_HINT =
-      "No later event was sent. [Hint: raise the topic's max.message.bytes (above 1 MiB, also producer.override.max.request.size) and restart the task; or set the guard's payload.max.bytes below that limit, with on.violation=quarantine]";
 
   private final Progress progress = new Progress();
   private final Linger linger = new Linger(Duration.ofMillis(10));
 
   private CdcConfig config;
   private PayloadFormats formats;
-  private String cloudEventsSource = "";
+  private ChangeInspector inspector;
+  private ConnectorModel connector;
+  private Holding.@Nullable Parts parking;
+  private volatile @Nullable String rerouted;
+  private boolean mayReroute;
   private Session.Reader reader;
   private volatile @Nullable Delivery delivery;
   private volatile @Nullable Session session;
@@ -67,7 +71,8 @@ public final class CdcTask extends SourceTask {
       throw new Problem.Blocked(problems.get(0));
     }
     formats = new PayloadFormats(settings);
-    cloudEventsSource = new Chain(settings).cloudEventsSource();
+    inspector = new ChangeInspector(settings);
+    connector = new ConnectorModel(config.given());
     reader = reader();
     TaskMetrics.register(progress.counters, context);
     Connections connections = () -> connect(config);
@@ -76,11 +81,48 @@ public final class CdcTask extends SourceTask {
             settings,
             0,
             context,
-            new ChangeInspector(settings),
+            inspector,
             Feedback.of(
                 new Reports(connections, config.slot()),
                 new RestartChannel(settings, connections)));
+    parking = connector.parks() ? parking(delivery) : null;
+    mayReroute = parking != null && !connector.hasOnlyKnownSmts();
+    GuardHost.setForThread(
+        new GuardHost(parking != null, new QuarantinedEvents(config)::keep, remedy()));
     connect();
+  }
+
+  private Holding.Parts parking(Delivery started) {
+    TopicWatch topics = started.topics();
+    if (topics == null) {
+      throw new Problem.Blocked(
+          new Problem(
+              connector.ruleKey("on.violation"),
+              "park needs OutboxInterceptor, which the task's producer has not loaded",
+              "check producer.override.interceptor.classes, and remove producer.client.id from the worker's properties"));
+    }
+    return new Holding.Parts(
+        new Triage(connector, topics, inspector), started.gate(), progress, formats::note);
+  }
+
+  /** How to get past an event that fails the task. */
+  private String remedy() {
+    String key = connector.ruleKey("on.violation");
+    return connector.parkingObstacle().isEmpty() && connector.transform("OutboxGuard").isPresent()
+        ? "run `outboxctl install --set %s=park`, which parks it and lets all other aggregates continue"
+            .formatted(key)
+        : "run `outboxctl install --set %s=quarantine`".formatted(key);
+  }
+
+  private String onRefusal(SourceRecord refused) {
+    if (parking != null) {
+      return "The event is parked, and the connector restarts the task. [Hint: see outboxctl parked list; if this error stays, restart the task]";
+    }
+    return "No later event was sent. [Hint: change the topic's settings and restart the task; for a large event, raise max.message.bytes (above 1 MiB, also producer.override.max.request.size). To get past this event, %s]"
+        .formatted(
+            connector.parkingObstacle().isEmpty()
+                ? remedy()
+                : "set the guard's payload.max.bytes below that limit, with on.violation=quarantine");
   }
 
   private Session.Reader reader() {
@@ -95,6 +137,9 @@ public final class CdcTask extends SourceTask {
   @Override
   public synchronized List<SourceRecord> poll() throws InterruptedException {
     Delivery started = requireNonNull(delivery);
+    if (rerouted != null) {
+      throw new ConnectException(rerouted);
+    }
     started.reportDropped(dropped -> commitRecord(dropped, null));
     SendGate gate = started.gate();
     if (!gate.awaitOpen(GATE_WAIT_MILLIS)) {
@@ -102,15 +147,14 @@ public final class CdcTask extends SourceTask {
     }
     if (gate.isEmpty()) {
       List<SourceRecord> records = withoutBlockingTestEvents(read(gate), started);
-      records.forEach(formats::note);
-      if (!cloudEventsSource.isEmpty()) {
-        records.forEach(this::noteCloudEvents);
+      if (parking == null) {
+        records.forEach(formats::note);
       }
       gate.add(records);
     }
     List<SourceRecord> released = gate.release();
     linger.polled(released.size());
-    return started.handOver(released, refused -> REFUSAL_HINT);
+    return started.handOver(released, this::onRefusal);
   }
 
   private List<SourceRecord> withoutBlockingTestEvents(List<SourceRecord> records, Delivery started)
@@ -124,13 +168,6 @@ public final class CdcTask extends SourceTask {
       }
     }
     return kept;
-  }
-
-  /** The guard cannot see the settings of OutboxHeaders, but has to count what that SMT adds. */
-  private void noteCloudEvents(SourceRecord record) {
-    if (ChangeInspector.field(record.value(), "source") != null) { // not a heartbeat
-      record.headers().addString(CloudEvents.SOURCE, cloudEventsSource);
-    }
   }
 
   private List<SourceRecord> read(SendGate gate) throws InterruptedException {
@@ -162,7 +199,7 @@ public final class CdcTask extends SourceTask {
     try {
       Session opened = new Session(config, context, progress, requireNonNull(delivery).gate());
       session = opened;
-      opened.start(reader);
+      opened.start(reader, parking);
       progress.sessions.increment();
     } catch (SQLException | RuntimeException e) {
       retryOrFail(e);
@@ -223,6 +260,15 @@ public final class CdcTask extends SourceTask {
     if (record instanceof Flag.FlaggedRecord flagged) {
       progress.acknowledged.add(flagged.flag);
     }
+    if (mayReroute
+        && metadata != null
+        && !ChangeFilter.isHeartbeat(record)
+        && !metadata.topic().equals(inspector.topic(record))) {
+      rerouted =
+          "An SMT has sent %s to topic [%s], so the task cannot tell which events to hold. No event is lost. [Hint: remove that SMT, or set %s to fail or quarantine]"
+              .formatted(
+                  inspector.describe(record), metadata.topic(), connector.ruleKey("on.violation"));
+    }
     started.settle(record, metadata);
     linger.reported();
   }
@@ -242,11 +288,14 @@ public final class CdcTask extends SourceTask {
   @Override
   public synchronized void stop() {
     Delivery started = delivery;
-    if (started != null) {
-      started.close();
-    }
     Session current = session;
     session = null;
+    GuardHost.setForThread(null);
+    if (started != null) {
+      started.restartIfKafkaFailedTask(
+          current == null ? (record, cause) -> {} : current::parkRefused);
+      started.close();
+    }
     if (current != null) {
       current.close();
     }

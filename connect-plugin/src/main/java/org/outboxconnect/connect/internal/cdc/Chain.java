@@ -72,6 +72,16 @@ final class Chain {
       }
     }
     problems.addAll(explicitTopicProblems());
+    connector
+        .parkingObstacle()
+        .filter(obstacle -> connector.parks())
+        .ifPresent(
+            obstacle ->
+                problems.add(
+                    new Problem(
+                        connector.ruleKey("on.violation"),
+                        "park cannot work, because " + obstacle,
+                        "change that, or use fail or quarantine")));
     return problems;
   }
 

@@ -1,5 +1,6 @@
 package org.outboxconnect.connect.internal.cdc;
 
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.connect.data.Field;
@@ -75,11 +76,17 @@ final class ChangeEvents {
    */
   Table table(
       String schema, String name, Map<String, ColumnType> types, Map<String, Column> columns) {
-    String topic = String.join(".", topicPrefix, schema, name).replaceAll("[^\\w.-]", "_");
-    SchemaBuilder fields = SchemaBuilder.struct().name(topic + ".Value").optional();
+    Map<String, Schema> schemas = new LinkedHashMap<>();
     types.forEach(
         (column, type) ->
-            fields.field(column, columns.getOrDefault(column, Column.UNKNOWN).schema(type)));
+            schemas.put(column, columns.getOrDefault(column, Column.UNKNOWN).schema(type)));
+    return table(schema, name, List.copyOf(types.values()), schemas);
+  }
+
+  Table table(String schema, String name, List<ColumnType> types, Map<String, Schema> columns) {
+    String topic = String.join(".", topicPrefix, schema, name).replaceAll("[^\\w.-]", "_");
+    SchemaBuilder fields = SchemaBuilder.struct().name(topic + ".Value").optional();
+    columns.forEach(fields::field);
     Schema row = fields.build();
     Schema envelope =
         SchemaBuilder.struct()
@@ -91,7 +98,7 @@ final class ChangeEvents {
             .field("op", Schema.STRING_SCHEMA)
             .field("ts_ms", Schema.OPTIONAL_INT64_SCHEMA)
             .build();
-    return new Table(schema, name, List.copyOf(types.values()), topic, envelope);
+    return new Table(schema, name, types, topic, envelope);
   }
 
   /** A streamed row. */

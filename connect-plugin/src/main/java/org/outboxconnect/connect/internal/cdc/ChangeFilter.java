@@ -132,6 +132,11 @@ final class ChangeFilter {
     return source.getString("schema") + "." + source.getString("table");
   }
 
+  @SuppressWarnings("ReferenceEquality") // only this class has that schema
+  static boolean isHeartbeat(SourceRecord record) {
+    return record.valueSchema() == HEARTBEAT_VALUE;
+  }
+
   /** The record that Debezium's own heartbeat would be. */
   SourceRecord heartbeat(Position position) {
     return new SourceRecord(

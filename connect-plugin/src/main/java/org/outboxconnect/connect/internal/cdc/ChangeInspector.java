@@ -40,6 +40,9 @@ final class ChangeInspector implements EventInspector {
   private static final int MAX_NAME = Limits.TOPIC_LENGTH;
   private static final int MAX_CACHED = 10_000;
 
+  private record Parsed(SourceRecord record, @Nullable Envelope envelope) {}
+
+  private volatile @Nullable Parsed last;
   private final String routeColumn;
   private final ConnectorModel connector;
   private final Map<String, String> topicsByRoute = new ConcurrentHashMap<>();
@@ -86,15 +89,39 @@ final class ChangeInspector implements EventInspector {
     } else if (topicsByRoute.size() > MAX_CACHED) {
       topicsByRoute.clear();
     }
-    return topicsByRoute.computeIfAbsent(name(route), this::topicOf);
+    return route.length() > MAX_NAME
+        ? topicOf(name(route))
+        : topicsByRoute.computeIfAbsent(route, same -> topicOf(name(route)));
+  }
+
+  @Override
+  public boolean isKeyless(SourceRecord record) {
+    Envelope envelope = envelopeOf(record);
+    return envelope != null && envelope.original() != null && envelope.original().key() == null;
+  }
+
+  @Override
+  public @Nullable Long timestamp(SourceRecord record) {
+    Envelope envelope = envelopeOf(record);
+    return envelope == null || envelope.original() == null ? null : envelope.original().timestamp();
   }
 
   /** Null until the task has noted the record's format. */
-  private static @Nullable Envelope envelopeOf(SourceRecord record) {
+  @SuppressWarnings("ReferenceEquality") // comparing records costs more than parsing one
+  private @Nullable Envelope envelopeOf(SourceRecord record) {
     PayloadFormat format = PayloadMarker.inRecord(record.headers());
     if (format != PayloadFormat.BYTES) {
       return null;
     }
+    Parsed known = last;
+    if (known == null || known.record != record) {
+      known = new Parsed(record, parse(record, format));
+      last = known;
+    }
+    return known.envelope;
+  }
+
+  private static @Nullable Envelope parse(SourceRecord record, PayloadFormat format) {
     return Envelopes.read(
         format,
         field(field(record.value(), "after"), "payload") instanceof String payload

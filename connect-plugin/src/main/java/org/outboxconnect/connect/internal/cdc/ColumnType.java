@@ -1,5 +1,6 @@
 package org.outboxconnect.connect.internal.cdc;
 
+import java.nio.ByteBuffer;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.OffsetDateTime;
@@ -136,6 +137,20 @@ enum ColumnType {
       case BIGINT -> Long.valueOf(text);
       case BYTEA -> HexFormat.of().parseHex(text, 2, text.length());
     };
+  }
+
+  /** The text from which {@link #parse} gives this value again. */
+  static String textOf(Object value) {
+    if (value instanceof ByteBuffer buffer) {
+      byte[] bytes = new byte[buffer.remaining()];
+      buffer.duplicate().get(bytes);
+      return textOf(bytes);
+    } else if (value instanceof Boolean truth) {
+      return truth ? "t" : "f";
+    }
+    return value instanceof byte[] bytes
+        ? "\\x" + HexFormat.of().formatHex(bytes)
+        : value.toString();
   }
 
   /** Infinity and years outside 1 to 9999 stay as they are, and the guard rejects them. */

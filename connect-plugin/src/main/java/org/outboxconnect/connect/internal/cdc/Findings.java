@@ -2,10 +2,12 @@ package org.outboxconnect.connect.internal.cdc;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
 
 /** The result of checking server, role, slot and publication. Checking changes nothing. */
 final class Findings {
@@ -21,6 +23,8 @@ final class Findings {
 
   /** The outboxes in the publication, as schema.table. */
   final List<String> outboxes = new ArrayList<>();
+
+  final Map<String, String> homeOfOutbox = new HashMap<>();
 
   /** The homes that have a table in the publication. */
   final Set<String> activeHomes = new LinkedHashSet<>();
@@ -57,6 +61,15 @@ final class Findings {
     if (findings.problems.isEmpty()) {
       findings.requireTables(database, config);
     }
+    ConnectorModel connector = new ConnectorModel(config.given());
+    if (connector.parks()
+        && !database.homesWith("outbox_cdc_hold").containsAll(findings.activeHomes)) {
+      findings.problems.add(
+          new Problem(
+              connector.ruleKey("on.violation"),
+              "the outbox schema is older than V19, or the role may not use its table of held events",
+              "run outboxctl install, or the outbox migrations and schema/admin/1_roles.sql; until then, use fail"));
+    }
     return findings;
   }
 
@@ -64,6 +77,7 @@ final class Findings {
     switch (kind) {
       case "outbox" -> {
         outboxes.add(detail);
+        homeOfOutbox.put(detail, home);
         activeHomes.add(home);
       }
       case "heartbeat" -> {

@@ -8,7 +8,9 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.delivery.SendGate;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
 
 /**
  * Writes a session's heartbeats. Each carries the time of the newest earlier one up to which Kafka
@@ -24,6 +26,7 @@ final class Heartbeats {
   private final CdcConnection database;
   private final String slot;
   private final Duration interval;
+  private final boolean parks;
   private final SendGate gate;
   private final Deque<Sent> inFlight = new ArrayDeque<>();
   private long acknowledgedMicros;
@@ -34,17 +37,18 @@ final class Heartbeats {
     this.database = database;
     this.slot = config.slot();
     this.interval = config.heartbeatInterval();
+    this.parks = new ConnectorModel(config.given()).parks();
     this.gate = gate;
   }
 
-  /**
-   * Notes a heartbeat that the stream has returned.
-   *
-   * @param number its place, from 1, among the records that the gate gets next
-   */
-  void read(Position position, int number) {
-    if (gate.tracksOutcomes()) {
-      inFlight.add(new Sent(gate.added() + number, position.commitMicros()));
+  /** Notes the heartbeats among the records that the gate gets next. */
+  void read(List<SourceRecord> records) {
+    for (int i = 0; i < records.size(); i++) {
+      if (ChangeFilter.isHeartbeat(records.get(i)) && gate.tracksOutcomes()) {
+        inFlight.add(
+            new Sent(
+                gate.added() + i + 1, ((Position) records.get(i).sourceOffset()).commitMicros()));
+      }
     }
   }
 
@@ -70,7 +74,8 @@ final class Heartbeats {
   void write(List<String> homes, String acknowledged) throws SQLException {
     for (String home : homes) {
       database.run(
-          "SELECT %s.outbox_beat(?::text, nullif(?::text, '')::timestamptz)".formatted(home),
+          "SELECT %s.outbox_beat(?::text, nullif(?::text, '')::timestamptz) FROM set_config('outbox.parks', '%s', true)"
+              .formatted(home, parks),
           slot,
           acknowledged);
     }

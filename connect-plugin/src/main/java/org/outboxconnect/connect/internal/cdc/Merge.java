@@ -16,7 +16,6 @@ final class Merge {
   private final ChangeFilter filter;
   private final FallbackRows fallback;
   private final Probes probes;
-  private final Heartbeats heartbeats;
   private final Position.Origin origin;
 
   /** The changes up to this one were delivered by an earlier session. */
@@ -33,7 +32,6 @@ final class Merge {
       ChangeFilter filter,
       FallbackRows fallback,
       Probes probes,
-      Heartbeats heartbeats,
       Position.Origin origin,
       Position delivered) {
     this.database = database;
@@ -41,7 +39,6 @@ final class Merge {
     this.filter = filter;
     this.fallback = fallback;
     this.probes = probes;
-    this.heartbeats = heartbeats;
     this.origin = origin;
     this.delivered = delivered;
     // Without a session, so that it is never confirmed: it may belong to another server.
@@ -59,7 +56,7 @@ final class Merge {
     }
     List<SourceRecord> records = new ArrayList<>(changes.size());
     while (!changes.isEmpty() && !waitsForFallbackRows(changes.getFirst())) {
-      SourceRecord record = convert(changes.removeFirst(), outboxes, records.size() + 1);
+      SourceRecord record = convert(changes.removeFirst(), outboxes);
       if (record != null) {
         records.add(record);
         previous = positionOf(record);
@@ -68,6 +65,11 @@ final class Merge {
     return records.isEmpty() && !changes.isEmpty()
         ? fallback.take(positionOf(changes.getFirst()).lsn(), previous)
         : records;
+  }
+
+  /** The offset for a record that has none, once every record so far is returned or stored. */
+  Position previous() {
+    return previous;
   }
 
   private boolean waitsForFallbackRows(SourceRecord change) throws SQLException {
@@ -81,7 +83,7 @@ final class Merge {
     return false;
   }
 
-  private @Nullable SourceRecord convert(SourceRecord change, List<String> outboxes, int number)
+  private @Nullable SourceRecord convert(SourceRecord change, List<String> outboxes)
       throws SQLException, InterruptedException {
     Position position = positionOf(change);
     ChangeFilter.Kind kind = filter.kindOf(change, position, outboxes);
@@ -91,15 +93,14 @@ final class Merge {
     }
     return switch (kind) {
       case OTHER_TABLE -> null;
-      case HEARTBEAT -> heartbeat(position, number);
+      case HEARTBEAT -> heartbeat(position);
       case EVENT -> fallback.deduplicate(filter.event(change), position);
       case NOT_A_ROW -> filter.unlessForeignMessage(change, position, fallback.queriedAt().lsn());
     };
   }
 
   /** Confirming a change's own LSN keeps its transaction, which commits after it. */
-  private SourceRecord heartbeat(Position position, int number) {
-    heartbeats.read(position, number);
+  private SourceRecord heartbeat(Position position) {
     probes.noteHeartbeat(position);
     long confirmable = Math.max(origin.startLsn(), position.lsn());
     return filter.heartbeat(

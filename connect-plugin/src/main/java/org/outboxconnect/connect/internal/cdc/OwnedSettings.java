@@ -94,7 +94,7 @@ final class OwnedSettings {
                 new Problem(
                     key,
                     "Connect would drop every event that an SMT, a converter or Kafka rejects",
-                    "remove it; the guard's on.violation=quarantine gets past invalid events"));
+                    "remove it; the guard's on.violation=park or quarantine gets past invalid events"));
           } else if (key.equals("producer.override.acks") && !value.strip().matches("(?i)all|-1")) {
             problems.add(
                 new Problem(key, "a broker failure would lose confirmed events", "remove it"));

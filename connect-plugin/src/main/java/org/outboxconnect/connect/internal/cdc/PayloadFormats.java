@@ -6,19 +6,25 @@ import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.records.internal.header.CloudEvents;
 import org.outboxconnect.records.internal.header.HeaderSet;
 import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.wal.MessageRow;
 
-/** Notes in each record whether its event is binary or a tombstone. See {@link PayloadMarker}. */
+/**
+ * Notes in each record whether its event is binary or a tombstone, and the CloudEvents source. See
+ * {@link PayloadMarker}.
+ */
 final class PayloadFormats {
 
   private final boolean carriesBytes;
+  private final String cloudEventsSource;
   private final ChangeInspector inspector;
 
   PayloadFormats(Map<String, String> settings) {
     this.carriesBytes = new ConnectorModel(settings).hasOutboxConverter();
+    this.cloudEventsSource = new Chain(settings).cloudEventsSource();
     this.inspector = new ChangeInspector(settings);
   }
 
@@ -29,6 +35,10 @@ final class PayloadFormats {
       throw PayloadMarker.unsupported("event [%s]".formatted(inspector.eventId(record)), format);
     }
     PayloadMarker.addTo(record.headers(), format);
+    // The guard cannot see the settings of OutboxHeaders, but has to count what that SMT adds.
+    if (!cloudEventsSource.isEmpty() && ChangeInspector.field(record.value(), "source") != null) {
+      record.headers().addString(CloudEvents.SOURCE, cloudEventsSource);
+    }
   }
 
   private static PayloadFormat formatOf(SourceRecord record) {

@@ -154,6 +154,11 @@ final class Position extends AbstractMap<String, Object> {
     return transaction.commitMicros;
   }
 
+  /** The same text whenever the slot repeats the change. */
+  String place() {
+    return transaction.id + "/" + lsn + "/" + (MESSAGE.equals(type) ? 0 : rows);
+  }
+
   /** Whether this change is {@code later}, or was streamed before it in the same transaction. */
   boolean isCoveredBy(Position later) {
     if (!isIn(later.transaction) || "BEGIN".equals(later.type)) {

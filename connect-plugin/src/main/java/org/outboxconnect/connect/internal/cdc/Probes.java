@@ -33,8 +33,6 @@ final class Probes {
   private static final String AGGREGATE_TYPE = "outbox-probe";
   private static final String EVENT_TYPE = "org.outboxconnect.Probe";
   private static final int MAX_CACHED = 10_000;
-  private static final String HOMES =
-      "SELECT pronamespace::regnamespace::text FROM pg_proc WHERE proname = 'outbox_cdc_watch' AND has_function_privilege(oid, 'EXECUTE')";
 
   /** What this session has read from one table. */
   private static final class Reads {
@@ -76,7 +74,7 @@ final class Probes {
     if (isRoundOpen || !config.wantsProbes()) {
       return;
     }
-    List<String> upgraded = database.query(HOMES, row -> row.getString(1));
+    List<String> upgraded = database.homesWith("outbox_cdc_watch");
     Map<String, List<Sample>> samples = new HashMap<>();
     for (String home : database.homes()) {
       if (upgraded.contains(home)) {

@@ -1,7 +1,9 @@
 package org.outboxconnect.connect.internal.cdc;
 
+import java.util.HashSet;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.LongAdder;
 import org.outboxconnect.smt.internal.plugin.PluginCounters;
@@ -12,6 +14,7 @@ import org.slf4j.LoggerFactory;
 final class Progress {
 
   private static final Logger LOG = LoggerFactory.getLogger(Progress.class);
+  private static final int MAX_LOGGED_STAYS = 1_000;
 
   /** Filled by the producer's thread. */
   final Queue<Flag> acknowledged = new ConcurrentLinkedQueue<>();
@@ -21,11 +24,35 @@ final class Progress {
       counters.counter("sessions-opened-total", "Times that streaming started or reconnected");
   final LongAdder fallbackRows =
       counters.counter("fallback-rows-total", "Fallback rows that were published and deleted");
+  final LongAdder held =
+      counters.counter(
+          "events-held-total", "Events that were stored because they could not be sent");
+  final LongAdder released =
+      counters.counter("events-released-total", "Held events that were published and deleted");
+  private final LongAdder parked =
+      counters.counter("events-parked-total", "Times that a held event was parked");
   private final LongAdder gapCount =
       counters.counter("possible-gaps-total", "Possible gaps that outbox_status has shown");
 
+  private final Set<String> stays = new HashSet<>();
   private List<String> warnings = List.of();
   private List<String> gaps = List.of();
+
+  /** Logs the first event that stays for each cause and topic. For the task's thread. */
+  void reportStay(String event, String topic, Triage.Stay stay) {
+    boolean isParked = stay.reason() != null;
+    parked.add(isParked ? 1 : 0);
+    if (!stay.explanation().isEmpty()
+        && stays.size() < MAX_LOGGED_STAYS
+        && stays.add(stay.state() + stay.reason() + topic)) {
+      LOG.warn(
+          "{} event [{}] for topic [{}]: {} Further such events are only counted",
+          isParked ? "Parked" : "Holding",
+          event,
+          topic,
+          stay.explanation());
+    }
+  }
 
   /** Logs each finding once while it lasts. */
   synchronized void report(Findings findings) {

@@ -44,9 +44,10 @@ final class Session implements AutoCloseable {
   private final BackgroundJob confirmations;
   private final ServerWatch watch;
   private final AtomicReference<@Nullable ChangeStream> stream = new AtomicReference<>();
-  private volatile List<String> outboxes = List.of();
+  private volatile @Nullable Findings findings;
   private volatile boolean mayConfirm;
   private @Nullable Merge merge;
+  private @Nullable Holding holding;
   private long startLsn;
 
   Session(CdcConfig config, SourceTaskContext context, Progress progress, SendGate gate)
@@ -64,11 +65,17 @@ final class Session implements AutoCloseable {
     this.watch = new ServerWatch(config);
   }
 
-  void start(Reader reader) throws SQLException {
+  /**
+   * Starts streaming.
+   *
+   * @param parking null unless the task parks events
+   */
+  void start(Reader reader, Holding.@Nullable Parts parking) throws SQLException {
     checkAndRegister();
     probes.beginRound();
     Position delivered = slot.resume(storedOffset());
     startLsn = slot.idlePosition();
+    holding = parking == null ? null : new Holding(database, config, id, parking);
     Position.Origin origin = new Position.Origin(Position.source(config), id, startLsn);
     ChangeStream started = reader.start(database, origin);
     stream.set(started);
@@ -80,7 +87,6 @@ final class Session implements AutoCloseable {
             new ChangeFilter(database, config),
             fallback,
             probes,
-            heartbeats,
             origin,
             delivered);
     mayConfirm = true;
@@ -92,10 +98,10 @@ final class Session implements AutoCloseable {
   }
 
   private Findings checkAndRegister() throws SQLException {
-    Findings findings = Findings.of(database, config).orThrow();
-    outboxes = findings.outboxes;
+    Findings checked = Findings.of(database, config).orThrow();
+    findings = checked;
     ConnectorModel connector = new ConnectorModel(config.given());
-    for (String home : findings.activeHomes) {
+    for (String home : checked.activeHomes) {
       database.run(
           "SELECT %s.outbox_cdc_register(?::text, ?::text, ?, ?) FROM %s"
               .formatted(home, SessionSettings.DECLARE_TOPICS),
@@ -105,7 +111,7 @@ final class Session implements AutoCloseable {
           connector.hasOutboxConverter(),
           new ExplicitTopics(ConnectorModel.split(connector.explicitTopics())).toString());
     }
-    return findings;
+    return checked;
   }
 
   private Position storedOffset() {
@@ -125,7 +131,13 @@ final class Session implements AutoCloseable {
       checks.request(() -> heartbeat(acknowledged));
     }
     try {
-      return requireNonNull(merge).next(outboxes);
+      Findings checked = requireNonNull(findings);
+      List<SourceRecord> records =
+          holding == null
+              ? requireNonNull(merge).next(checked.outboxes)
+              : holding.next(requireNonNull(merge), checked);
+      heartbeats.read(records);
+      return records;
     } catch (RuntimeException e) {
       watch.throwIfFailed(); // it has closed the stream
       throw e;
@@ -133,18 +145,29 @@ final class Session implements AutoCloseable {
   }
 
   private void heartbeat(String acknowledged) throws SQLException {
-    Findings findings = checkAndRegister();
+    Findings checked = checkAndRegister();
     if (config.isDirect()) { // Debezium connects in its own time
       slot.observe(); // the server has given up on a connection that is silent here
     }
-    progress.report(findings);
+    progress.report(checked);
     probes.beginRound();
-    heartbeats.write(findings.heartbeatHomes, acknowledged);
+    heartbeats.write(checked.heartbeatHomes, acknowledged);
   }
 
   private void deleteAcknowledged() throws SQLException {
     if (!progress.acknowledged.isEmpty()) {
       progress.fallbackRows.add(fallback.deleteAcknowledged(progress.acknowledged));
+    }
+  }
+
+  /** Call it only before {@link #close}. */
+  void parkRefused(SourceRecord record, String cause) {
+    try {
+      requireNonNull(holding).parkRefused(record, cause);
+    } catch (SQLException e) {
+      LOG.warn(
+          "Cannot park the refused event, so the next task sends it again: SQLSTATE {}",
+          e.getSQLState());
     }
   }
 
@@ -201,8 +224,11 @@ final class Session implements AutoCloseable {
       confirmLast();
       stop();
       deleteAcknowledged();
+      if (holding != null) {
+        holding.deleteAcknowledged();
+      }
     } catch (SQLException e) {
-      LOG.warn("Cannot delete published fallback rows. They will be sent again: {}", e.toString());
+      LOG.warn("Cannot delete published rows. They will be sent again: {}", e.toString());
     }
   }
 

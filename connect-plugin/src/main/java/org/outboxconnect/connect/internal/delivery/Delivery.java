@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.kafka.clients.producer.RecordMetadata;
@@ -37,6 +38,7 @@ public final class Delivery implements AutoCloseable {
   /** A restart takes up to 10 seconds. A later one is the operator's. */
   private static final long FAILURE_MILLIS = 20_000;
 
+  private static final long CULPRIT_MILLIS = 120_000;
   private static final long OUTAGE_RESTART_SECONDS = 10;
   private static final long REPORT_SECONDS = 2;
 
@@ -52,6 +54,8 @@ public final class Delivery implements AutoCloseable {
   private final ProducerMetrics producer;
   private final @Nullable ProducerLink link;
   private final SendGate gate;
+  private final @Nullable TopicWatch topics;
+  private final @Nullable Culprits culprits;
   private final ScheduledExecutorService threads;
   private volatile boolean restarting;
   private volatile @Nullable Batch batch;
@@ -72,7 +76,9 @@ public final class Delivery implements AutoCloseable {
     this.reports = reports;
     this.quarantineTopics = quarantineTopics(settings);
     this.previous = RestartRequest.parse(settings.get(RestartRequest.KEY));
-    if (previous.isRecent(Reason.MISSING_TOPIC, System.currentTimeMillis(), FAILURE_MILLIS)) {
+    ConnectorModel connector = new ConnectorModel(settings);
+    if (previous.isRecent(Reason.MISSING_TOPIC, System.currentTimeMillis(), FAILURE_MILLIS)
+        && (!connector.parks() || previous.topicList().contains(connector.heartbeatTopic()))) {
       throw new ConnectException(
           "Cannot send to %s [%s]: it does not exist, and neither Connect nor the broker creates it. [Hint: create the topic, then POST /connectors/%s/restart?includeTasks=true]"
               .formatted(
@@ -83,18 +89,37 @@ public final class Delivery implements AutoCloseable {
     String clientId = ProducerMetrics.clientId(settings, task);
     this.producer = ProducerMetrics.ofClient(clientId);
     this.link = ProducerLink.find(clientId);
-    this.hasInterceptor = new ConnectorModel(settings).hasOutboxInterceptor();
-    ExistingTopics.setForThread(link == null ? null : link.topics());
+    this.hasInterceptor = connector.hasOutboxInterceptor();
     this.hadMetrics = !Double.isNaN(producer.errors());
     // With this boundary, Connect reports outcomes only once per interval.
     boolean enabled =
         !settings.getOrDefault("transaction.boundary", "").strip().equalsIgnoreCase("interval");
     this.gate = new SendGate(inspector, previous.windows(), quarantineTopics, enabled);
+    this.topics =
+        link == null || connector.onViolation().equals("fail")
+            ? null
+            : new TopicWatch(link, connector.isPredictable(), gate::forgetAcceptedSize);
+    this.culprits =
+        link != null && topics != null && connector.parks()
+            ? startParking(link, topics, connector)
+            : null;
+    ExistingTopics.setForThread(topics != null ? topics : link == null ? null : link.topics());
     this.threads =
         Executors.newScheduledThreadPool(
-            3, // the probe and the report block during an outage
+            5, // all but the stall watch block during an outage
             Daemons.named("outbox-stall-watch-" + settings.get("name")));
     watch(context);
+  }
+
+  private Culprits startParking(
+      ProducerLink producerLink, TopicWatch watch, ConnectorModel connector) {
+    long now = System.currentTimeMillis();
+    if (previous.isRecent(Reason.MISSING_TOPIC, now, CULPRIT_MILLIS)) {
+      watch.notCreated(previous.topicList());
+    }
+    gate.assumeNothing(
+        watch, previous.isRecent(Reason.REFUSED, now, CULPRIT_MILLIS) ? previous.topics() : "");
+    return new Culprits(gate, inspector, producerLink, watch, connector.heartbeatTopic());
   }
 
   private static Set<String> quarantineTopics(Map<String, String> settings) {
@@ -127,11 +152,33 @@ public final class Delivery implements AutoCloseable {
     unused =
         threads.scheduleWithFixedDelay(
             reports::write, REPORT_SECONDS, REPORT_SECONDS, TimeUnit.SECONDS);
+    if (topics != null) {
+      unused =
+          threads.scheduleWithFixedDelay(
+              topics::refresh,
+              TopicWatch.REFRESH_SECONDS,
+              TopicWatch.REFRESH_SECONDS,
+              TimeUnit.SECONDS);
+    }
+    Culprits search = culprits;
+    if (search != null) {
+      unused =
+          threads.scheduleWithFixedDelay(
+              () -> search.ofBlockedTask(watch::isWaitingForTopic).ifPresent(this::restart),
+              1,
+              1,
+              TimeUnit.SECONDS);
+    }
   }
 
   /** The queue that the task's records go through. */
   public SendGate gate() {
     return gate;
+  }
+
+  /** Null under the policy {@code fail}, and unless the producer has the interceptor. */
+  public @Nullable TopicWatch topics() {
+    return topics;
   }
 
   /** Where the task counts the publish errors that only it can see. */
@@ -266,6 +313,29 @@ public final class Delivery implements AutoCloseable {
     }
   }
 
+  /**
+   * Call it when a task that parks stops, before {@link #close}.
+   *
+   * @param park gets a record that Kafka has refused, and the cause
+   */
+  public void restartIfKafkaFailedTask(BiConsumer<SourceRecord, String> park) {
+    Batch last = batch;
+    if (!restarting && culprits != null) {
+      culprits
+          .ofFailedTask(last == null ? null : last.unfinished(), park)
+          .ifPresentOrElse(this::restart, this::restartLaterIfOutageFailedTask);
+    }
+  }
+
+  private void restart(Culprits.Found found) {
+    LOG.warn(
+        "Kafka does not accept a record for topic [{}]. Restarting the task, which then holds such events",
+        found.topic());
+    restart(
+        new RestartRequest(
+            found.reason(), System.currentTimeMillis(), found.topic(), previous.windows()));
+  }
+
   private void restart(RestartRequest request) {
     restarting = request.reason() != Reason.METRICS;
     reports.requestRestart(request);
@@ -299,8 +369,10 @@ public final class Delivery implements AutoCloseable {
     boolean wasCancelled = hadMetrics && Double.isNaN(errors); // Connect has closed the producer
     if (oldest != null && errors > reports.refusals()) {
       reports.error(
-          "Kafka rejected a record, which failed the task. The oldest unacknowledged record is %s. The task's status in Kafka Connect has the cause."
-              .formatted(inspector.describe(oldest)));
+          "Kafka rejected a record, which failed the task. The oldest unacknowledged record is %s%s. The task's status in Kafka Connect has the cause."
+              .formatted(
+                  inspector.describe(oldest),
+                  gate.alone() == null ? ", which need not be the rejected one" : ""));
     } else if (oldest != null && stallWatch != null && stallWatch.isSlow()) {
       // A worker that loses its group coordinator stops its tasks before a stall would count.
       reports.error(

@@ -14,6 +14,16 @@ public interface EventInspector {
   /** The topic that the record is expected to go to. */
   String topic(SourceRecord record);
 
+  /** Whether the record will have no key. */
+  default boolean isKeyless(SourceRecord record) {
+    return false;
+  }
+
+  /** The timestamp that the application has given the record; null if the relay sets it. */
+  default @Nullable Long timestamp(SourceRecord record) {
+    return null;
+  }
+
   /** For messages. */
   String eventId(SourceRecord record);
 

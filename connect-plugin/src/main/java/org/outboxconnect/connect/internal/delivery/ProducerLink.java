@@ -3,6 +3,7 @@ package org.outboxconnect.connect.internal.delivery;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.internal.engine.Refusal;
 import org.outboxconnect.relay.internal.kafka.TopicAdmin;
@@ -18,13 +19,20 @@ public final class ProducerLink implements AutoCloseable {
 
   private record Unexplained(Thread thread, Refusal refusal) {}
 
+  /** An error that concerns one topic or one of its records. */
+  record Refused(String topic, Refusal refusal) {}
+
   private final String clientId;
   private final TopicAdmin topics;
+  private final boolean compresses;
+  private volatile @Nullable Refused refused;
   private volatile @Nullable Unexplained unexplained;
   private volatile @Nullable Exception unreported;
 
   private ProducerLink(Map<String, ?> producerSettings) {
     clientId = String.valueOf(producerSettings.get("client.id"));
+    compresses =
+        !String.valueOf(producerSettings.get("compression.type")).strip().matches("none|null");
     topics = new TopicAdmin(producerSettings, clientId);
   }
 
@@ -41,7 +49,12 @@ public final class ProducerLink implements AutoCloseable {
   }
 
   /** Takes the error of a send, on the thread that runs the send's callback. */
-  public void failed(Exception error) {
+  public void failed(Exception error, @Nullable String topic) {
+    if (topic != null
+        && refused == null
+        && (error instanceof TopicAuthorizationException || !Refusal.of(error).isOutage())) {
+      refused = new Refused(topic, Refusal.of(error));
+    }
     Unexplained waiting = unexplained;
     if (waiting != null && waiting.thread.equals(Thread.currentThread())) {
       unexplained = null;
@@ -82,6 +95,19 @@ public final class ProducerLink implements AutoCloseable {
     return error != null
         && (error instanceof ApiException || error.getCause() instanceof ApiException)
         && Refusal.of(error).isOutage();
+  }
+
+  /** The first one. The other records of its batch fail with errors of their own. */
+  @Nullable Refused refused() {
+    return refused;
+  }
+
+  boolean hasFailed() {
+    return unreported != null;
+  }
+
+  boolean compresses() {
+    return compresses;
   }
 
   /** The topics that the producer's login can see and create. */

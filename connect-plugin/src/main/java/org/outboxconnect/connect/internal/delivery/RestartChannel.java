@@ -3,6 +3,9 @@ package org.outboxconnect.connect.internal.delivery;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -11,6 +14,7 @@ import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.outboxconnect.postgresql.internal.Connections;
+import org.outboxconnect.postgresql.internal.Jdbc;
 import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 import org.slf4j.Logger;
@@ -30,7 +34,12 @@ public final class RestartChannel implements AutoCloseable {
   private static final int NETWORK_TIMEOUT_MILLIS = 30_000;
 
   /** The sender stays connected for this long, so that the listener can look up its role. */
-  private static final int LINGER_SECONDS = 10;
+  private static final int LINGER_SECONDS = 5;
+
+  /** A request is repeated once, for a connector that was reconnecting. */
+  private static final int REPEAT_SECONDS = RECONNECT_SECONDS + 1;
+
+  private static final int MAX_ATTEMPTS = 120;
 
   private static final SessionSettings SESSION =
       SessionSettings.BOOKKEEPING.with("application_name", "outbox-restarts");
@@ -40,6 +49,7 @@ public final class RestartChannel implements AutoCloseable {
   private final String connector;
   private final String channel;
   private final Connections connections;
+  private final Deque<RestartRequest> handled = new ArrayDeque<>();
   private final CountDownLatch closed = new CountDownLatch(1);
 
   /** Does not connect yet. */
@@ -78,10 +88,15 @@ public final class RestartChannel implements AutoCloseable {
             connection.unwrap(PGConnection.class).getNotifications(WAIT_MILLIS)) {
           RestartRequest request = RestartRequest.parse(received.getParameter());
           if (!request.equals(RestartRequest.NONE)
+              && !handled.contains(request)
               && isOwnRole(connection, received.getPID())
               && closed.getCount() > 0) {
             LOG.info("Restarting the tasks of connector [{}] at a task's request", connector);
             restart.accept(RestartRequest.KEY, request.text());
+            handled.addFirst(request);
+            if (handled.size() > MAX_ATTEMPTS) {
+              handled.removeLast();
+            }
           }
         }
         if (waits % WAITS_PER_PING == 0) {
@@ -98,20 +113,36 @@ public final class RestartChannel implements AutoCloseable {
     return !Queries.query(connection, IS_OWN_ROLE, row -> true, pid).isEmpty();
   }
 
-  /** Returns at once. A request is lost if the connector is not listening. */
+  /** Returns at once. It retries for ten minutes while the database is unavailable. */
   void send(RestartRequest request) {
     start(
         () -> {
-          try (Connection connection = connections.open()) {
-            SESSION.apply(connection);
-            Queries.run(connection, "SELECT pg_catalog.pg_notify(?, ?)", channel, request.text());
-            TimeUnit.SECONDS.sleep(LINGER_SECONDS);
-          } catch (SQLException e) {
-            LOG.warn("Cannot ask connector [{}] for a restart: {}", connector, e.getMessage());
+          try {
+            for (int attempt = 1;
+                !notifies(request, attempt) && attempt < MAX_ATTEMPTS;
+                attempt++) {
+              TimeUnit.SECONDS.sleep(RECONNECT_SECONDS);
+            }
           } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
           }
         });
+  }
+
+  private boolean notifies(RestartRequest request, int attempt) throws InterruptedException {
+    try (Connection connection = connections.open()) {
+      SESSION.apply(connection);
+      for (int pause : List.of(REPEAT_SECONDS, LINGER_SECONDS)) {
+        Queries.run(connection, "SELECT pg_catalog.pg_notify(?, ?)", channel, request.text());
+        TimeUnit.SECONDS.sleep(pause);
+      }
+      return true;
+    } catch (SQLException e) {
+      if (attempt == 1) {
+        LOG.warn("Cannot ask connector [{}] for a restart: {}", connector, e.getMessage());
+      }
+      return !Jdbc.isTransient(e);
+    }
   }
 
   private void start(Runnable work) {

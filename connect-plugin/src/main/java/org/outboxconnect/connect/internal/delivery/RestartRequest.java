@@ -1,5 +1,6 @@
 package org.outboxconnect.connect.internal.delivery;
 
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
@@ -26,7 +27,7 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
   /** Without a dollar sign, which Connect would hand to a config provider. */
   private static final Pattern FORM =
       Pattern.compile(
-          "(NEW_PRODUCER|STALLED|MISSING_TOPIC|METRICS) (\\d{1,18}) ([\\w.,-]*) ([\\w.,=-]*);");
+          "(NEW_PRODUCER|STALLED|MISSING_TOPIC|REFUSED|METRICS) (\\d{1,18}) ([\\w.,-]*) ([\\w.,=-]*);");
 
   private static final Pattern WINDOW = Pattern.compile("([\\w.-]+)=(\\d{1,9})");
 
@@ -35,8 +36,10 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
     NEW_PRODUCER,
     /** Kafka is reachable, and does not acknowledge. */
     STALLED,
-    /** The successor is to fail, because this task's thread is blocked and cannot. */
+    /** The successor is to hold the topic or to fail, which this task's blocked thread cannot. */
     MISSING_TOPIC,
+    /** The topic has refused one of several records, which the successor is to find. */
+    REFUSED,
     /** The producer's metrics have disappeared. */
     METRICS
   }
@@ -54,6 +57,10 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
         .forEach(window -> windows.put(window.group(1), Long.valueOf(window.group(2))));
     return new RestartRequest(
         Reason.valueOf(form.group(1)), Long.parseLong(form.group(2)), form.group(3), windows);
+  }
+
+  List<String> topicList() {
+    return List.of(topics.split(",", -1));
   }
 
   String text() {

@@ -1,7 +1,6 @@
 package org.outboxconnect.connect.internal.delivery;
 
 import static org.outboxconnect.connect.internal.delivery.TopicLimits.OVERHEAD;
-import static org.outboxconnect.connect.internal.delivery.TopicLimits.SMALL;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -17,15 +16,16 @@ import java.util.function.Predicate;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.delivery.TopicLimits.Shape;
 
 /**
  * A queue between the records that a task has read and those that it returns from {@code poll}.
  *
- * <p>A task cannot ask for a topic's size limit, and the producer goes on sending after a refusal.
- * A record that is larger than any its topic has accepted is therefore sent alone: nothing else is
- * in flight until its outcome is known. A topic can also have a window, which limits its bytes in
- * flight and with them the producer's batches. Records never change places, because Connect commits
- * offsets in the order of sending.
+ * <p>The producer goes on sending after a refusal, and does not say which record was refused. A
+ * record that its topic might refuse is therefore sent alone: nothing else is in flight until its
+ * outcome is known. A topic can also have a window, which limits its bytes in flight and with them
+ * the producer's batches. Records never change places, because Connect commits offsets in the order
+ * of sending.
  *
  * <p>Thread-safe. Only the task's thread adds, releases and withdraws records.
  */
@@ -34,21 +34,17 @@ public final class SendGate {
   /** Compared by identity, because two records can be equal. */
   private static final class Entry {
     final SourceRecord record;
-    final long size;
+    final Shape shape;
 
     /** How many records were added before it. */
     final long number;
 
-    /** Null if neither the size nor a window makes it matter. */
-    final @Nullable String topic;
-
     boolean settled;
 
-    Entry(SourceRecord record, long number, long size, @Nullable String topic) {
+    Entry(SourceRecord record, long number, Shape shape) {
       this.record = record;
       this.number = number;
-      this.size = size;
-      this.topic = topic;
+      this.shape = shape;
     }
   }
 
@@ -87,14 +83,17 @@ public final class SendGate {
     this.enabled = enabled;
   }
 
+  /** See {@link TopicLimits#assumeNothing}. */
+  synchronized void assumeNothing(TopicWatch facts, String refusing) {
+    limits.assumeNothing(facts, refusing);
+  }
+
   /** Appends records to the queue. */
   public void add(List<SourceRecord> records) {
     List<Entry> entries = new ArrayList<>(records.size());
     long number = added();
     for (SourceRecord record : records) {
-      long size = inspector.size(record);
-      String topic = limits.concern(size) ? inspector.topic(record) : null;
-      entries.add(new Entry(record, number++, size, topic));
+      entries.add(new Entry(record, number++, limits.shapeOf(record, inspector)));
     }
     synchronized (this) {
       waiting.addAll(entries);
@@ -151,6 +150,11 @@ public final class SendGate {
     return await(() -> alone == null && (waiting.isEmpty() || mayReleaseFirst()), maxMillis);
   }
 
+  /** Returns whether every record is settled, after waiting for that. */
+  public synchronized boolean awaitIdle(long maxMillis) throws InterruptedException {
+    return await(() -> inFlight.isEmpty() && waiting.isEmpty(), maxMillis);
+  }
+
   /** Takes the records that can be sent now from the head of the queue. */
   public synchronized List<SourceRecord> release() {
     // The end of the first poll shows whether the worker uses transactions.
@@ -161,11 +165,11 @@ public final class SendGate {
     while (alone == null && bytes < maxBytes && mayReleaseFirst()) {
       Entry entry = waiting.removeFirst();
       records.add(entry.record);
-      bytes += entry.size + OVERHEAD;
-      alone = enabled && limits.isLargest(entry.topic, entry.size) ? entry : null;
+      bytes += entry.shape.size() + OVERHEAD;
+      alone = enabled && inFlight.isEmpty() && limits.isDoubtful(entry.shape) ? entry : null;
       inFlight.add(entry);
       byRecord.put(entry.record, entry);
-      limits.useWindow(entry.topic, entry.size, 1);
+      limits.useWindow(entry.shape, 1);
     }
     budget.spend(bytes);
     return records;
@@ -176,9 +180,7 @@ public final class SendGate {
     if (entry == null || !enabled) {
       return entry != null;
     }
-    return limits.isLargest(entry.topic, entry.size)
-        ? inFlight.isEmpty()
-        : limits.fitsWindow(entry.topic, entry.size);
+    return limits.isDoubtful(entry.shape) ? inFlight.isEmpty() : limits.fitsWindow(entry.shape);
   }
 
   /** Returns the last released records, which Connect has not taken, to the head of the queue. */
@@ -186,7 +188,7 @@ public final class SendGate {
     for (int left = count; left > 0; left--) {
       Entry entry = inFlight.removeLast();
       byRecord.remove(entry.record);
-      limits.useWindow(entry.topic, entry.size, -1);
+      limits.useWindow(entry.shape, -1);
       waiting.addFirst(entry);
     }
   }
@@ -208,13 +210,10 @@ public final class SendGate {
     if (entry == null) {
       return;
     }
-    if (entry.topic != null
-        && entry.size > SMALL
-        && metadata != null
-        && !quarantineTopics.contains(metadata.topic())) {
-      limits.accepted(entry.topic, entry.size);
+    if (entry == alone && metadata != null && !quarantineTopics.contains(metadata.topic())) {
+      limits.accepted(entry.shape);
     }
-    limits.useWindow(entry.topic, entry.size, -1);
+    limits.useWindow(entry.shape, -1);
     alone = null;
     entry.settled = true;
     while (!inFlight.isEmpty() && inFlight.getFirst().settled) {
@@ -277,7 +276,9 @@ public final class SendGate {
     byRecord
         .values()
         .forEach(
-            entry -> bytes.merge(inspector.topic(entry.record), entry.size + OVERHEAD, Long::sum));
+            entry ->
+                bytes.merge(
+                    inspector.topic(entry.record), entry.shape.size() + OVERHEAD, Long::sum));
     return bytes;
   }
 

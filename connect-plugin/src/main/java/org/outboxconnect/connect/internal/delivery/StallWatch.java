@@ -225,7 +225,7 @@ final class StallWatch {
   }
 
   /** An offline partition does not block here, because its topic is in the metadata. */
-  private boolean isWaitingForTopic() {
+  boolean isWaitingForTopic() {
     Thread thread = gate.taskThread();
     return thread != null
         && Stream.of(thread.getStackTrace())

@@ -2,15 +2,19 @@ package org.outboxconnect.connect.internal.delivery;
 
 import java.util.HashMap;
 import java.util.Map;
+import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.relay.internal.kafka.TopicFacts.Settings;
 
 /**
- * What the {@link SendGate} knows about each topic: the largest record that it has accepted, and
- * how much of its window is in use. A null topic has neither. Not thread-safe.
+ * What the {@link SendGate} knows about each topic: the records that it has accepted, and how much
+ * of its window is in use. Not thread-safe.
+ *
+ * <p>A broker refuses a single record for its size, for a missing key or for its timestamp.
  */
 final class TopicLimits {
 
-  /** Every topic is assumed to accept a record of this size. */
+  /** Unless the task parks, every topic is assumed to accept a record of this size. */
   static final int SMALL = 1_024;
 
   /** Allows for the headers and framing that a record gets later. */
@@ -18,9 +22,35 @@ final class TopicLimits {
 
   private static final int MAX_TOPICS = 10_000;
 
+  /** Every topic is assumed to accept a timestamp that is this close to the present. */
+  private static final long RECENT_MILLIS = 60_000;
+
+  /** More records than a refused batch, or an aborted transaction, has before the culprit. */
+  private static final int SUSPECTS = 10_000;
+
+  /**
+   * The properties of a record that a topic can object to.
+   *
+   * @param topic null if nothing makes it matter
+   * @param ageMillis negative for a timestamp in the future
+   */
+  record Shape(@Nullable String topic, long size, boolean isKeyless, long ageMillis) {}
+
+  private static final class Accepted {
+    long size;
+    boolean keyless;
+    long ageMillis;
+    long leadMillis;
+  }
+
+  private static final Accepted NOTHING = new Accepted();
+
   private final Map<String, Long> windows;
-  private final Map<String, Long> largestAccepted = new HashMap<>();
+  private final Map<String, Accepted> accepted = new HashMap<>();
   private final Map<String, Long> windowUsed = new HashMap<>();
+  private volatile @Nullable TopicWatch watch;
+  private String suspectTopic = "";
+  private int suspects;
 
   /**
    * @param windows the most bytes in flight, by topic
@@ -29,37 +59,88 @@ final class TopicLimits {
     this.windows = windows;
   }
 
-  /** Whether the topic matters for a record of this size. Thread-safe. */
-  boolean concern(long size) {
-    return size > SMALL || !windows.isEmpty();
+  /**
+   * Assumes nothing about any topic, so that a task which parks can always name the culprit.
+   *
+   * @param refusing a topic that has refused one of several records in flight, or empty
+   */
+  void assumeNothing(TopicWatch facts, String refusing) {
+    watch = facts;
+    suspectTopic = refusing;
+    suspects = SUSPECTS;
   }
 
-  boolean isLargest(@Nullable String topic, long size) {
-    return size > SMALL && size > largestAccepted.getOrDefault(topic, 0L);
+  /** Thread-safe. */
+  Shape shapeOf(SourceRecord record, EventInspector inspector) {
+    long size = inspector.size(record);
+    boolean isKeyless = inspector.isKeyless(record);
+    Long timestamp = inspector.timestamp(record);
+    long age = timestamp == null ? 0 : System.currentTimeMillis() - timestamp;
+    boolean matters =
+        watch != null || size > SMALL || isKeyless || timestamp != null || !windows.isEmpty();
+    return new Shape(matters ? inspector.topic(record) : null, size, isKeyless, age);
   }
 
-  void accepted(String topic, long size) {
-    if (largestAccepted.size() > MAX_TOPICS) {
-      largestAccepted.clear();
+  /** Whether the topic may refuse the record although it has accepted the previous ones. */
+  boolean isDoubtful(Shape shape) {
+    String topic = shape.topic;
+    if (topic == null) {
+      return false;
     }
-    largestAccepted.merge(topic, size, Math::max);
+    Accepted so = accepted.getOrDefault(topic, NOTHING);
+    TopicWatch facts = watch;
+    if (shape.size > Math.max(SMALL, so.size) || (shape.isKeyless && !so.keyless)) {
+      return true;
+    } else if (facts == null) {
+      return isUnusualTime(shape, so);
+    } else if (so == NOTHING || (suspects > 0 && topic.equals(suspectTopic))) {
+      return true;
+    }
+    Settings settings = facts.settings(topic);
+    return settings == null
+        ? shape.size > so.size || isUnusualTime(shape, so)
+        : shape.size + OVERHEAD > settings.maxBytes()
+            || TopicWatch.isUntimely(settings, shape.ageMillis, -1);
+  }
+
+  /**
+   * Tests only each doubling. Otherwise a relay that falls behind would send every record alone.
+   */
+  private static boolean isUnusualTime(Shape shape, Accepted so) {
+    long proven = shape.ageMillis < 0 ? so.leadMillis : so.ageMillis;
+    return Math.abs(shape.ageMillis) > Math.max(RECENT_MILLIS, 2 * proven);
+  }
+
+  /** Call it for a record that was sent alone. */
+  void accepted(Shape shape) {
+    if (shape.topic == null) {
+      return;
+    } else if (accepted.size() > MAX_TOPICS) {
+      accepted.clear();
+    }
+    Accepted so = accepted.computeIfAbsent(shape.topic, topic -> new Accepted());
+    so.size = Math.max(so.size, shape.size);
+    so.keyless |= shape.isKeyless;
+    so.ageMillis = Math.max(so.ageMillis, shape.ageMillis);
+    so.leadMillis = Math.max(so.leadMillis, -shape.ageMillis);
+    suspects -= suspects > 0 && shape.topic.equals(suspectTopic) ? 1 : 0;
   }
 
   void forgetAccepted(String topic) {
-    largestAccepted.remove(topic);
+    accepted.remove(topic);
   }
 
-  boolean fitsWindow(@Nullable String topic, long size) {
-    long used = windowUsed.getOrDefault(topic, 0L);
-    return used == 0 || used + size + OVERHEAD <= windows.getOrDefault(topic, 0L);
+  boolean fitsWindow(Shape shape) {
+    long used = windowUsed.getOrDefault(shape.topic, 0L);
+    return used == 0 || used + shape.size + OVERHEAD <= windows.getOrDefault(shape.topic, 0L);
   }
 
   /**
    * @param records 1 when the record is sent, and -1 when it is no longer in flight
    */
-  void useWindow(@Nullable String topic, long size, int records) {
-    if (topic != null && windows.containsKey(topic)) {
-      windowUsed.merge(topic, records * (size + OVERHEAD), Long::sum);
+  void useWindow(Shape shape, int records) {
+    if (shape.topic != null && windows.containsKey(shape.topic)) {
+      windowUsed.merge(shape.topic, records * (shape.size + OVERHEAD), Long::sum);
     }
   }
 }

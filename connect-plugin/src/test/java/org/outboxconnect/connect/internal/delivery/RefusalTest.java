@@ -28,12 +28,12 @@ class RefusalTest {
   })
   void should_blame_a_record_only_when_the_error_is_about_it(Errors error, boolean isOutage) {
     try (ProducerLink link = ProducerLink.register(Map.of("client.id", "test"))) {
-      link.failed(error.exception());
+      link.failed(error.exception(), "t");
       assertThat(link.hasFailedInOutage()).as("without commitRecord").isEqualTo(isOutage);
       assertThat(link.refusal(false).isOutage()).as("from the broker").isEqualTo(isOutage);
 
       Refusal inSend = link.refusal(true);
-      link.failed(error.exception());
+      link.failed(error.exception(), "t");
       assertThat(inSend.isOutage()).as("from send").isEqualTo(isOutage);
       assertThat(link.hasFailedInOutage()).isFalse();
     }

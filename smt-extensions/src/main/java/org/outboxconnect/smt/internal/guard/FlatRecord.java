@@ -42,6 +42,7 @@ final class FlatRecord {
   private final Headers kept = new ConnectHeaders(); // never left out: short, or made here
   private Headers given = new ConnectHeaders();
   private PayloadFormat format = PayloadFormat.JSON;
+  private boolean isIncomplete;
 
   /** Starts with headers of before, less those that only we write. */
   FlatRecord(Headers before) {
@@ -105,6 +106,11 @@ final class FlatRecord {
         headers());
   }
 
+  /** Whether {@link #replacing} has left something out. */
+  boolean isIncomplete() {
+    return isIncomplete;
+  }
+
   private long size() {
     return RecordSize.of(pieces.get(KEY))
         + sizeOf(VALUE)
@@ -147,6 +153,7 @@ final class FlatRecord {
   private void leaveOut(String name) {
     byte[] content = bytesOf(name);
     pieces.remove(name);
+    isIncomplete = true;
     header(name + ".length", Integer.toString(content.length));
     header(name + ".sha256", Hex.sha256(content));
   }

@@ -27,7 +27,11 @@ public record Quarantine(String topic, int maxBytes) {
     flat.piece("schema", row.tableSchema());
     flat.piece("table", row.tableName());
     flat.piece("lsn", row.logSequenceNumber());
-    return explained(flat, violation).replacing(record, topic, maxBytes);
+    R replacement = explained(flat, violation).replacing(record, topic, maxBytes);
+    if (flat.isIncomplete()) {
+      GuardHost.current().keeper().accept(row);
+    }
+    return replacement;
   }
 
   /** The record to send in place of a message that holds no event. */

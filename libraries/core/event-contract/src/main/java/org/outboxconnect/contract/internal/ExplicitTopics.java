@@ -41,6 +41,16 @@ public final class ExplicitTopics {
     }
   }
 
+  /**
+   * The error for a connector whose settings lack {@link #KEY} although these topics are in use.
+   */
+  public static Hinted omitted(List<String> inUse) {
+    return new Hinted(
+        "The key is missing, so every transaction that writes to the topics %s would fail"
+            .formatted(inUse),
+        "list them, as `outboxctl config render --explicit-topics` does; to drop them on purpose, give the key an empty value");
+  }
+
   /** The names and patterns, sorted. */
   public List<String> entries() {
     return entries;

@@ -1,9 +1,12 @@
 package org.outboxconnect.relay.internal.kafka;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -13,6 +16,7 @@ import java.util.concurrent.TimeoutException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.CreateTopicsOptions;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import org.apache.kafka.clients.admin.DescribeConfigsOptions;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -20,10 +24,13 @@ import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.records.internal.guard.ExistingTopics;
+import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -103,6 +110,53 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
     } catch (ExecutionException | KafkaException e) {
       LOG.info("Cannot use topic [{}]: {}", topic, e.getMessage());
       return false;
+    }
+  }
+
+  /** Omits the topics about which Kafka does not answer. Any thread may call it. */
+  public Map<String, TopicFacts> facts(Set<String> topics) throws InterruptedException {
+    Map<String, TopicFacts> facts = new HashMap<>();
+    List<ConfigResource> readable = new ArrayList<>();
+    try {
+      var options =
+          new DescribeTopicsOptions().includeAuthorizedOperations(true).timeoutMs(TIMEOUT_MILLIS);
+      for (var topic : admin().describeTopics(topics, options).topicNameValues().entrySet()) {
+        try {
+          Set<AclOperation> allowed =
+              requireNonNullElse(await(topic.getValue()).authorizedOperations(), Set.of());
+          // Not every implementation of the protocol reports operations.
+          boolean isDenied =
+              allowed.contains(AclOperation.DESCRIBE) && !allowed.contains(AclOperation.WRITE);
+          facts.put(topic.getKey(), new TopicFacts(isDenied ? Access.DENIED : Access.EXISTS, null));
+          if (!isDenied && allowed.contains(AclOperation.DESCRIBE_CONFIGS)) {
+            readable.add(new ConfigResource(ConfigResource.Type.TOPIC, topic.getKey()));
+          }
+        } catch (ExecutionException e) {
+          if (e.getCause() instanceof TopicAuthorizationException) {
+            facts.put(topic.getKey(), new TopicFacts(Access.DENIED, null));
+          } else if (e.getCause() instanceof UnknownTopicOrPartitionException) {
+            facts.put(topic.getKey(), new TopicFacts(Access.MISSING, null));
+          }
+        }
+      }
+      addSettings(readable, facts);
+    } catch (KafkaException e) {
+      LOG.debug("Cannot describe the topics {}: {}", topics, e.getMessage());
+    }
+    return facts;
+  }
+
+  private void addSettings(List<ConfigResource> topics, Map<String, TopicFacts> facts)
+      throws InterruptedException {
+    var options = new DescribeConfigsOptions().timeoutMs(TIMEOUT_MILLIS);
+    for (var topic : admin().describeConfigs(topics, options).values().entrySet()) {
+      try {
+        facts.put(
+            topic.getKey().name(),
+            new TopicFacts(Access.EXISTS, TopicFacts.Settings.of(await(topic.getValue()))));
+      } catch (ExecutionException e) {
+        LOG.debug("Cannot read the settings of [{}]: {}", topic.getKey().name(), e.getMessage());
+      }
     }
   }
 

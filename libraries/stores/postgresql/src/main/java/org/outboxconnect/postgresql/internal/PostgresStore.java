@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreException;
@@ -89,6 +90,20 @@ public final class PostgresStore implements OutboxStore {
       return PoolerCheck.isPooled(connection, endpoint, settings)
           ? List.of(PoolerCheck.problem(endpoint))
           : TableCheck.problems(connection, settings);
+    } catch (SQLException e) {
+      return List.of(Problem.of(e));
+    }
+  }
+
+  /** The problem of a connector whose settings omit {@code explicit.topics}, if some are in use. */
+  public List<Problem> omittedTopics() {
+    try (Connection connection = endpoint.open()) {
+      Optional<OutboxTable> table = OutboxTable.find(connection, settings.table());
+      List<String> topics =
+          table.isEmpty() ? List.of() : RelayRegistration.explicitTopics(connection, table.get());
+      return topics.isEmpty()
+          ? List.of()
+          : List.of(new Problem(ExplicitTopics.KEY, ExplicitTopics.omitted(topics).message()));
     } catch (SQLException e) {
       return List.of(Problem.of(e));
     }

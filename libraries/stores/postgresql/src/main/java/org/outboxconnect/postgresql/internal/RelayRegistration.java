@@ -20,7 +20,7 @@ final class RelayRegistration {
   private static final String HOMES =
       """
       SELECT pronamespace::regnamespace::text FROM pg_proc
-      WHERE proname = 'outbox_polling_register'
+      WHERE proname = ?::name
         AND (pg_get_userbyid(proowner) ~ '^outbox_owner(_|$)' OR proowner = (SELECT relowner FROM pg_class WHERE oid = ?::bigint::oid))
         AND has_function_privilege(oid, 'EXECUTE') AND has_schema_privilege(pronamespace, 'USAGE')
       """;
@@ -46,12 +46,25 @@ final class RelayRegistration {
     logged = warnings;
   }
 
+  /** The explicit topics that the write functions accept; none if the schema cannot tell. */
+  static List<String> explicitTopics(Connection connection, OutboxTable table) throws SQLException {
+    List<String> topics = new ArrayList<>();
+    for (String home : Jdbc.texts(connection, HOMES, "outbox_explicit_topics", table.oid())) {
+      topics.addAll(
+          Jdbc.texts(
+              connection,
+              "SELECT unnest(%s.outbox_explicit_topics(?::bigint::regclass))".formatted(home),
+              table.oid()));
+    }
+    return topics;
+  }
+
   /** Returns the warnings. */
   static List<String> register(Connection connection, OutboxTable table, PostgresStore store)
       throws SQLException {
     // One property starts an embedded relay, which is too little to take an outbox from CDC.
     boolean isEmbedded = store.endpoint.instance() != null;
-    List<String> homes = Jdbc.texts(connection, HOMES, table.oid());
+    List<String> homes = Jdbc.texts(connection, HOMES, "outbox_polling_register", table.oid());
     List<String> warnings = new ArrayList<>();
     if (homes.isEmpty()) {
       warnings.add(

@@ -204,6 +204,33 @@ public record ConnectorModel(Map<String, String> settings) {
     }
   }
 
+  /** The guard's policy: {@code fail}, {@code quarantine} or {@code park}. */
+  public String onViolation() {
+    return transform("OutboxGuard")
+        .map(guard -> guard.setting("on.violation", "fail"))
+        .orElse("fail");
+  }
+
+  /** Whether the policy is {@code park}. */
+  public boolean parks() {
+    return onViolation().equals("park");
+  }
+
+  /** Why a connector that reads a slot cannot use the policy {@code park}, as a clause. */
+  public Optional<String> parkingObstacle() {
+    return new Routing(this).parkingObstacle();
+  }
+
+  /** Whether the chain has no SMT other than ours and {@code EventRouter}. */
+  public boolean hasOnlyKnownSmts() {
+    return new Routing(this).hasOnlyKnownSmts();
+  }
+
+  /** Whether each record has the topic and the value that the guard expects. */
+  public boolean isPredictable() {
+    return new Routing(this).isPredictable();
+  }
+
   /** Where the guard sends invalid events, if it quarantines them. */
   public String quarantineTopic() {
     return setting(ruleKey("quarantine.topic"), "outbox.quarantine");

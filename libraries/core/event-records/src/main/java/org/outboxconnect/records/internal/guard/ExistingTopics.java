@@ -2,6 +2,8 @@ package org.outboxconnect.records.internal.guard;
 
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Envelope;
+import org.outboxconnect.contract.internal.PayloadFormat;
 
 /**
  * Passes facts about Kafka's topics from a relay's task to the rules. Connect gives an SMT no
@@ -20,6 +22,16 @@ public final class ExistingTopics {
 
     /** Whether Kafka has confirmed that a topic exists, and does not have this partition. */
     boolean lacksPartition(String topic, int partition);
+
+    /**
+     * Why the topic's settings make Kafka refuse a record; null unless that is certain.
+     *
+     * @param value as the column stores it in this format
+     */
+    default @Nullable Violation refusal(
+        String topic, PayloadFormat format, String value, Envelope.@Nullable Original original) {
+      return null;
+    }
   }
 
   /**
@@ -39,6 +51,12 @@ public final class ExistingTopics {
   static Set<String> names() {
     Source source = SOURCE.get();
     return source == null ? Set.of() : source.names();
+  }
+
+  static @Nullable Violation refusal(
+      String topic, PayloadFormat format, String value, Envelope.@Nullable Original original) {
+    Source source = SOURCE.get();
+    return source == null ? null : source.refusal(topic, format, value, original);
   }
 
   static boolean lacksPartition(String topic, int partition) {

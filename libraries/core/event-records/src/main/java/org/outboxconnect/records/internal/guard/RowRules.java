@@ -113,7 +113,8 @@ public final class RowRules {
     if (envelope != null) {
       Violation broken = brokenByEnvelope(row, envelope, given);
       return broken == null
-          ? null
+          ? ExistingTopics.refusal(
+              envelope.topic(), envelope.format(), envelope.value(), envelope.original())
           : new Violation(broken.rule(), broken.reason(), envelope.topic(), broken.hint());
     }
     String type = row.nullableText(Column.AGGREGATE_TYPE);
@@ -128,7 +129,10 @@ public final class RowRules {
     if (broken == null && kept == null && type != null) {
       topics.keep(type, pattern.topicOf(type));
     }
-    return broken;
+    return broken == null
+        ? ExistingTopics.refusal(
+            kept == null ? topicOf(row) : kept, format, row.text(Column.PAYLOAD), null)
+        : broken;
   }
 
   private @Nullable Violation brokenByEnvelope(

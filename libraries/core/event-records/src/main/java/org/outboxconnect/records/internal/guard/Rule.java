@@ -17,6 +17,9 @@ public enum Rule {
   CREATED_AT("set created.at.header=false on both OutboxGuard and OutboxHeaders"),
   RECORD_SIZE("raise the limits of producer, broker and topic, then payload.max.bytes"),
   PARTITION("add partitions to the topic"),
+  TOPIC_LIMIT("raise the topic's max.message.bytes, or set producer.override.compression.type"),
+  TOPIC_KEY("give the record a key, or turn the topic's compaction off"),
+  TOPIC_TIMESTAMP("correct the timestamp, or raise the topic's limit for it"),
   MESSAGE("no setting accepts this message, and only outbox_emit should use this prefix");
 
   /** A holder, as constants of an enum can't be used before they are declared. */

@@ -1,0 +1,82 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import static org.outboxconnect.records.internal.row.Column.AGGREGATE_ID;
+import static org.outboxconnect.records.internal.row.Column.AGGREGATE_TYPE;
+import static org.outboxconnect.records.internal.row.Column.EVENT_TYPE;
+import static org.outboxconnect.records.internal.row.Column.HEADERS;
+import static org.outboxconnect.records.internal.row.Column.PAYLOAD;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.outboxconnect.smt.internal.row.CapturedRow;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stores the events that do not fit their quarantine records. The guard calls it before it sends
+ * one.
+ */
+final class QuarantinedEvents {
+
+  private static final Logger LOG = LoggerFactory.getLogger(QuarantinedEvents.class);
+  private static final int ATTEMPTS = 60;
+
+  private final CdcConfig config;
+
+  QuarantinedEvents(CdcConfig config) {
+    this.config = config;
+  }
+
+  /** It has its own connection, because the session that has read the event may have ended. */
+  void keep(CapturedRow row) {
+    for (int attempt = 1; ; attempt++) {
+      try (CdcConnection database = CdcConnection.open(config)) {
+        store(database, row);
+        return;
+      } catch (SQLException e) {
+        if (attempt == ATTEMPTS || !Failures.isTransient(e) || !pause()) {
+          throw new ConnectException(
+              "Cannot store %s, which does not fit its quarantine record: SQLSTATE %s. No event is lost. [Hint: check the database, then restart the task]"
+                  .formatted(row, e.getSQLState()));
+        }
+      }
+    }
+  }
+
+  private static boolean pause() {
+    try {
+      TimeUnit.SECONDS.sleep(1);
+      return true;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
+  private static void store(CdcConnection database, CapturedRow row) throws SQLException {
+    StringBuilder json = new StringBuilder();
+    for (var column : List.of(AGGREGATE_TYPE, AGGREGATE_ID, EVENT_TYPE, PAYLOAD, HEADERS)) {
+      json.append(json.isEmpty() ? '{' : ',').append('"').append(column).append("\":");
+      JsonText.string(json, row.textIfAny(column));
+    }
+    String event = json.append('}').toString();
+    database.findHomes();
+    List<String> homes = database.homesWith("outbox_cdc_keep_quarantined");
+    for (int i = 0; i < homes.size(); i++) {
+      if (database.oneDurably(
+          homes.get(i) + ".outbox_cdc_keep_quarantined(?::text, ?::uuid, ?::jsonb, ?)",
+          result -> result.getBoolean(1),
+          row.tableSchema() + "." + row.tableName(),
+          row.id(),
+          event,
+          i < homes.size() - 1)) {
+        return;
+      }
+    }
+    LOG.warn(
+        "The quarantine record of {} omits a column, and this schema cannot store the event. [Hint: run outboxctl install]",
+        row);
+  }
+}

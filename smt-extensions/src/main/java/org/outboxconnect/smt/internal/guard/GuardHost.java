@@ -1,0 +1,34 @@
+package org.outboxconnect.smt.internal.guard;
+
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.smt.internal.row.CapturedRow;
+
+/**
+ * What the task of {@code OutboxCdcSource} does for the guard. Connect gives an SMT no access to
+ * the task, but runs it on the task's thread.
+ *
+ * @param validates whether the task parks invalid events, so that the guard sees none
+ * @param keeper stores an event that does not fit its quarantine record, or throws
+ * @param remedy how to get past an event that has failed the task, as an imperative
+ */
+public record GuardHost(boolean validates, Consumer<CapturedRow> keeper, String remedy) {
+
+  private static final GuardHost NONE =
+      new GuardHost(
+          false,
+          row -> {},
+          "set on.violation=quarantine on this SMT, as transforms.guard.on.violation in the presets");
+  private static final ThreadLocal<@Nullable GuardHost> CURRENT = new ThreadLocal<>();
+
+  /** Sets or removes the host of the current thread. */
+  public static void setForThread(@Nullable GuardHost host) {
+    CURRENT.set(host);
+  }
+
+  /** One that does nothing, unless the current thread is such a task's. */
+  public static GuardHost current() {
+    GuardHost host = CURRENT.get();
+    return host == null ? NONE : host;
+  }
+}
