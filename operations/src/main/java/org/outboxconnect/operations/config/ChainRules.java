@@ -1,6 +1,7 @@
 package org.outboxconnect.operations.config;
 
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -226,7 +227,9 @@ final class ChainRules {
           "without EventRouter, rows reach Kafka as change records, keyed by row",
           Setup.movingKeys(true, "copy the transforms of outbox-cdc.json"));
     } else if (setup.usesOurSchema()) {
-      setup.rejected("chain-order", CdcValidation.validateChain(setup.config));
+      Map<String, String> chain = new HashMap<>(setup.config);
+      chain.remove(setup.model.ruleKey("on.violation")); // it has the rule cannot-park
+      setup.rejected("chain-order", CdcValidation.validateChain(chain));
       if (setup.model.transform("OutboxHeaders").isEmpty()) {
         setup.error(
             "headers-missing",

@@ -30,6 +30,7 @@ final class DeliveryRules {
     DeliveryRules rules = new DeliveryRules(setup);
     rules.errors();
     rules.transactions();
+    rules.parking();
     rules.valueConverter();
     rules.otherConverters();
     rules.misplacedConverter();
@@ -45,7 +46,7 @@ final class DeliveryRules {
           "errors-tolerated",
           "errors.tolerance",
           "Connect drops every event that an SMT, a converter or Kafka rejects",
-          "remove it; the guard's on.violation=quarantine gets past invalid events");
+          "remove it; the guard's on.violation=park or quarantine gets past invalid events");
     } else if (polling
         && (!setup.has("errors.tolerance") || setup.is("errors.tolerance", "none"))) {
       setup.warn(
@@ -60,6 +61,23 @@ final class DeliveryRules {
           "errors.log.include.messages",
           "failures write payloads to the worker's log",
           "remove it");
+    }
+  }
+
+  private void parking() {
+    if (setup.model.readsSlot()
+        && setup.model.parks()
+        && !setup.isReference(OVERRIDE + "interceptor.classes")) {
+      setup
+          .model
+          .parkingObstacle()
+          .ifPresent(
+              obstacle ->
+                  setup.error(
+                      "cannot-park",
+                      setup.model.ruleKey("on.violation"),
+                      "this connector cannot park events, because " + obstacle,
+                      "remove that cause, or set it to fail or quarantine"));
     }
   }
 

@@ -218,7 +218,13 @@ final class Deployment {
                   config.get("database.port"),
                   config.get("database.dbname"),
                   config.get("database.user")),
-          () -> context.connect().call("POST", "/connectors", worker.validated(wanted)));
+          () ->
+              context
+                  .connect()
+                  .call(
+                      "POST",
+                      "/connectors",
+                      worker.validated(wanted, options::failWhereParkingCannotWork)));
     }
   }
 
@@ -296,7 +302,7 @@ final class Deployment {
         .call(
             "PUT",
             ConnectorModel.path(connector.name()) + "/config",
-            worker.validated(connector).config());
+            worker.validated(connector, config -> {}).config());
     if (rereadsSecret) {
       context
           .connect()

@@ -4,6 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.render.Presets;
@@ -32,15 +33,17 @@ record Worker(Context context, Relay relay) {
         .contains(type);
   }
 
-  Rendered validated(Rendered connector) {
+  /** Removes the overrides that the worker forbids, and lets the caller adapt the rest to that. */
+  Rendered validated(Rendered connector, Consumer<Map<String, String>> adapt) {
     Map<String, List<String>> errors = errors(connector);
     if (errors.keySet().equals(Set.of(INTERCEPTOR))) {
       context
           .output()
           .warning(
-              "The worker does not allow %s, so the relay cannot tell why a send has failed (docs/operations/undeliverable-events.md)."
+              "The worker does not allow %s, so the relay cannot tell why a send has failed, and under CDC cannot park events (docs/operations/undeliverable-events.md)."
                   .formatted(INTERCEPTOR));
       connector.config().remove(INTERCEPTOR);
+      adapt.accept(connector.config());
       errors = errors(connector);
     }
     Set<String> overrides = Presets.of(relay, List.of()).keySet();
@@ -54,6 +57,7 @@ record Worker(Context context, Relay relay) {
           .config()
           .keySet()
           .removeIf(key -> key.startsWith(OVERRIDE) && overrides.contains(key));
+      adapt.accept(connector.config());
       errors = errors(connector);
     }
     if (!errors.isEmpty()) {

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.ExplicitTopics;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
@@ -245,6 +246,15 @@ public final class ConnectorOptions {
     explicitTopics.applyTo(config);
   }
 
+  /** Replaces the policy that a new connector has from its preset, but not one from --set. */
+  public void failWhereParkingCannotWork(Map<String, String> config) {
+    ConnectorModel connector = new ConnectorModel(config);
+    String key = connector.ruleKey("on.violation");
+    if (connector.parks() && !sets(key) && connector.parkingObstacle().isPresent()) {
+      config.put(key, "fail");
+    }
+  }
+
   /** The database keys that the options give. */
   public Map<String, String> databaseSettings() {
     Map<String, String> given = new LinkedHashMap<>();
@@ -291,6 +301,7 @@ public final class ConnectorOptions {
         config.compute("topic.pattern", (key, old) -> topicPattern);
       }
       applySettings(config);
+      failWhereParkingCannotWork(config);
       connectors.add(new Rendered(shardName, config));
     }
     return connectors;

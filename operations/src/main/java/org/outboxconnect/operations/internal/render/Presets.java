@@ -54,6 +54,9 @@ public final class Presets {
     apply(read("outbox-" + base + ".json").path("config"), config);
     JsonNode differences = read("variants.json");
     variants.forEach(name -> apply(differences.path("outbox-cdc-" + name + ".json"), config));
+    if (relay == Relay.POLLING) { // it shares a variant with CDC, but has no guard
+      config.keySet().removeIf(key -> key.startsWith("transforms.guard."));
+    }
     return config;
   }
 

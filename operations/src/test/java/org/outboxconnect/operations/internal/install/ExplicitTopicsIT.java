@@ -61,6 +61,31 @@ class ExplicitTopicsIT {
 
     shop.run("UPDATE outbox SET payload = jsonb_set(payload, '{headers, 0, 1}', '\"AA==\"')");
     assertThat(shop.ctl().run("audit").exits(1).out()).contains("altered", "headers");
+
+    send(topic, "moved", "x".repeat(6000));
+    shop.await("SELECT quarantined_events = 1 FROM outbox_status");
+    shop.records(quarantine, 2);
+    String moved = shop.texts("SELECT id FROM outbox WHERE aggregate_id = 'moved'").get(0);
+    String other = topic + "2";
+    shop.ctl()
+        .run(
+            "quarantine",
+            "retry",
+            moved,
+            "--topic",
+            quarantine,
+            "--set=payload=1",
+            "--set=topic=" + other,
+            "--set=key=a\tb",
+            "-y")
+        .exits(0);
+    send(other, "a\tb", "2");
+    assertThat(shop.records(other, 2)).extracting(ConsumerRecord::key).containsOnly("a\tb");
+    assertThat(
+            shop.texts(
+                "SELECT DISTINCT (aggregate_type, aggregate_id) FROM outbox WHERE payload ->> 'topic' = '%s'"
+                    .formatted(other)))
+        .hasSize(1);
   }
 
   private void send(String topic, String key, String value) throws Exception {

@@ -39,6 +39,19 @@ class RenderTest {
     assertThat(render(arguments).exits(0).json()).isEqualTo(Json.MAPPER.readTree(file.toFile()));
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "--relay=cdc, park",
+    "--preset=no-overrides, fail",
+    "--set=transaction.boundary=interval, fail",
+    "--set=transaction.boundary=interval --set=transforms.guard.on.violation=park, park"
+  })
+  void should_park_by_default_only_where_that_works(String arguments, String policy) {
+    assertThat(
+            render(arguments).exits(0).json().at("/config/transforms.guard.on.violation").asText())
+        .isEqualTo(policy);
+  }
+
   @Test
   void should_equal_the_packaged_Strimzi_resource() throws IOException {
     Path file = Installation.ROOT.resolve("deploy/strimzi/kafka-connector.yaml");

@@ -46,6 +46,7 @@ class QuarantineIT {
     db.installSchema();
     db.start(
         db.connector("outbox-cdc.json")
+            .with("transforms.guard.on.violation", "fail")
             .with("transforms.guard.quarantine.topic", db.name() + ".quarantine")
             .with("transforms.guard.aggregate.types", db.name())
             .with("transforms.guard.payload.max.bytes", "5000"));
