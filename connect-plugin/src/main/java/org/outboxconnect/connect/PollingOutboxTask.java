@@ -162,7 +162,7 @@ public final class PollingOutboxTask extends SourceTask {
     } catch (StoreException e) {
       return "The connector restarts the task, which could not park the event: " + e.getMessage();
     } finally {
-      requireNonNull(delivery).restart();
+      requireNonNull(delivery).restarts().request();
     }
   }
 
@@ -226,11 +226,11 @@ public final class PollingOutboxTask extends SourceTask {
     }
     started.close();
     if (toleratesRefusals) {
-      started.restartLaterIfOutageFailedTask();
+      started.restarts().requestLaterIfOutageFailedTask();
     }
     if (engine != null) {
       try {
-        engine.finish(!started.isRestarting());
+        engine.finish(!started.restarts().isRequested());
       } catch (StoreException e) {
         LOG.warn(
             "Cannot mark the last events as published, so they will be redelivered: {}",

@@ -58,6 +58,7 @@ class ConnectorConfigTest {
     Map<String, String> base = ShippedFiles.connectorConfig();
     base.remove("connector.class");
     base.remove("value.converter");
+    base.put("transforms.guard.on.violation", "fail");
     base.remove("producer.override.interceptor.classes");
 
     assertThat(ShippedFiles.connectorConfig("outbox-debezium.json")).containsAllEntriesOf(base);

@@ -43,6 +43,7 @@ public final class CdcTask extends SourceTask {
   private PayloadFormats formats;
   private ChangeInspector inspector;
   private ConnectorModel connector;
+  private Remedies remedies;
   private Holding.@Nullable Parts parking;
   private volatile @Nullable String rerouted;
   private boolean mayReroute;
@@ -73,6 +74,7 @@ public final class CdcTask extends SourceTask {
     formats = new PayloadFormats(settings);
     inspector = new ChangeInspector(settings);
     connector = new ConnectorModel(config.given());
+    remedies = new Remedies(connector);
     reader = reader();
     TaskMetrics.register(progress.counters, context);
     Connections connections = () -> connect(config);
@@ -88,7 +90,8 @@ public final class CdcTask extends SourceTask {
     parking = connector.parks() ? parking(delivery) : null;
     mayReroute = parking != null && !connector.hasOnlyKnownSmts();
     GuardHost.setForThread(
-        new GuardHost(parking != null, new QuarantinedEvents(config)::keep, remedy()));
+        new GuardHost(
+            parking != null, new QuarantinedEvents(config)::keep, remedies.afterViolation()));
     connect();
   }
 
@@ -103,26 +106,6 @@ public final class CdcTask extends SourceTask {
     }
     return new Holding.Parts(
         new Triage(connector, topics, inspector), started.gate(), progress, formats::note);
-  }
-
-  /** How to get past an event that fails the task. */
-  private String remedy() {
-    String key = connector.ruleKey("on.violation");
-    return connector.parkingObstacle().isEmpty() && connector.transform("OutboxGuard").isPresent()
-        ? "run `outboxctl install --set %s=park`, which parks it and lets all other aggregates continue"
-            .formatted(key)
-        : "run `outboxctl install --set %s=quarantine`".formatted(key);
-  }
-
-  private String onRefusal(SourceRecord refused) {
-    if (parking != null) {
-      return "The event is parked, and the connector restarts the task. [Hint: see outboxctl parked list; if this error stays, restart the task]";
-    }
-    return "No later event was sent. [Hint: change the topic's settings and restart the task; for a large event, raise max.message.bytes (above 1 MiB, also producer.override.max.request.size). To get past this event, %s]"
-        .formatted(
-            connector.parkingObstacle().isEmpty()
-                ? remedy()
-                : "set the guard's payload.max.bytes below that limit, with on.violation=quarantine");
   }
 
   private Session.Reader reader() {
@@ -154,7 +137,7 @@ public final class CdcTask extends SourceTask {
     }
     List<SourceRecord> released = gate.release();
     linger.polled(released.size());
-    return started.handOver(released, this::onRefusal);
+    return started.handOver(released, refused -> remedies.afterRefusal());
   }
 
   private List<SourceRecord> withoutBlockingTestEvents(List<SourceRecord> records, Delivery started)
@@ -264,10 +247,7 @@ public final class CdcTask extends SourceTask {
         && metadata != null
         && !ChangeFilter.isHeartbeat(record)
         && !metadata.topic().equals(inspector.topic(record))) {
-      rerouted =
-          "An SMT has sent %s to topic [%s], so the task cannot tell which events to hold. No event is lost. [Hint: remove that SMT, or set %s to fail or quarantine]"
-              .formatted(
-                  inspector.describe(record), metadata.topic(), connector.ruleKey("on.violation"));
+      rerouted = remedies.rerouted(inspector.describe(record), metadata.topic());
     }
     started.settle(record, metadata);
     linger.reported();

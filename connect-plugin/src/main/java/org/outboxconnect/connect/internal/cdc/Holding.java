@@ -63,6 +63,7 @@ final class Holding {
   private @Nullable String storedLsn;
   private long standbyWarningNanos;
   private boolean hasCaughtUp;
+  private boolean isPageDue;
   private long topicReturns;
   private long nextCheckNanos = System.nanoTime();
   private long nextStreamNanos = System.nanoTime();
@@ -94,16 +95,17 @@ final class Holding {
     noticeChanges(findings);
     if (storedLsn == null && unread.isEmpty()) {
       Release due = byHome.values().stream().filter(Release::isInPass).findFirst().orElse(null);
-      if (due != null && hasCaughtUp && System.nanoTime() - nextStreamNanos < 0) {
+      if (due != null && hasCaughtUp && (isPageDue || System.nanoTime() - nextStreamNanos < 0)) {
+        isPageDue = false;
         return due.nextPage(merge.previous());
       }
       long start = System.nanoTime();
       unread = merge.next(findings.outboxes);
       unread.forEach(parts.notes);
       sortOut();
-      // An idle stream makes its caller wait, so a pass gets a share of the time, not of the polls.
-      nextStreamNanos =
-          System.nanoTime() + Math.min(CHECK_NANOS, 2 * (System.nanoTime() - start) + 1_000_000);
+      // A pass gets a page after each poll, and more after one that has waited for an idle stream.
+      isPageDue = true;
+      nextStreamNanos = System.nanoTime() + Math.min(CHECK_NANOS, 2 * (System.nanoTime() - start));
     } else if (storedLsn == null && parts.gate.awaitIdle(WAIT_MILLIS)) {
       sortOut();
     }

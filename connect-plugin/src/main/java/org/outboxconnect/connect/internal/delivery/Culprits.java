@@ -17,6 +17,8 @@ final class Culprits {
   /** The broker creates a topic within this time, if it does. Otherwise it is held until then. */
   private static final int MISSING_SECONDS = 4;
 
+  private static final long RECENT_MILLIS = 120_000;
+
   /** Why the task is to restart now. */
   record Found(Reason reason, String topic) {}
 
@@ -39,6 +41,17 @@ final class Culprits {
     this.link = link;
     this.topics = topics;
     this.heartbeatTopic = heartbeatTopic;
+  }
+
+  /** Applies what the previous task has found. */
+  Culprits after(RestartRequest previous) {
+    long now = System.currentTimeMillis();
+    if (previous.isRecent(Reason.MISSING_TOPIC, now, RECENT_MILLIS)) {
+      topics.notCreated(previous.topicList());
+    }
+    gate.assumeNothing(
+        topics, previous.isRecent(Reason.REFUSED, now, RECENT_MILLIS) ? previous.topics() : "");
+    return this;
   }
 
   /** Call it once a second. Connect's producer waits indefinitely for a missing topic. */

@@ -38,8 +38,6 @@ public final class Delivery implements AutoCloseable {
   /** A restart takes up to 10 seconds. A later one is the operator's. */
   private static final long FAILURE_MILLIS = 20_000;
 
-  private static final long CULPRIT_MILLIS = 120_000;
-  private static final long OUTAGE_RESTART_SECONDS = 10;
   private static final long REPORT_SECONDS = 2;
 
   private static final String OUTAGE_HINT =
@@ -53,11 +51,11 @@ public final class Delivery implements AutoCloseable {
   private final RestartRequest previous;
   private final ProducerMetrics producer;
   private final @Nullable ProducerLink link;
+  private final TaskRestarts restarts;
   private final SendGate gate;
   private final @Nullable TopicWatch topics;
   private final @Nullable Culprits culprits;
   private final ScheduledExecutorService threads;
-  private volatile boolean restarting;
   private volatile @Nullable Batch batch;
   private volatile @Nullable StallWatch stallWatch;
 
@@ -89,6 +87,7 @@ public final class Delivery implements AutoCloseable {
     String clientId = ProducerMetrics.clientId(settings, task);
     this.producer = ProducerMetrics.ofClient(clientId);
     this.link = ProducerLink.find(clientId);
+    this.restarts = new TaskRestarts(previous, reports, link);
     this.hasInterceptor = connector.hasOutboxInterceptor();
     this.hadMetrics = !Double.isNaN(producer.errors());
     // With this boundary, Connect reports outcomes only once per interval.
@@ -101,7 +100,8 @@ public final class Delivery implements AutoCloseable {
             : new TopicWatch(link, connector.isPredictable(), gate::forgetAcceptedSize);
     this.culprits =
         link != null && topics != null && connector.parks()
-            ? startParking(link, topics, connector)
+            ? new Culprits(gate, inspector, link, topics, connector.heartbeatTopic())
+                .after(previous)
             : null;
     ExistingTopics.setForThread(topics != null ? topics : link == null ? null : link.topics());
     this.threads =
@@ -109,17 +109,6 @@ public final class Delivery implements AutoCloseable {
             5, // all but the stall watch block during an outage
             Daemons.named("outbox-stall-watch-" + settings.get("name")));
     watch(context);
-  }
-
-  private Culprits startParking(
-      ProducerLink producerLink, TopicWatch watch, ConnectorModel connector) {
-    long now = System.currentTimeMillis();
-    if (previous.isRecent(Reason.MISSING_TOPIC, now, CULPRIT_MILLIS)) {
-      watch.notCreated(previous.topicList());
-    }
-    gate.assumeNothing(
-        watch, previous.isRecent(Reason.REFUSED, now, CULPRIT_MILLIS) ? previous.topics() : "");
-    return new Culprits(gate, inspector, producerLink, watch, connector.heartbeatTopic());
   }
 
   private static Set<String> quarantineTopics(Map<String, String> settings) {
@@ -143,7 +132,7 @@ public final class Delivery implements AutoCloseable {
             producer,
             previous,
             () -> CompletableFuture.runAsync(probe, threads),
-            this::restart,
+            restarts::request,
             reports::error);
     stallWatch = watch;
     var unused =
@@ -295,22 +284,9 @@ public final class Delivery implements AutoCloseable {
     return false;
   }
 
-  /** Asks the connector to restart the tasks, also if this one fails in the meantime. */
-  public void restart() {
-    restart(
-        new RestartRequest(
-            Reason.NEW_PRODUCER, System.currentTimeMillis(), "", previous.windows()));
-  }
-
-  /**
-   * Call it when the task stops. An outage fails the task despite {@code errors.tolerance} if it
-   * aborts a transaction or leaves the producer unusable.
-   */
-  public void restartLaterIfOutageFailedTask() {
-    if (!restarting && link != null && link.hasFailedInOutage()) {
-      CompletableFuture.delayedExecutor(OUTAGE_RESTART_SECONDS, TimeUnit.SECONDS)
-          .execute(this::restart);
-    }
+  /** How the task asks for a successor. */
+  public TaskRestarts restarts() {
+    return restarts;
   }
 
   /**
@@ -320,10 +296,10 @@ public final class Delivery implements AutoCloseable {
    */
   public void restartIfKafkaFailedTask(BiConsumer<SourceRecord, String> park) {
     Batch last = batch;
-    if (!restarting && culprits != null) {
+    if (!restarts.isRequested() && culprits != null) {
       culprits
           .ofFailedTask(last == null ? null : last.unfinished(), park)
-          .ifPresentOrElse(this::restart, this::restartLaterIfOutageFailedTask);
+          .ifPresentOrElse(this::restart, restarts::requestLaterIfOutageFailedTask);
     }
   }
 
@@ -331,19 +307,7 @@ public final class Delivery implements AutoCloseable {
     LOG.warn(
         "Kafka does not accept a record for topic [{}]. Restarting the task, which then holds such events",
         found.topic());
-    restart(
-        new RestartRequest(
-            found.reason(), System.currentTimeMillis(), found.topic(), previous.windows()));
-  }
-
-  private void restart(RestartRequest request) {
-    restarting = request.reason() != Reason.METRICS;
-    reports.requestRestart(request);
-  }
-
-  /** Whether this task has given up on its producer. */
-  public boolean isRestarting() {
-    return restarting;
+    restarts.request(found.reason(), found.topic());
   }
 
   @Override
@@ -351,11 +315,11 @@ public final class Delivery implements AutoCloseable {
     threads.shutdownNow();
     ExistingTopics.setForThread(null);
     SourceRecord oldest = gate.oldest();
-    if (oldest != null && !restarting) {
+    if (oldest != null && !restarts.isRequested()) {
       LOG.warn(
           "The task is stopping, and Kafka has not acknowledged {}", inspector.describe(oldest));
     }
-    if (!restarting) {
+    if (!restarts.isRequested()) {
       reportFailure(oldest);
     }
     reports.writeLast();

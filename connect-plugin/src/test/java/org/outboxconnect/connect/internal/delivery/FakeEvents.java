@@ -27,6 +27,16 @@ final class FakeEvents implements EventInspector {
   }
 
   @Override
+  public boolean isKeyless(SourceRecord record) {
+    return "none".equals(record.key());
+  }
+
+  @Override
+  public Long timestamp(SourceRecord record) {
+    return record.timestamp();
+  }
+
+  @Override
   public String eventId(SourceRecord record) {
     return "any";
   }

@@ -44,6 +44,45 @@ class SendGateTest {
   }
 
   @Test
+  void should_send_the_first_record_without_a_key_alone() throws Exception {
+    gate.add(List.of(event("t", 1), record(2, "none", 0), event("t", 3), record(4, "none", 0)));
+
+    assertThat(roundTrips()).containsExactly(List.of(1L), List.of(2L), List.of(3L, 4L));
+  }
+
+  @Test
+  void should_send_a_record_alone_whenever_its_distance_from_the_present_has_doubled()
+      throws Exception {
+    gate.add(
+        List.of(
+            record(1, "k", 0),
+            record(2, "k", -10),
+            record(3, "k", -15),
+            record(4, "k", 0),
+            record(5, "k", -30),
+            record(6, "k", 10),
+            record(7, "k", 5),
+            record(8, "k", -1)));
+
+    assertThat(roundTrips())
+        .containsExactly(
+            List.of(1L), List.of(2L), List.of(3L, 4L), List.of(5L), List.of(6L), List.of(7L, 8L));
+  }
+
+  private static SourceRecord record(long size, String key, int hoursAhead) {
+    return new SourceRecord(
+        Map.of(),
+        Map.of(),
+        "t",
+        null,
+        null,
+        key,
+        null,
+        size,
+        System.currentTimeMillis() + hoursAhead * 3_600_000L);
+  }
+
+  @Test
   void should_learn_nothing_from_another_topic_a_refusal_or_the_quarantine() throws Exception {
     add("other", 9_000);
     roundTrips();

@@ -1,0 +1,40 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
+
+/** What the errors of a connector tell the operator to do about one event. */
+record Remedies(ConnectorModel connector) {
+
+  /** An imperative. */
+  String afterViolation() {
+    return canPark()
+        ? "run `outboxctl install --set %s=park`, which parks it and lets all other aggregates continue"
+            .formatted(policyKey())
+        : "run `outboxctl install --set %s=quarantine`".formatted(policyKey());
+  }
+
+  /** The end of the message about a record that was sent alone. */
+  String afterRefusal() {
+    if (connector.parks()) {
+      return "The event is parked, and the connector restarts the task. [Hint: see outboxctl parked list; if this error stays, restart the task]";
+    }
+    return "No later event was sent. [Hint: change the topic's settings and restart the task; for a large event, raise max.message.bytes (above 1 MiB, also producer.override.max.request.size). To get past this event, %s]"
+        .formatted(
+            canPark()
+                ? afterViolation()
+                : "set the guard's payload.max.bytes below that limit, with on.violation=quarantine");
+  }
+
+  String rerouted(String event, String topic) {
+    return "An SMT has sent %s to topic [%s], so the task cannot tell which events to hold. No event is lost. [Hint: remove that SMT, or set %s to fail or quarantine]"
+        .formatted(event, topic, policyKey());
+  }
+
+  private boolean canPark() {
+    return connector.parkingObstacle().isEmpty() && connector.transform("OutboxGuard").isPresent();
+  }
+
+  private String policyKey() {
+    return connector.ruleKey("on.violation");
+  }
+}
