@@ -113,8 +113,11 @@ SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off
 SET jit = off
 AS $function$
+  -- Only outbox_held_aggregate has this order. With equalities, statistics of one large aggregate make it scan the primary key.
   SELECT hash FROM unnest(hashes) AS hash,
-  LATERAL (SELECT FROM outbox_home.outbox_held WHERE slot_name = slot AND aggregate_hash = hash ORDER BY place DESC LIMIT 1) AS found
+  LATERAL (
+    SELECT FROM outbox_home.outbox_held WHERE aggregate_hash BETWEEN hash AND hash AND slot_name || '' = slot
+    ORDER BY aggregate_hash DESC, slot_name DESC, place DESC LIMIT 1) AS found
 $function$;
 
 COMMENT ON FUNCTION outbox_cdc_held_among IS 'Private: those of the given aggregates that have held events.';
@@ -131,7 +134,7 @@ DECLARE
   -- For the events of an outbox that was renamed or dropped, and for messages that name none.
   default_outbox CONSTANT regclass := coalesce(
     (SELECT min(outbox_table) FROM outbox_home.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching'))::regclass,
-    $name$outbox_home.outbox$name$::regclass);
+    (SELECT min(outbox_table) FROM outbox_home.outbox_registry)::regclass);
 BEGIN
   UPDATE outbox_home.outbox_held_slots SET last_place = last_place + jsonb_array_length(events)
   WHERE slot_name = slot AND relay_session = session
@@ -147,23 +150,24 @@ BEGIN
     SELECT outbox_table, nspname || '.' || relname AS table_name
     FROM outbox_home.outbox_registry JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace),
   given AS MATERIALIZED (
-    SELECT event.*, place_before + event.ordinality AS new_place,
+    SELECT event.*, named.outbox, place_before + event.ordinality AS new_place,
            (SELECT place FROM outbox_home.outbox_held AS held
-            WHERE held.event_id = event.id AND held.slot_name || '' = slot AND (event.lsn IS NULL OR held.lsn = event.lsn) LIMIT 1) AS old_place
+            WHERE held.event_id = event.id AND held.slot_name || '' = slot AND (held.aggregate_hash = event.hash) IS TRUE
+              AND CASE WHEN event.lsn IS NULL THEN held.outbox_table = named.outbox ELSE held.lsn = event.lsn END LIMIT 1) AS old_place
     FROM ROWS FROM (jsonb_to_recordset(events) AS (
       id uuid, table_name text, lsn pg_lsn, micros bigint, hash bigint, topic text, state text, reason text,
-      names text[], types text[], texts text[])) WITH ORDINALITY AS event),
+      names text[], types text[], texts text[])) WITH ORDINALITY AS event,
+    LATERAL (SELECT coalesce(min(outbox_table)::regclass, default_outbox) FROM outboxes WHERE outboxes.table_name = event.table_name) AS named (outbox)),
   moved AS (
     UPDATE outbox_home.outbox_held AS held SET place = given.new_place, lsn = given.lsn FROM given
     WHERE given.old_place IS NOT NULL AND (held.slot_name, held.place) = (slot, given.old_place) AND held.lsn IS NOT NULL AND NOT EXISTS (
       SELECT FROM outbox_home.outbox_held AS later
-      WHERE later.lsn IS NULL AND later.aggregate_hash = held.aggregate_hash AND later.slot_name = slot
+      WHERE later.lsn IS NULL AND later.aggregate_hash = held.aggregate_hash AND later.slot_name || '' = slot
         AND later.place > held.place AND later.place <= inherited OFFSET 0))
   INSERT INTO outbox_home.outbox_held (
     slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts,
     column_names, column_types, column_texts, bytes)
-  SELECT slot, new_place, coalesce((SELECT min(outbox_table) FROM outboxes WHERE outboxes.table_name = given.table_name)::regclass, default_outbox),
-         id, lsn, least(now(), to_timestamp(micros / 1e6)), hash, topic, state, reason, (state = 'parked')::integer,
+  SELECT slot, new_place, outbox, id, lsn, least(now(), to_timestamp(micros / 1e6)), hash, topic, state, reason, (state = 'parked')::integer,
          names, types, texts, (SELECT coalesce(sum(octet_length(value)), 0) FROM unnest(texts) AS value)
   FROM given WHERE old_place IS NULL;
   RETURN place_before;
@@ -185,8 +189,9 @@ AS $function$
   behind AS MATERIALIZED (
     SELECT hash FROM (SELECT DISTINCT aggregate_hash FROM page) AS aggregates (hash),
     LATERAL (
-      SELECT FROM outbox_home.outbox_held WHERE slot_name = slot AND aggregate_hash = hash AND place <= after
-      ORDER BY place LIMIT 1) AS earlier),
+      SELECT place FROM outbox_home.outbox_held WHERE aggregate_hash BETWEEN hash AND hash AND slot_name || '' = slot
+      ORDER BY aggregate_hash, slot_name, place LIMIT 1) AS oldest -- as in outbox_cdc_held_among
+    WHERE oldest.place <= after),
   sized AS (
     SELECT page.*, is_free, sum(bytes) FILTER (WHERE is_free) OVER (ORDER BY place ROWS UNBOUNDED PRECEDING EXCLUDE CURRENT ROW) AS bytes_before
     FROM page, LATERAL (SELECT state <> 'parked' AND aggregate_hash NOT IN (TABLE behind)) AS verdict (is_free))

@@ -5,6 +5,7 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Properties;
 import org.outboxconnect.connect.internal.JdbcDriver;
 import org.outboxconnect.contract.internal.Queries;
@@ -118,6 +119,19 @@ final class CdcConnection implements AutoCloseable {
             .formatted(call, isLocal ? "local" : "on"),
         mapper,
         parameters);
+  }
+
+  String flushedLsn() throws SQLException {
+    return one("SELECT pg_current_wal_flush_lsn()", row -> row.getString(1));
+  }
+
+  /** The physical slot of a standby that could take over the slot without the WAL up to an LSN. */
+  Optional<String> standbyBehind(String home, String slot, String lsn) throws SQLException {
+    return one(
+        "SELECT " + home + ".outbox_cdc_standby_behind(?::text, ?::pg_lsn)",
+        row -> Optional.ofNullable(row.getString(1)),
+        slot,
+        lsn);
   }
 
   <T> List<T> query(String sql, RowMapper<T> mapper, Object... parameters) throws SQLException {

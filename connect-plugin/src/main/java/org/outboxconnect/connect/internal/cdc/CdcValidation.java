@@ -110,7 +110,7 @@ public final class CdcValidation {
             new Problem(
                 connector.ruleKey("on.violation"),
                 "events of this slot are held, and only park releases them",
-                "keep park until outboxctl status shows none; see outboxctl parked list"));
+                "keep park until they are delivered; outboxctl status says what they wait for"));
       }
       List<String> topics =
           database.query(

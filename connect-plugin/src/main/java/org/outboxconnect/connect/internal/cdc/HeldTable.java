@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The rows that one installation's {@code outbox_held} has for a slot. For the task's thread. */
@@ -180,15 +179,6 @@ final class HeldTable {
     JsonText.array(json.append(",\"names\":"), row.columns.names());
     JsonText.array(json.append(",\"types\":"), row.columns.types());
     JsonText.array(json.append(",\"texts\":"), row.columns.texts()).append('}');
-  }
-
-  /** The physical slot of a standby that could take over the slot without the WAL up to here. */
-  Optional<String> standbyBehind(String lsn) throws SQLException {
-    return database.one(
-        "SELECT " + home + ".outbox_cdc_standby_behind(?::text, ?::pg_lsn)",
-        row -> Optional.ofNullable(row.getString(1)),
-        slot,
-        lsn);
   }
 
   List<Row> page(long afterPlace) throws SQLException {

@@ -60,10 +60,12 @@ final class Holding {
   /** These follow stored events, which have to reach the standbys up to {@link #storedLsn}. */
   private List<SourceRecord> following = List.of();
 
+  private final List<Flag> storedFlags = new ArrayList<>();
   private @Nullable String storedLsn;
   private long standbyWarningNanos;
   private boolean hasCaughtUp;
   private boolean isPageDue;
+  private boolean hasFallbackInFlight;
   private long topicReturns;
   private long nextCheckNanos = System.nanoTime();
   private long nextStreamNanos = System.nanoTime();
@@ -89,7 +91,7 @@ final class Holding {
         if (!parts.gate.awaitIdle(WAIT_MILLIS)) {
           return List.of();
         }
-        release.deleteAcknowledged();
+        release.deleteAll();
       }
     }
     noticeChanges(findings);
@@ -147,7 +149,8 @@ final class Holding {
     unread.forEach(record -> events.add(triage.eventOf(record)));
     Map<Long, HeldTable> held = heldAmong(events);
     Map<HeldTable, List<HeldTable.NewRow>> rows = new LinkedHashMap<>();
-    List<Flag> flags = new ArrayList<>();
+    boolean isIdle = parts.gate.settled() == parts.gate.added();
+    hasFallbackInFlight &= !isIdle;
     List<SourceRecord> sendable = new ArrayList<>(unread.size());
     int next = 0;
     for (; next < unread.size(); next++) {
@@ -157,23 +160,23 @@ final class Holding {
           event == null ? null : behind == null ? triage.check(event) : Triage.Stay.QUEUED;
       if (event == null || stay == null) {
         sendable.add(unread.get(next));
+        hasFallbackInFlight |= unread.get(next) instanceof Flag.FlaggedRecord;
         continue;
-      } else if (event.record() instanceof Flag.FlaggedRecord flagged) {
-        // The slot does not repeat it, so no earlier event may be left to be repeated in front of
-        // it.
-        if (!sendable.isEmpty() || parts.gate.settled() != parts.gate.added()) {
-          break;
-        }
-        flags.add(flagged.flag);
       }
-      HeldTable.NewRow row = rowOf(event, stay, 0);
+      // The slot does not repeat a fallback row, so its place in the table cannot be corrected.
+      boolean isFallback = event.record() instanceof Flag.FlaggedRecord;
+      if (hasFallbackInFlight || (isFallback && !(isIdle && sendable.isEmpty()))) {
+        break;
+      } else if (event.record() instanceof Flag.FlaggedRecord flagged) {
+        storedFlags.add(flagged.flag);
+      }
+      HeldTable.NewRow row = rowOf(event, stay);
       HeldTable table = behind == null ? tableFor(row) : behind;
       held.put(row.hash(), table);
       rows.computeIfAbsent(table, any -> new ArrayList<>()).add(row);
       parts.progress.reportStay(row.id(), row.topic(), stay);
     }
     store(rows);
-    parts.progress.acknowledged.addAll(flags);
     unread = next == unread.size() ? List.of() : List.copyOf(unread.subList(next, unread.size()));
     following = sendable;
   }
@@ -190,13 +193,13 @@ final class Holding {
     return held;
   }
 
-  private HeldTable.NewRow rowOf(Triage.Event event, Triage.Stay stay, long fallbackLsn) {
+  private HeldTable.NewRow rowOf(Triage.Event event, Triage.Stay stay) {
     boolean isFallback = event.record() instanceof Flag.FlaggedRecord;
     Struct change = (Struct) event.change().value();
     return new HeldTable.NewRow(
         event.id(),
         event.row() == null ? null : ChangeFilter.tableOf(change),
-        isFallback ? fallbackLsn : event.position().lsn(),
+        isFallback ? 0 : event.position().lsn(),
         isFallback || event.position().transactionId() == 0 ? 0 : event.position().commitMicros(),
         event.aggregateHash(),
         event.row() == null ? "" : triage.topicOf(event),
@@ -207,25 +210,25 @@ final class Holding {
   }
 
   private HeldTable tableFor(HeldTable.NewRow row) {
-    return byHome.getOrDefault(homeOfOutbox.get(String.valueOf(row.table())), anyRelease()).table;
-  }
-
-  private Release anyRelease() {
-    return byHome.values().iterator().next();
+    return byHome.getOrDefault(
+            homeOfOutbox.get(String.valueOf(row.table())), byHome.values().iterator().next())
+        .table;
   }
 
   private void store(Map<HeldTable, List<HeldTable.NewRow>> rows) throws SQLException {
     for (Map.Entry<HeldTable, List<HeldTable.NewRow>> ofTable : rows.entrySet()) {
       var unused = ofTable.getKey().append(ofTable.getValue());
       parts.progress.held.add(ofTable.getValue().size());
-      storedLsn = database.one("SELECT pg_current_wal_flush_lsn()", row -> row.getString(1));
+      storedLsn = database.flushedLsn();
       standbyWarningNanos = System.nanoTime() + SLOW_STANDBY_NANOS;
     }
   }
 
   private boolean hasReachedStandbys() throws SQLException, InterruptedException {
     Optional<String> behind =
-        storedLsn == null ? Optional.empty() : anyRelease().table.standbyBehind(storedLsn);
+        storedLsn == null
+            ? Optional.empty()
+            : database.standbyBehind(byHome.keySet().iterator().next(), slot, storedLsn);
     if (behind.isEmpty()) {
       storedLsn = null;
       return true;
@@ -243,6 +246,8 @@ final class Holding {
   private List<SourceRecord> takeFollowing() {
     List<SourceRecord> records = following;
     following = List.of();
+    parts.progress.acknowledged.addAll(storedFlags); // not earlier: they outlive a failover
+    storedFlags.clear();
     hasCaughtUp =
         hasCaughtUp
             || records.stream()
@@ -272,12 +277,7 @@ final class Holding {
         return;
       }
     }
-    // A fallback row keeps its flag for now, so it is repeated and moves like a streamed event.
-    HeldTable.NewRow row =
-        rowOf(
-            event,
-            Triage.Stay.QUEUED,
-            record instanceof Flag.FlaggedRecord flagged ? flagged.flag.lsn() : 0);
+    HeldTable.NewRow row = rowOf(event, Triage.Stay.QUEUED);
     HeldTable table = tableFor(row);
     table.record(
         List.of(new HeldTable.Outcome(table.append(List.of(row)), "refused", row.topic(), cause)));

@@ -36,18 +36,18 @@ final class QuarantinedEvents {
         store(database, row);
         return;
       } catch (SQLException e) {
-        if (attempt == ATTEMPTS || !Failures.isTransient(e) || !pause()) {
+        if (attempt == ATTEMPTS || !Failures.isTransient(e) || !pause(1_000)) {
           throw new ConnectException(
-              "Cannot store %s, which does not fit its quarantine record: SQLSTATE %s. No event is lost. [Hint: check the database, then restart the task]"
+              "Cannot store %s, which does not fit its quarantine record: SQLSTATE %s. No event is lost. [Hint: check the database and its standbys, then restart the task]"
                   .formatted(row, e.getSQLState()));
         }
       }
     }
   }
 
-  private static boolean pause() {
+  private static boolean pause(long millis) {
     try {
-      TimeUnit.SECONDS.sleep(1);
+      TimeUnit.MILLISECONDS.sleep(millis);
       return true;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -55,7 +55,7 @@ final class QuarantinedEvents {
     }
   }
 
-  private static void store(CdcConnection database, CapturedRow row) throws SQLException {
+  private void store(CdcConnection database, CapturedRow row) throws SQLException {
     StringBuilder json = new StringBuilder();
     for (var column : List.of(AGGREGATE_TYPE, AGGREGATE_ID, EVENT_TYPE, PAYLOAD, HEADERS)) {
       json.append(json.isEmpty() ? '{' : ',').append('"').append(column).append("\":");
@@ -72,11 +72,21 @@ final class QuarantinedEvents {
           row.id(),
           event,
           i < homes.size() - 1)) {
+        awaitStandbys(database, homes.get(i));
         return;
       }
     }
     LOG.warn(
         "The quarantine record of {} omits a column, and this schema cannot store the event. [Hint: run outboxctl install]",
         row);
+  }
+
+  private void awaitStandbys(CdcConnection database, String home) throws SQLException {
+    String lsn = database.flushedLsn();
+    for (int attempt = 1; database.standbyBehind(home, config.slot(), lsn).isPresent(); attempt++) {
+      if (attempt == ATTEMPTS || !pause(attempt * 10L)) {
+        throw new SQLException("A standby has not received the event", "08006");
+      }
+    }
   }
 }

@@ -104,17 +104,19 @@ final class Release {
     return null;
   }
 
-  /**
-   * Deletes the rows that Kafka has acknowledged. Unless the gate is idle, the session must end.
-   */
+  /** Call it when the gate is idle again. */
+  void deleteAll() throws SQLException {
+    delete(inFlight);
+  }
+
+  /** Call it when the session ends. A skipped test event only makes it delete too few. */
   void deleteAcknowledged() throws SQLException {
-    long settled = parts.gate().settled();
-    // The task may have skipped a test event, which the gate has not counted.
-    List<Sent> acknowledged =
-        settled == parts.gate().added()
-            ? inFlight
-            : inFlight.subList(
-                0, (int) Math.max(0, Math.min(inFlight.size(), settled - gateNumber)));
+    long settled = Math.max(0, parts.gate().settled() - gateNumber);
+    isAtEnd = false;
+    delete(inFlight.subList(0, (int) Math.min(inFlight.size(), settled)));
+  }
+
+  private void delete(List<Sent> acknowledged) throws SQLException {
     table.record(
         acknowledged.stream()
             .map(sent -> new HeldTable.Outcome(sent.place, "delivered", sent.topic, null))

@@ -22,7 +22,9 @@ record Remedies(ConnectorModel connector) {
         .formatted(
             canPark()
                 ? afterViolation()
-                : "set the guard's payload.max.bytes below that limit, with on.violation=quarantine");
+                : "use on.violation=park, which does not work yet because "
+                    + connector.parkingObstacle().orElse("the chain has no OutboxGuard")
+                    + "; or for a large event, set the guard's payload.max.bytes below that limit, with on.violation=quarantine");
   }
 
   String rerouted(String event, String topic) {
