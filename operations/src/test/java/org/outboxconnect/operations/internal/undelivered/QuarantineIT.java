@@ -58,6 +58,7 @@ class QuarantineIT {
     String unwanted = write("outbox_write", "typo", 3);
     db.await("SELECT quarantined_events = 4 FROM outbox_status");
     db.records(db.name() + ".quarantine", 4);
+    db.run("DELETE FROM outbox_quarantined"); // as under a relay that does not store them
 
     assertThat(quarantine("list").exits(0).out()).contains(misnamed, retained, tooLarge, unwanted);
     assertThat(quarantine("show", misnamed).exits(0).out())
@@ -112,6 +113,7 @@ class QuarantineIT {
             .with("transforms.guard.payload.max.bytes", "5000"));
     db.await("SELECT quarantined_events = 6 FROM outbox_status");
     db.records(db.name() + ".quarantine", 6);
+    db.run("DELETE FROM outbox_quarantined"); // as under a relay that does not store them
 
     assertThat(shown(bytes)).isEqualTo("base64 AP8b");
     assertThat(shown(tombstone)).isEqualTo("tombstone null");
