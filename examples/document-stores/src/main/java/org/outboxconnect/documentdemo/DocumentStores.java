@@ -8,7 +8,7 @@ public final class DocumentStores implements DocumentStore.Provider {
 
   static final String NAME = "shop";
   static final String CONSUMER = "shipping";
-  static final Duration RETENTION = Duration.ofDays(14);
+  static final Duration RETENTION = Duration.ofDays(30);
 
   /** Called by {@link java.util.ServiceLoader}. */
   public DocumentStores() {}

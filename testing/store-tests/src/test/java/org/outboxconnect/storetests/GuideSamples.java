@@ -105,7 +105,7 @@ final class GuideSamples {
   static MessageListener<String, byte[]> consumeMongo(
       MongoClient client, String database, MongoCollection<Document> shipments) {
     // sample: mongodb-consume
-    MongoInbox inbox = MongoInbox.of(client, database, "shipping", Duration.ofDays(14));
+    MongoInbox inbox = MongoInbox.of(client, database, "shipping", Duration.ofDays(30));
     MessageListener<String, byte[]> listener =
         record -> {
           try (ClientSession session = client.startSession()) {
@@ -134,7 +134,7 @@ final class GuideSamples {
   static MessageListener<String, byte[]> consumeDynamoDb(
       DynamoDbClient client, String inboxTable, Function<String, TransactWriteItem> shipment) {
     // sample: dynamodb-consume
-    DynamoDbInbox inbox = DynamoDbInbox.of(inboxTable, "shipping", Duration.ofDays(14));
+    DynamoDbInbox inbox = DynamoDbInbox.of(inboxTable, "shipping", Duration.ofDays(30));
     MessageListener<String, byte[]> listener =
         record -> {
           var request =
@@ -161,7 +161,7 @@ final class GuideSamples {
 
   static MessageListener<String, byte[]> consumeFirestore(Firestore firestore) {
     // sample: firestore-consume
-    FirestoreInbox inbox = FirestoreInbox.of(firestore, "shipping", Duration.ofDays(14));
+    FirestoreInbox inbox = FirestoreInbox.of(firestore, "shipping", Duration.ofDays(30));
     MessageListener<String, byte[]> listener =
         record -> {
           DocumentReference shipment = firestore.collection("shipments").document();
