@@ -21,7 +21,7 @@ class CollidingTopicsIT {
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
   @Test
-  void should_quarantine_the_second_spelling_when_the_hint_is_followed() throws Exception {
+  void should_fail_at_the_second_spelling_or_quarantine_it() throws Exception {
     TopicFaults faults = new TopicFaults(PIPELINE);
     PIPELINE.stack().broker().createTopic("older_type.events", 1);
     ConnectorFile failing = CdcPipeline.failing(PIPELINE.packagedConnector());
@@ -32,8 +32,7 @@ class CollidingTopicsIT {
       events.await(1);
       PIPELINE.reconfigure(failing); // the task starts after that event
       faults.append("order_item", "a", 2, 2, 10);
-      assertThat(PIPELINE.awaitFailure())
-          .contains("[order.item.events]", "on.violation=quarantine");
+      assertThat(PIPELINE.awaitFailure()).contains("[order.item.events]", "on.violation=park");
 
       PIPELINE.reconfigure(PIPELINE.packagedConnector().with(POLICY, "quarantine"));
       faults.append("older.type", "a", 3, 3, 10);

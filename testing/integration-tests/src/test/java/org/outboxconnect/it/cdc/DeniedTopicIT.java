@@ -2,42 +2,27 @@ package org.outboxconnect.it.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.common.acl.AccessControlEntry;
-import org.apache.kafka.common.acl.AclBinding;
-import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.acl.AclPermissionType;
-import org.apache.kafka.common.resource.PatternType;
-import org.apache.kafka.common.resource.ResourcePattern;
-import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.it.cdc.Parking.Refusal;
 import org.outboxconnect.stack.connect.ConnectCluster;
-import org.outboxconnect.stack.process.Wait;
 
 /** A broker with ACLs that keep the worker from writing to one topic. */
 @Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class DeniedTopicIT {
 
-  private static final String ANONYMOUS = "User:ANONYMOUS";
-
-  @RegisterExtension
-  static final CdcPipeline PIPELINE =
-      new CdcPipeline(
-          builder ->
-              builder
-                  .brokerSetting(
-                      "authorizer.class.name",
-                      "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
-                  .brokerSetting("allow.everyone.if.no.acl.found", "true"));
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(Acls::enable);
 
   @Test
   void should_name_the_topic_when_an_acl_denies_it_and_lose_nothing_once_it_is_allowed()
@@ -47,8 +32,8 @@ class DeniedTopicIT {
     try (Admin admin = faults.admin();
         TopicReader good = PIPELINE.reader("Good.events");
         TopicReader denied = PIPELINE.reader("Denied.events")) {
-      deny(admin, "Denied.events", AclOperation.WRITE);
-      PIPELINE.createConnector();
+      Acls.deny(admin, "Denied.events", AclOperation.WRITE);
+      PIPELINE.create(CdcPipeline.failing(PIPELINE.packagedConnector()));
       write("Good", "before");
       good.await(1);
 
@@ -57,7 +42,7 @@ class DeniedTopicIT {
       assertThat(PIPELINE.awaitFailure()).contains("TopicAuthorizationException", "Denied.events");
       PIPELINE.awaitStatus("publish_errors = 1 AND last_publish_error ~ 'rejected.*Denied.events'");
 
-      admin.deleteAcls(List.of(AclBindingFilter.ANY)).all().get();
+      Acls.allowAll(admin);
       PIPELINE.rest().restartTask(CdcPipeline.CONNECTOR, 0);
       denied.awaitKey("one");
       good.awaitKey("after");
@@ -71,8 +56,8 @@ class DeniedTopicIT {
     try (Admin admin = faults.admin();
         TopicReader streamed = PIPELINE.reader("Tested.events");
         TopicReader polled = PIPELINE.reader("Tested.polled")) {
-      deny(admin, "outboxctl-test.events", AclOperation.WRITE);
-      deny(admin, "outboxctl-test.polled", AclOperation.ALL);
+      Acls.deny(admin, "outboxctl-test.events", AclOperation.WRITE);
+      Acls.deny(admin, "outboxctl-test.polled", AclOperation.ALL);
       PIPELINE.createConnector();
       write("outboxctl-test", "install");
       write("Tested", "after");
@@ -102,8 +87,8 @@ class DeniedTopicIT {
         TopicReader open = PIPELINE.reader("Open.polled")) {
       faults.append("Revoked", "a", 1, 1, 10);
       revoked.await(1);
-      deny(admin, "Revoked.polled", AclOperation.WRITE);
-      deny(admin, "Hidden.polled", AclOperation.ALL);
+      Acls.deny(admin, "Revoked.polled", AclOperation.WRITE);
+      Acls.deny(admin, "Hidden.polled", AclOperation.ALL);
       faults.append("Revoked", "a", 2, 2, 51_000); // could also be too large
       faults.append("Revoked", "b", 3, 20, 10);
       faults.append("Revoked", "a", 21, 30, 10);
@@ -115,7 +100,7 @@ class DeniedTopicIT {
       assertThat(PIPELINE.texts("SELECT state FROM outbox_parked")).isEmpty();
       PIPELINE.awaitStatus("last_publish_error ~ 'TopicAuthorizationException'");
 
-      admin.deleteAcls(List.of(AclBindingFilter.ANY)).all().get();
+      Acls.allowAll(admin);
       assertThat(TopicFaults.numbers(revoked, 30)).hasSize(30).isSorted();
       assertThat(TopicFaults.numbers(hidden, 10)).hasSize(10).isSorted();
       assertThat(PIPELINE.texts("SELECT state FROM outbox_parked")).isEmpty();
@@ -135,34 +120,82 @@ class DeniedTopicIT {
                 PIPELINE, "aborted", Map.of("exactly.once.source.support", "enabled"));
         ConnectCluster exactlyOnce = worker.start();
         TopicReader reader = PIPELINE.reader("Aborted.polled")) {
-      deny(admin, "Aborted.polled", AclOperation.WRITE);
+      Acls.deny(admin, "Aborted.polled", AclOperation.WRITE);
       exactlyOnce.rest().create(faults.polling().with("database.password", CdcPipeline.PASSWORD));
       PIPELINE.awaitStatus("publish_errors >= 2");
 
-      admin.deleteAcls(List.of(AclBindingFilter.ANY)).all().get();
+      Acls.allowAll(admin);
       assertThat(TopicFaults.numbers(reader, 3)).containsExactly(1, 2, 3);
       assertThat(PIPELINE.texts("SELECT state FROM outbox_parked")).isEmpty();
     }
   }
 
-  /** Returns once the broker applies the ACL. */
-  private static void deny(Admin admin, String topic, AclOperation operation) throws Exception {
-    List<AclBinding> acls =
-        List.of(
-            acl(topic, operation, AclPermissionType.DENY),
-            acl(topic, AclOperation.ALL, AclPermissionType.ALLOW));
-    admin.createAcls(acls).all().get();
-    Wait.require(
-        "the ACLs",
-        CdcPipeline.GENEROUS,
-        () -> admin.describeAcls(AclBindingFilter.ANY).values().get().containsAll(acls));
+  @Test
+  void should_hold_only_the_events_of_a_denied_topic_and_send_them_in_order_once_it_is_allowed()
+      throws Exception {
+    TopicFaults faults = new TopicFaults(PIPELINE);
+    Parking parking = new Parking(PIPELINE);
+    PIPELINE.stack().broker().createTopic("Held.events", 1);
+    try (Admin admin = faults.admin();
+        TopicReader held = PIPELINE.reader("Held.events");
+        TopicReader free = PIPELINE.reader("Free.events")) {
+      Acls.deny(admin, "Held.events", AclOperation.WRITE);
+      long starts = parking.taskStartsOfEarlierTests();
+      PIPELINE.create(parking.connector("outbox-cdc.json"));
+      faults.append("Held", "a", 1, 10, 10);
+      faults.append("Held", "b", 11, 20, 10);
+      faults.append("Free", "a", 1, 1, 10);
+
+      free.await(1);
+      PIPELINE.awaitStatus("problem_code = 'topic_denied' AND problem ~ 'Held.events'");
+      parking.awaitHeld(20);
+      parking.awaitConfirmation();
+
+      Acls.allowAll(admin);
+      faults.append("Held", "a", 21, 21, 10);
+
+      Parking.requireInOrder(held, Parking.numbers(1, 21));
+      parking.awaitHeld(0);
+      assertThat(parking.taskStarts()).isEqualTo(starts + 1);
+    }
   }
 
-  private static AclBinding acl(
-      String topic, AclOperation operation, AclPermissionType permission) {
-    return new AclBinding(
-        new ResourcePattern(ResourceType.TOPIC, topic, PatternType.LITERAL),
-        new AccessControlEntry(ANONYMOUS, "*", operation, permission));
+  @Test
+  void should_park_after_one_restart_and_then_hold_the_topic_when_refusals_cannot_be_predicted()
+      throws Exception {
+    TopicFaults faults = new TopicFaults(PIPELINE);
+    Parking parking = new Parking(PIPELINE);
+    parking.createCompactedTopic("blind");
+    try (Admin admin = faults.admin();
+        TopicReader blind = PIPELINE.reader("blind");
+        TopicReader other = PIPELINE.reader("Other.events")) {
+      Acls.deny(admin, "blind", AclOperation.DESCRIBE_CONFIGS);
+      UUID early = parking.writeBacklog("blind", Refusal.TIMESTAMP);
+      long starts = parking.taskStartsOfEarlierTests();
+      PIPELINE.rest().create(Parking.listing("blind", parking.connector("outbox-cdc.json")));
+
+      parking.awaitParked(early, "InvalidTimestampException");
+      Parking.requireInOrder(blind, Refusal.TIMESTAMP.unaffected());
+      parking.awaitHeld(Parking.BACKLOG - Refusal.TIMESTAMP.unaffected().size());
+      assertThat(parking.taskStarts()).isEqualTo(starts + 2);
+
+      UUID keyless = parking.send(Parking.record("blind", null, 1001, 10));
+      parking.awaitParked(keyless, "InvalidRecordException");
+      UUID waiting = parking.send(Parking.record("blind", "new", 1002, 10));
+      write("Other", "flows");
+      other.awaitKey("flows");
+      assertThat(PIPELINE.texts("SELECT event_id FROM outbox_held WHERE holds_topic"))
+          .containsExactly(keyless.toString());
+      assertThat(PIPELINE.texts("SELECT event_id FROM outbox_held")).contains(waiting.toString());
+
+      PIPELINE.run("SELECT outbox_discard('{%s, %s}')".formatted(early, keyless));
+
+      List<Integer> rest = new ArrayList<>(Parking.numbers(1, 1002));
+      rest.removeAll(List.of(Parking.REFUSED, 1001));
+      Parking.requireInOrder(blind, rest);
+      parking.awaitHeld(0);
+      assertThat(parking.taskStarts()).isEqualTo(starts + 3);
+    }
   }
 
   private static void write(String type, String key) throws Exception {

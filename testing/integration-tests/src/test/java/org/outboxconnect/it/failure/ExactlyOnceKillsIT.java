@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.it.cdc.CdcPipeline;
+import org.outboxconnect.it.cdc.Parking;
 import org.outboxconnect.it.cdc.TopicFaults;
 import org.outboxconnect.stack.connect.ConnectWorker;
 import org.outboxconnect.stack.process.Wait;
@@ -55,6 +56,19 @@ class ExactlyOnceKillsIT {
           PIPELINE.packagedConnector("outbox-cdc-exactly-once.json"));
       PIPELINE.awaitStatus(
           "publish_errors = 2 AND (SELECT max(acknowledged) FROM outbox_heartbeat) > last_publish_error_at");
+    } finally {
+      faults.removeRelays();
+    }
+  }
+
+  @Test
+  @Tag("ci")
+  void should_park_and_release_in_order_with_cdc() throws Exception {
+    TopicFaults faults = new TopicFaults(PIPELINE);
+    try {
+      Parking parking = new Parking(PIPELINE);
+      PIPELINE.create(parking.connector("outbox-cdc-exactly-once.json"));
+      parking.requireOrderAroundInvalidEvent("Once", "outbox_write");
     } finally {
       faults.removeRelays();
     }
