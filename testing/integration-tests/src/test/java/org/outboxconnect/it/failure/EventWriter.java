@@ -61,7 +61,12 @@ final class EventWriter implements AutoCloseable {
 
   /** Runs one transaction to its end, whatever the server does meanwhile. */
   void run(Shape shape) throws SQLException {
-    Transaction transaction = new Transaction(shape);
+    run(shape, "{\"n\": 1}");
+  }
+
+  /** The same with this payload in each event. */
+  void run(Shape shape, String payload) throws SQLException {
+    Transaction transaction = new Transaction(shape, payload);
     boolean committed;
     try {
       committed = transaction.run();
@@ -124,11 +129,13 @@ final class EventWriter implements AutoCloseable {
     private final OutboxMode usedMode = mode;
     private final OutboxWriter writer = OutboxWriter.builder().mode(usedMode).table(table).build();
     private final Shape shape;
+    private final String payload;
     private final List<Written> kept = new ArrayList<>();
     private final List<Written> undone = new ArrayList<>();
     private boolean committing;
 
-    Transaction(Shape shape) {
+    Transaction(Shape shape, String payload) {
+      this.payload = payload;
       this.shape = shape;
     }
 
@@ -162,7 +169,7 @@ final class EventWriter implements AutoCloseable {
 
     private OutboxEvent event(int number) {
       Aggregate aggregate = aggregates.get(number);
-      return OutboxEvent.of(aggregate.type(), aggregate.id(), "Happened", "{\"n\": 1}");
+      return OutboxEvent.of(aggregate.type(), aggregate.id(), "Happened", payload);
     }
 
     private Aggregate aggregate(OutboxEvent event) {

@@ -8,6 +8,7 @@ sealed interface Fault
         LeaderKilled,
         OperatorAction,
         OperatorFault,
+        Parked,
         PollingFault,
         Promoted,
         RelayChange,

@@ -15,6 +15,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.outboxconnect.client.OutboxMode;
+import org.outboxconnect.it.cdc.Acls;
 import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.it.cdc.ReadmeCommands;
 import org.outboxconnect.stack.EmbeddedStackBuilder;
@@ -58,7 +59,7 @@ final class Operator implements AutoCloseable {
 
   /** Short timers, and little WAL to copy. Killing a process needs no {@code fsync}. */
   static EmbeddedStackBuilder stack(EmbeddedStackBuilder stack) {
-    return stack
+    return Acls.enable(stack)
         .workersBehindProxies()
         .postgresSetting("fsync", "off")
         .postgresSetting("min_wal_size", "32MB")

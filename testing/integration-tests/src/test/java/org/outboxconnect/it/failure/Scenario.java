@@ -33,6 +33,7 @@ final class Scenario implements AutoCloseable {
   private final Consumption consumption;
   private final Operator operator;
   private int otherWriters;
+  private int otherTypes;
 
   private Scenario(CdcPipeline pipeline, String name, Plan plan) {
     this.pipeline = pipeline;
@@ -112,6 +113,11 @@ final class Scenario implements AutoCloseable {
     return types(name);
   }
 
+  /** An aggregate type of this scenario that nobody has used yet. */
+  String newType() {
+    return name + "-type" + ++otherTypes;
+  }
+
   /** One more service; its aggregates are those of no other one. */
   EventWriter anotherWriter(OutboxMode mode) {
     return new EventWriter(database, ledger, mode, types(name), plan.writers().size());
@@ -160,6 +166,7 @@ final class Scenario implements AutoCloseable {
   /** Returns when an event that is written from now on has arrived. */
   void awaitArrival() throws Exception {
     awaitCommits(1);
+    consumption.requireHealthy();
     awaitAll("an event", PROGRESS, Set.of(ledger.last().id()));
   }
 
