@@ -98,6 +98,35 @@ class BinaryRollbackIT {
         .until(() -> database.column("SELECT reason FROM outbox_parked").contains("payload"));
   }
 
+  @Test
+  void should_keep_and_report_held_events_when_the_rollback_skips_draining_them() throws Exception {
+    start(Release.LATEST);
+    worker = Worker.current();
+    ConnectorFile parking =
+        Worker.read(Current.path("connector-configs/outbox-cdc.json"))
+            .with("heartbeat.interval.ms", "500")
+            .with("status.update.interval.ms", "500")
+            .with("transforms.guard.aggregate.types", "order");
+    String name = create(parking).name();
+    database.execute(
+        "SELECT outbox_write('unlisted', '1', 'Placed', '{}') FROM generate_series(1, 2)");
+    awaitColumn("SELECT count(*) FROM outbox_held", "2");
+    String end = database.column("SELECT pg_current_wal_insert_lsn()").get(0);
+    awaitColumn("SELECT confirmed_flush_lsn >= '%s' FROM pg_replication_slots".formatted(end), "t");
+    rest().delete(name);
+
+    worker = Worker.released(Release.LATEST);
+    create(Worker.read(Release.LATEST.path("connector-configs/outbox-cdc.json")));
+
+    awaitColumn("SELECT problem_code FROM outbox_status", "held_stranded");
+    assertThat(database.column("SELECT state FROM outbox_held ORDER BY place"))
+        .containsExactly("parked", "queued");
+  }
+
+  private void awaitColumn(String query, String value) {
+    await(query).atMost(UpgradeIT.TIMEOUT).until(() -> database.column(query).contains(value));
+  }
+
   private void start(Release release) throws Exception {
     release.assumeBuilt();
     worker = Worker.released(release);
