@@ -496,8 +496,8 @@ BEGIN
     -- deleted again get published_at, as those of outbox_write do.
     EXECUTE pg_catalog.format(
       'WITH taken AS (
-         SELECT id FROM %1$s
-         WHERE published_at IS NULL AND position <= $1
+         SELECT id FROM %1$s AS event
+         WHERE published_at IS NULL AND position <= $1 %3$s
          ORDER BY position LIMIT $2
          FOR UPDATE),
        kept AS (
@@ -508,9 +508,11 @@ BEGIN
          INSERT INTO %1$s (%2$s, published_at)
          SELECT %2$s, CASE WHEN NOT $3 THEN created_at END FROM kept ORDER BY position
          RETURNING id)
-       SELECT (SELECT pg_catalog.count(*) FROM taken), pg_catalog.array_agg(id) FROM resent', outbox, columns)
+       SELECT (SELECT pg_catalog.count(*) FROM taken), pg_catalog.array_agg(id) FROM resent', outbox, columns,
+      CASE WHEN pg_catalog.pg_relation_size('outbox_held') > 0 THEN
+        'AND NOT EXISTS (SELECT FROM outbox_held AS held WHERE held.event_id = event.id AND held.outbox_table OPERATOR(pg_catalog.=) $4 OFFSET 0)' END)
     INTO taken, resent_ids
-    USING last_kept, batch, keep_rows;
+    USING last_kept, batch, keep_rows, outbox;
     IF taken <> coalesce(pg_catalog.cardinality(resent_ids), 0) THEN
       RAISE EXCEPTION USING
         ERRCODE = 'triggered_action_exception',

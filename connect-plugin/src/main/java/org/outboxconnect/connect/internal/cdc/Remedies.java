@@ -1,5 +1,6 @@
 package org.outboxconnect.connect.internal.cdc;
 
+import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 
 /** What the errors of a connector tell the operator to do about one event. */
@@ -7,10 +8,13 @@ record Remedies(ConnectorModel connector) {
 
   /** An imperative. */
   String afterViolation() {
-    return canPark()
-        ? "run `outboxctl install --set %s=park`, which parks it and lets all other aggregates continue"
-            .formatted(policyKey())
-        : "run `outboxctl install --set %s=quarantine`".formatted(policyKey());
+    String name = connector.setting("name", "");
+    return "run `outboxctl install --set %s=%s%s`%s"
+        .formatted(
+            policyKey(),
+            canPark() ? "park" : "quarantine",
+            name.isEmpty() ? "" : " --connector " + TerminalText.shellWord(name),
+            canPark() ? ", which parks it and lets all other aggregates continue" : "");
   }
 
   /** The end of the message about a record that was sent alone. */

@@ -93,6 +93,16 @@ class HoldingEventsIT {
         .containsExactly("1", "2", "3");
   }
 
+  @Test
+  void should_not_resend_a_retained_row_whose_event_is_held() throws SQLException {
+    database.run(
+        "SELECT outbox_append('Order', '42', 'Placed', '{}', id => md5(n::text)::uuid) FROM generate_series(1, 2) AS n");
+    hold(1, 1, "7", "'0/1'");
+    SchemaScripts.ADMIN.apply(database.admin());
+
+    assertThat(database.texts("SELECT outbox_resend(true)")).containsExactly("1");
+  }
+
   private void beginSession() throws SQLException {
     database.run("SELECT outbox_cdc_held_begin('outbox', md5('session')::uuid)");
   }

@@ -14,6 +14,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.contract.internal.InvalidInputException;
 import org.outboxconnect.contract.internal.TopicNaming;
@@ -185,21 +186,29 @@ final class TopicChecks {
       throws ExecutionException, InterruptedException {
     Map<String, TopicDescription> descriptions = admin.describeTopics(names).allTopicNames().get();
     List<Topic> topics = new ArrayList<>();
-    admin
-        .describeConfigs(
-            names.stream()
-                .map(name -> new ConfigResource(ConfigResource.Type.TOPIC, name))
-                .toList())
-        .all()
-        .get()
-        .forEach(
-            (resource, config) ->
-                topics.add(
-                    new Topic(
-                        Objects.requireNonNull(descriptions.get(resource.name())),
-                        config.entries().stream()
-                            .filter(entry -> entry.value() != null)
-                            .collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value)))));
+    for (var answer :
+        admin
+            .describeConfigs(
+                names.stream()
+                    .map(name -> new ConfigResource(ConfigResource.Type.TOPIC, name))
+                    .toList())
+            .values()
+            .entrySet()) {
+      String name = answer.getKey().name();
+      try {
+        topics.add(
+            new Topic(
+                Objects.requireNonNull(descriptions.get(name)),
+                answer.getValue().get().entries().stream()
+                    .filter(entry -> entry.value() != null)
+                    .collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value))));
+      } catch (ExecutionException e) {
+        if (!(e.getCause() instanceof TopicAuthorizationException)) {
+          throw e;
+        }
+        report.unchecked("Topic " + name, "grant the principal DescribeConfigs on it.");
+      }
+    }
     topics.sort(Comparator.comparing(Topic::subject));
     return topics;
   }

@@ -40,7 +40,7 @@ final class KafkaNeeds {
       }
     }
     plan.note(
-        "If Kafka has ACLs, the workers need WRITE and DESCRIBE on these, and CREATE on each topic that does not exist:");
+        "If Kafka has ACLs, the workers need WRITE and DESCRIBE on these, and CREATE on each topic that does not exist. With DESCRIBE_CONFIGS, a CDC connector foresees refusals:");
     needs.forEach(need -> plan.note("  " + need));
   }
 

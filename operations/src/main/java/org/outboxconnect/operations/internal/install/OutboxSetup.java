@@ -10,10 +10,13 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.ExplicitTopics;
+import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.operations.internal.cli.CommandException;
+import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.render.ConnectorOptions;
 import org.outboxconnect.operations.internal.render.Relay;
+import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Registry;
@@ -54,7 +57,8 @@ final class OutboxSetup {
     String table = named(database, migrations, options);
     migrations.plan(plan);
     this.outboxes = Registry.all(database, migrations.installed());
-    this.target = Target.choose(database, options, select(outboxes, table, home), adoption);
+    this.target =
+        Target.choose(database, options, select(plan.context(), outboxes, table, home), adoption);
   }
 
   /** The outbox that the options mean. Call it while the search path is still the user's. */
@@ -63,7 +67,7 @@ final class OutboxSetup {
     PostgresDatabase database = plan.context().database();
     String table = named(database, migrations, options);
     plan.useSchema(migrations.schema());
-    return select(Registry.all(database), table, home(database, migrations));
+    return select(plan.context(), Registry.all(database), table, home(database, migrations));
   }
 
   private static String home(PostgresDatabase database, Migrations migrations) throws SQLException {
@@ -79,8 +83,28 @@ final class OutboxSetup {
         : database.text(QUALIFY, migrations.schema(), options.table);
   }
 
-  private static Outbox select(List<Outbox> outboxes, @Nullable String table, String home) {
-    List<String> used = outboxes.stream().filter(Outbox::isInUse).map(Outbox::table).toList();
+  private static List<Outbox> ofNamedConnector(Context context, List<Outbox> outboxes)
+      throws SQLException {
+    String name = context.connectorName().orElse(null);
+    if (name == null || !context.hasConnect()) {
+      return List.of();
+    }
+    List<Connector> named =
+        context.connect().connectors().stream().filter(each -> each.hasName(name)).toList();
+    DatabaseUrl url = context.database().url();
+    return outboxes.stream()
+        .filter(outbox -> !Connector.relaying(outbox, url, named).isEmpty())
+        .toList();
+  }
+
+  private static Outbox select(
+      Context context, List<Outbox> outboxes, @Nullable String table, String home)
+      throws SQLException {
+    List<Outbox> inUse = outboxes.stream().filter(Outbox::isInUse).toList();
+    List<Outbox> ofConnector =
+        table == null && inUse.size() > 1 ? ofNamedConnector(context, inUse) : List.of();
+    List<String> used =
+        (ofConnector.isEmpty() ? inUse : ofConnector).stream().map(Outbox::table).toList();
     String name =
         table != null ? table : used.isEmpty() || used.contains(home) ? home : used.get(0);
     return outboxes.stream()

@@ -32,6 +32,22 @@ class RefusedRecordsIT {
 
   private final String topic = shop.name() + "-orders";
 
+  @Test
+  void should_change_the_named_connector_when_the_database_has_two_outboxes() throws Exception {
+    String billing = shop.name() + "_billing";
+    ctl("install -y --no-test-event --name " + shop.name()).exits(0);
+    ctl("install -y --no-test-event --outbox billing --name " + billing).exits(0);
+    try {
+      assertThat(
+              ctl("install --dry-run --set " + POLICY + "=fail --connector " + billing)
+                  .exits(0)
+                  .out())
+          .contains("Change " + POLICY + " of connector " + billing);
+    } finally {
+      shop.rest().delete(billing);
+    }
+  }
+
   private void install(ConnectorFile connector, Map<String, String> settings) throws Exception {
     Installation.broker().createTopic(topic, 1, settings);
     shop.start(connector);
@@ -84,7 +100,7 @@ class RefusedRecordsIT {
                 .get("/connectors/" + shop.name() + "/status")
                 .toString()
                 .contains("outboxctl " + command));
-    ctl(command + " -y").exits(0);
+    ctl(command + " -y --connector " + shop.name()).exits(0);
     shop.await("SELECT count(*) = 3 FROM outbox_held");
     assertThat(shop.records(topic, 1))
         .extracting(ConsumerRecord::value)
