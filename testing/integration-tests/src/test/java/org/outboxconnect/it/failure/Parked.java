@@ -183,12 +183,12 @@ record Parked(Cause cause, Crash crash, Phase phase) implements Fault {
       case WORKER_KILLED -> pipeline.stack().connect().worker(0).start();
       case POSTGRES_KILLED -> server.start();
       case FAILOVER -> {
-        standby.kill();
+        standby.promote(); // first, because the inbox refuses a read-only connection
+        standby.stop();
         server.restoreFiles(standby.copyFiles(true)); // keeps the address
         server.start();
         server.set("synchronous_standby_names", "");
         server.set("synchronized_standby_slots", "");
-        server.promote();
       }
     }
   }
