@@ -293,7 +293,7 @@ BEGIN
   UPDATE public.outbox_held AS held
   SET column_texts = ARRAY(
     SELECT coalesce(texts ->> name, value) FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
-  WHERE held.outbox_table = outbox AND held.event_id = event_id AND held.state = 'parked' AND 'payload' = ANY (column_names);
+  WHERE held.outbox_table = outbox AND held.event_id = event_id AND held.state <> 'queued' AND 'payload' = ANY (column_names);
   is_parked := FOUND;
   IF NOT is_parked AND parked IS NOT NULL THEN
     EXECUTE format('SELECT true FROM %s WHERE event_id = $1 AND state = ''parked'' FOR UPDATE', parked) INTO is_parked USING event_id;
@@ -331,12 +331,12 @@ AS $function$
     WHERE NOT is_served OR slot_name NOT IN (SELECT slot_name FROM public.outbox_shards WHERE relay IN ('cdc', 'switching')) OFFSET 0) AS known,
   LATERAL (SELECT FROM public.outbox_held WHERE slot_name = known.slot_name AND outbox_table = outbox LIMIT 1) AS held
   UNION ALL
-  SELECT waiting.state, format(waiting.text, outbox, held.topic)
+  SELECT waiting.state, format(waiting.text || ' If the topic is a mistake, correct or discard them by ID; the oldest is %s.', outbox, held.topic, held.event_id)
   FROM (VALUES
     ('topic_denied', 'Events of %s are held, because the connector may not write to topic "%s". Grant its producer Write on that topic; they then follow in order.'),
     ('topic_missing', 'Events of %s are held, because topic "%s" does not exist and nothing creates it. Create it; they then follow in order.')
   ) AS waiting (state, text),
-  LATERAL (SELECT topic FROM public.outbox_held WHERE outbox_table = outbox AND state = waiting.state ORDER BY committed_at LIMIT 1) AS held
+  LATERAL (SELECT topic, event_id FROM public.outbox_held WHERE outbox_table = outbox AND state = waiting.state ORDER BY committed_at LIMIT 1) AS held
   LIMIT 1
 $function$;
 ALTER ROUTINE outbox_held_problem(regclass) OWNER TO outbox_owner;
@@ -353,15 +353,17 @@ DECLARE
 BEGIN
   -- First, as in outbox_cdc_hold. The relay reads all its held events again when it sees the new number.
   UPDATE public.outbox_held_slots SET operator_changes = operator_changes + 1
-  WHERE slot_name IN (SELECT slot_name FROM public.outbox_held WHERE outbox_table = outbox AND state = 'parked');
+  WHERE slot_name IN (SELECT slot_name FROM public.outbox_held WHERE outbox_table = outbox AND state <> 'queued');
+  -- An event that waits for its topic is resolved only by its ID.
   IF discard THEN
     WITH discarded AS (
-      DELETE FROM public.outbox_held WHERE outbox_table = outbox AND state = 'parked' AND event_id = ANY (event_ids) RETURNING event_id)
+      DELETE FROM public.outbox_held WHERE outbox_table = outbox AND state <> 'queued' AND event_id = ANY (event_ids) RETURNING event_id)
     SELECT ARRAY(TABLE discarded) INTO resolved;
   ELSE
     WITH released AS (
       UPDATE public.outbox_held SET state = 'queued', reason = NULL, attempts = 0, is_refused = false, holds_topic = false
-      WHERE outbox_table = outbox AND state = 'parked' AND (event_ids IS NULL OR event_id = ANY (event_ids)) RETURNING event_id)
+      WHERE outbox_table = outbox AND (state = 'parked' AND event_ids IS NULL OR state <> 'queued' AND event_id = ANY (event_ids))
+      RETURNING event_id)
     SELECT ARRAY(TABLE released) INTO resolved;
   END IF;
   RETURN resolved;

@@ -162,7 +162,7 @@ BEGIN
 END
 $function$;
 ALTER ROUTINE outbox_discard(uuid[],regclass) OWNER TO outbox_owner;
-COMMENT ON ROUTINE outbox_discard(uuid[],regclass) IS 'Gives up parked events, so that later events of their aggregates follow. A retained row is marked as published, and a replay sends it only by its ID; a transient event is gone. Returns their number. It changes nothing if one of them is not parked.';
+COMMENT ON ROUTINE outbox_discard(uuid[],regclass) IS 'Gives up parked events, so that later events of their aggregates follow. A retained row is marked as published, and a replay sends it only by its ID; a transient event is gone. Returns their number. It changes nothing if one of them neither is parked nor waits for its topic.';
 GRANT EXECUTE ON ROUTINE outbox_discard(uuid[],regclass) TO outbox_housekeeper;
 
 CREATE OR REPLACE FUNCTION public.outbox_need_parked_table(called text, outbox regclass)

@@ -103,6 +103,21 @@ class HoldingEventsIT {
     assertThat(database.texts("SELECT outbox_resend(true)")).containsExactly("1");
   }
 
+  @Test
+  void should_resolve_an_event_that_waits_for_its_topic_only_by_its_id() throws SQLException {
+    hold(1, 2, "n", "'0/0'::pg_lsn + n");
+    database.run("UPDATE outbox_held SET state = 'topic_missing'");
+
+    assertThat(database.texts("SELECT outbox_release()")).containsExactly("0");
+    database.run(
+        "SELECT outbox_discard(ARRAY[md5('1')::uuid])",
+        "SELECT outbox_correct(md5('2')::uuid, '{\"payload\": 3}')",
+        "SELECT outbox_release(ARRAY[md5('2')::uuid])");
+
+    assertThat(database.texts("SELECT state, column_texts FROM outbox_held"))
+        .containsExactly("queued|{3}");
+  }
+
   private void beginSession() throws SQLException {
     database.run("SELECT outbox_cdc_held_begin('outbox', md5('session')::uuid)");
   }

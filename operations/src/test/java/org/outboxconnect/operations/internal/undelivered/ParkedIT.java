@@ -40,6 +40,24 @@ class ParkedIT {
   }
 
   @Test
+  void should_name_a_topic_that_waits_and_discard_its_events_only_by_id() throws Exception {
+    db.installSchema();
+    db.run("SELECT outbox_set_relay('cdc')");
+    hold("parked", 1, "{payload}", "'1'");
+    String waiting = hold("topic_missing", 2, "{payload}", "'2'");
+    db.run("UPDATE outbox_held SET holds_topic = state = 'parked'");
+
+    assertThat(owner().run("parked", "list").exits(0).out())
+        .contains("all events for topic")
+        .doesNotContain(waiting);
+    owner().run("parked", "discard", "--all", "-y").exits(0);
+    assertThat(owner().run("status").exits(1).out()).contains(waiting);
+    owner().run("parked", "discard", waiting, "-y").exits(0);
+
+    assertThat(db.texts("SELECT count(*) FROM outbox_held")).containsExactly("0");
+  }
+
+  @Test
   void should_resolve_held_events_with_the_privileges_of_each_role() throws Exception {
     db.installSchema();
     db.run("SELECT outbox_set_relay('cdc')");

@@ -19,6 +19,14 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
       SELECT event_id, reason, attempts, first_at, last_at FROM %s WHERE state = 'parked'
       """;
 
+  /** An event that waits for its topic counts only if it is named. */
+  private static final String HELD_AND_PARKED =
+      """
+      SELECT event_id, CASE WHEN holds_topic THEN format('%%s; all events for topic %%s wait for this one', reason, topic)
+        WHEN state = 'parked' THEN reason ELSE format('%%s: %%s', state, topic) END, attempts, first_at, last_at
+      FROM outbox_held WHERE %s AND outbox_table::oid = %d
+      """;
+
   private static final String SELECTED =
       "SELECT * FROM (%s) AS parked WHERE ?::text[] IS NULL OR event_id::text = ANY (?::text[]) ORDER BY first_at, event_id LIMIT ?";
 
@@ -72,7 +80,9 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
           }
           if (hasHeldEvents()) {
             long oid = database.number("SELECT ?::regclass::oid", outbox);
-            sources.add(PARKED.formatted("outbox_held") + " AND outbox_table::oid = " + oid);
+            sources.add(
+                HELD_AND_PARKED.formatted(
+                    ids == null ? "state = 'parked'" : "state <> 'queued'", oid));
           }
           String sql = SELECTED.formatted(String.join(" UNION ALL ", sources));
           return sources.isEmpty()
