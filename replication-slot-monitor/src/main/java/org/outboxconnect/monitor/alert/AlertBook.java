@@ -26,9 +26,9 @@ final class AlertBook {
   }
 
   /** What to tell after a poll of a server, in the order in which alerts began. */
-  List<AlertMessage> see(Sighting sighting) {
+  List<AlertMessage> see(PollResult pollResult) {
     Map<AlertKey, Finding> found =
-        sighting.findings().stream()
+        pollResult.findings().stream()
             .filter(finding -> finding.severity().compareTo(minimum) >= 0)
             .collect(
                 Collectors.toMap(
@@ -36,17 +36,17 @@ final class AlertBook {
     found.forEach(
         (key, finding) ->
             alerts.computeIfAbsent(
-                key, unused -> new Alert(finding, sighting.at(), repeatInterval)));
+                key, unused -> new Alert(finding, pollResult.at(), repeatInterval)));
     List<AlertMessage> messages = new ArrayList<>();
     alerts.forEach(
         (key, alert) -> {
           Finding seen = found.get(key);
           if (seen != null) {
-            alert.see(seen, sighting.at()).ifPresent(messages::add);
-          } else if (sighting.covers(key)) {
-            alert.seeNothing(sighting.at()).ifPresent(messages::add);
+            alert.see(seen, pollResult.at()).ifPresent(messages::add);
+          } else if (pollResult.covers(key)) {
+            alert.seeNothing(pollResult.at()).ifPresent(messages::add);
           } else {
-            alert.passTime(sighting.at()).ifPresent(messages::add);
+            alert.passTime(pollResult.at()).ifPresent(messages::add);
           }
         });
     alerts.values().removeIf(Alert::isOver);

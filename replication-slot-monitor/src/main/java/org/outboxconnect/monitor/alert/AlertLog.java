@@ -13,8 +13,8 @@ final class AlertLog {
 
   private final AlertBook book = new AlertBook(Severity.WARNING, Duration.ofHours(4));
 
-  void see(Sighting sighting) {
-    book.see(sighting).forEach(AlertLog::log);
+  void see(PollResult pollResult) {
+    book.see(pollResult).forEach(AlertLog::log);
   }
 
   private static void log(AlertMessage message) {

@@ -21,7 +21,7 @@ public final class Alerts implements AutoCloseable {
   private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(5));
 
   private final AlertMetrics metrics = new AlertMetrics();
-  private final Sightings sightings = new Sightings();
+  private final PollTracker tracker = new PollTracker();
   private final AlertLog log = new AlertLog();
   private final List<Webhook> webhooks;
 
@@ -50,9 +50,9 @@ public final class Alerts implements AutoCloseable {
 
   /** Takes note of a status after a poll; never waits for a webhook. */
   public synchronized void accept(MonitorStatus status) {
-    for (Sighting sighting : sightings.of(status)) {
-      log.see(sighting);
-      webhooks.forEach(webhook -> webhook.see(sighting));
+    for (PollResult pollResult : tracker.of(status)) {
+      log.see(pollResult);
+      webhooks.forEach(webhook -> webhook.see(pollResult));
     }
   }
 

@@ -58,8 +58,8 @@ final class Webhook implements AutoCloseable {
   }
 
   /** Never waits for the network. */
-  synchronized void see(Sighting sighting) {
-    book.see(sighting).forEach(this::enqueue);
+  synchronized void see(PollResult pollResult) {
+    book.see(pollResult).forEach(this::enqueue);
     firing = book.firing();
   }
 

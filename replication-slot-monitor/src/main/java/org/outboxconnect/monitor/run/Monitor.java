@@ -91,7 +91,7 @@ public final class Monitor implements AutoCloseable {
               canary.ifPresent(present -> reading.value().ifPresent(present::after));
               return reading;
             },
-            new LookMaker(
+            new SampleProcessor(
                 server.slots(), assessor, file == null ? new ServerHistory() : file.load()),
             connect.of(server.name()),
             file,

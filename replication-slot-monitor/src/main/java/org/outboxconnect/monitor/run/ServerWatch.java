@@ -35,7 +35,7 @@ final class ServerWatch {
   private static final Logger LOG = System.getLogger(ServerWatch.class.getName());
 
   private final Function<LagSource, Reading<ServerSample>> poll;
-  private final LookMaker looks;
+  private final SampleProcessor processor;
   private final SlotConnectors connectors;
   private final InstantSource clock;
   private final @Nullable HistoryFile file;
@@ -46,12 +46,12 @@ final class ServerWatch {
   ServerWatch(
       String server,
       Function<LagSource, Reading<ServerSample>> poll,
-      LookMaker looks,
+      SampleProcessor processor,
       SlotConnectors connectors,
       @Nullable HistoryFile file,
       InstantSource clock) {
     this.poll = poll;
-    this.looks = looks;
+    this.processor = processor;
     this.connectors = connectors;
     this.file = file;
     this.clock = clock;
@@ -83,7 +83,7 @@ final class ServerWatch {
     savedAt = System.nanoTime();
     try {
       if (file != null) {
-        file.save(looks.history());
+        file.save(processor.history());
       }
       saveFailed = false;
     } catch (IOException failure) {
@@ -100,25 +100,25 @@ final class ServerWatch {
 
   private void look(Instant begin) {
     long started = System.nanoTime();
-    Reading<ServerSample> reading = poll.apply(looks.history());
+    Reading<ServerSample> reading = poll.apply(processor.history());
     Duration took = Duration.ofNanos(System.nanoTime() - started);
     if (reading instanceof Reading.Known<ServerSample> known) {
       // Offsets are read after the slot: a slot that is ahead of them then is ahead indeed.
       ServerSample sample = known.found().withConnectors(connectors.read());
-      LookMaker.Made made = looks.make(sample, took);
-      connectors.judged(made.look().slots());
-      succeeded(begin, made.look(), events(made));
+      SampleProcessor.Result result = processor.process(sample, took);
+      connectors.judged(result.look().slots());
+      succeeded(begin, result.look(), events(result));
     } else if (reading instanceof Reading.Unknown<ServerSample> unknown) {
       connectors.ask(); // Kafka Connect may well answer while the database doesn't
       failed(begin, unknown);
     }
   }
 
-  private List<Event> events(LookMaker.Made made) {
-    Instant at = made.look().at();
+  private List<Event> events(SampleProcessor.Result result) {
+    Instant at = result.look().at();
     List<Event> events = new ArrayList<>(status().events());
     Map<ServerHistory.Event, String> found = new EnumMap<>(ServerHistory.Event.class);
-    found.putAll(made.events());
+    found.putAll(result.events());
     found.forEach((kind, text) -> events.add(event(at, kind, text)));
     return events.subList(Math.max(0, events.size() - ServerStatus.MOST_EVENTS), events.size());
   }

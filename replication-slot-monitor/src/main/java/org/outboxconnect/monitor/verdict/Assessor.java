@@ -34,8 +34,8 @@ public record Assessor(
   /** Judges all slots of a sample, and those that should be among them. */
   public List<SlotAssessment> assess(ServerSample sample, ServerHistory history) {
     List<SlotAssessment> slots = slots(sample, history);
-    return NotTheSlot.judge(sample, history, thresholds)
-        .map(judgement -> NotTheSlot.said(judgement, slots))
+    return NonSlotWalRules.judge(sample, history, thresholds)
+        .map(judgement -> NonSlotWalRules.attach(judgement, slots))
         .orElse(slots);
   }
 

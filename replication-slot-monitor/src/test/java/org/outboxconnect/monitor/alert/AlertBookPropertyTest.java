@@ -171,7 +171,7 @@ class AlertBookPropertyTest {
     for (int poll = 0; poll < polls.size(); poll++) {
       boolean looked = polls.get(poll).looked();
       List<Finding> findings = looked ? findings(polls.get(poll).slots()) : List.of();
-      messages.addAll(book.see(new Sighting(at(poll), "main", looked, findings)));
+      messages.addAll(book.see(new PollResult(at(poll), "main", looked, findings)));
     }
     return messages;
   }

@@ -130,17 +130,17 @@ class AlertBookTest {
     }
 
     AlertBook restarted = new AlertBook(Severity.WARNING, REPEAT);
-    assertThat(told(restarted.see(sighting(lost())))).containsExactly("new slot_lost critical");
+    assertThat(told(restarted.see(pollResult(lost())))).containsExactly("new slot_lost critical");
   }
 
   @Test
   void should_neither_resolve_nor_forget_a_slot_when_its_server_cannot_be_polled() {
     see(lost());
     for (int poll = 0; poll < 10; poll++) {
-      assertThat(told(book.see(new Sighting(step(), "main", false, List.of())))).isEmpty();
+      assertThat(told(book.see(new PollResult(step(), "main", false, List.of())))).isEmpty();
     }
     now = now.plus(REPEAT);
-    assertThat(told(book.see(new Sighting(step(), "main", false, List.of()))))
+    assertThat(told(book.see(new PollResult(step(), "main", false, List.of()))))
         .containsExactly("repeated slot_lost critical");
   }
 
@@ -148,7 +148,7 @@ class AlertBookTest {
   void should_not_count_polls_of_another_server() {
     see(warning("lagging"));
     for (int poll = 0; poll < 5; poll++) {
-      book.see(new Sighting(step(), "other", true, List.of()));
+      book.see(new PollResult(step(), "other", true, List.of()));
     }
     assertThat(see(warning("lagging"))).containsExactly("new lagging warning");
   }
@@ -158,7 +158,7 @@ class AlertBookTest {
     see(lost());
     Finding unreachable = Polls.finding(SERVER, "server_unreachable", Severity.CRITICAL, "");
 
-    assertThat(told(book.see(new Sighting(step(), "main", false, List.of(unreachable)))))
+    assertThat(told(book.see(new PollResult(step(), "main", false, List.of(unreachable)))))
         .containsExactly("new server_unreachable critical");
     assertThat(book.firing()).isEqualTo(2);
   }
@@ -196,17 +196,17 @@ class AlertBookTest {
   void should_pass_over_what_is_less_than_the_minimum() {
     AlertBook critical = new AlertBook(Severity.CRITICAL, REPEAT);
     for (int poll = 0; poll < 5; poll++) {
-      assertThat(critical.see(sighting(warning("lagging")))).isEmpty();
+      assertThat(critical.see(pollResult(warning("lagging")))).isEmpty();
     }
-    assertThat(critical.see(sighting(lost()))).hasSize(1);
+    assertThat(critical.see(pollResult(lost()))).hasSize(1);
   }
 
   private List<String> see(Finding... findings) {
-    return told(book.see(sighting(findings)));
+    return told(book.see(pollResult(findings)));
   }
 
-  private Sighting sighting(Finding... findings) {
-    return new Sighting(step(), "main", true, List.of(findings));
+  private PollResult pollResult(Finding... findings) {
+    return new PollResult(step(), "main", true, List.of(findings));
   }
 
   private Instant step() {

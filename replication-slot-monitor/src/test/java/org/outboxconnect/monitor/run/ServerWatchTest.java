@@ -43,7 +43,7 @@ class ServerWatchTest {
     return new ServerWatch(
         "db",
         lags -> answer(),
-        new LookMaker(selection, assessor, new ServerHistory()),
+        new SampleProcessor(selection, assessor, new ServerHistory()),
         ConnectClusters.of(List.of(), Scene.STEP, clock).of("db"),
         null,
         clock);

@@ -12,15 +12,15 @@ import org.outboxconnect.monitor.verdict.FindingKind;
  * repeats what is known about the others; that must not count as another look at them. Not safe for
  * use by many threads.
  */
-final class Sightings {
+final class PollTracker {
 
   private final Map<String, Long> pollsSeen = new HashMap<>();
 
   /** One sighting for each server that was polled since the last call. */
-  List<Sighting> of(MonitorStatus status) {
+  List<PollResult> of(MonitorStatus status) {
     return status.servers().stream()
         .filter(this::isNew)
-        .map(server -> sighting(server, status))
+        .map(server -> pollResult(server, status))
         .toList();
   }
 
@@ -30,8 +30,8 @@ final class Sightings {
     return server.polls() > seen;
   }
 
-  private static Sighting sighting(ServerStatus server, MonitorStatus status) {
-    return new Sighting(
+  private static PollResult pollResult(ServerStatus server, MonitorStatus status) {
+    return new PollResult(
         status.at(),
         server.server(),
         server.isUp(),

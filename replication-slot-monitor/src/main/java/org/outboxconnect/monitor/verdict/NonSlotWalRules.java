@@ -18,9 +18,9 @@ import org.outboxconnect.monitor.sample.WalDirectory;
  * Verdict#UNKNOWN}, once for a server, about the slot that would be blamed for it: one that is
  * expected, or else the one that retains most.
  */
-final class NotTheSlot {
+final class NonSlotWalRules {
 
-  private NotTheSlot() {}
+  private NonSlotWalRules() {}
 
   static Optional<Judgement> judge(ServerSample sample, ServerHistory history, Thresholds limits) {
     Duration failing = history.archiverFailing();
@@ -57,7 +57,7 @@ final class NotTheSlot {
   }
 
   /** Says it about one slot; about none if there is none. */
-  static List<SlotAssessment> said(Judgement judgement, List<SlotAssessment> slots) {
+  static List<SlotAssessment> attach(Judgement judgement, List<SlotAssessment> slots) {
     Optional<SlotAssessment> blamed =
         slots.stream()
             .filter(slot -> slot.sample() != null)

@@ -29,7 +29,7 @@ import org.outboxconnect.monitor.verdict.SlotAssessment;
  * Makes a look of each sample, to be called once for each in order. All slots are remembered and
  * weighed, those selected are shown. Not thread-safe.
  */
-final class LookMaker {
+final class SampleProcessor {
 
   private final SlotSelection selection;
   private final Assessor assessor;
@@ -38,7 +38,7 @@ final class LookMaker {
   private long writtenBytes;
   private final ReleasedEvents released = new ReleasedEvents();
 
-  LookMaker(SlotSelection selection, Assessor assessor, ServerHistory history) {
+  SampleProcessor(SlotSelection selection, Assessor assessor, ServerHistory history) {
     this.selection = selection;
     this.assessor = assessor;
     this.history = history;
@@ -50,22 +50,22 @@ final class LookMaker {
    * @param look to be shown
    * @param events of the server
    */
-  record Made(Look look, Map<ServerHistory.Event, String> events) {}
+  record Result(Look look, Map<ServerHistory.Event, String> events) {}
 
   ServerHistory history() {
     return history;
   }
 
-  Made make(ServerSample sample, Duration took) {
+  Result process(ServerSample sample, Duration took) {
     if (!sample.isPostgres()) {
-      return make(sample, took, List.of(), Map.of());
+      return process(sample, took, List.of(), Map.of());
     }
     Map<ServerHistory.Event, String> events = history.add(sample);
     count(sample.position().head(), events.containsKey(ServerHistory.Event.HISTORY_DROPPED));
-    return make(sample, took, assessor.assess(sample, history), events);
+    return process(sample, took, assessor.assess(sample, history), events);
   }
 
-  private Made make(
+  private Result process(
       ServerSample sample,
       Duration took,
       List<SlotAssessment> assessed,
@@ -83,7 +83,7 @@ final class LookMaker {
                         || outbox.slots().stream().anyMatch(selection::selects))
             .map(outbox -> status(outbox, assessed, sample))
             .toList();
-    return new Made(
+    return new Result(
         new Look(shown, slots, trends(shown), outboxes, writtenBytes, took, assessor.commands()),
         events);
   }

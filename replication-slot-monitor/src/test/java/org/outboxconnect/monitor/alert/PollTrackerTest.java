@@ -13,25 +13,25 @@ import org.outboxconnect.monitor.verdict.Severity;
 import org.outboxconnect.monitor.verdict.Verdict;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
-class SightingsTest {
+class PollTrackerTest {
 
   private final Polls main = new Polls("main", 1);
   private final Polls other = new Polls("other", 2);
-  private final Sightings sightings = new Sightings();
+  private final PollTracker tracker = new PollTracker();
 
   @Test
   void should_say_nothing_when_nothing_was_polled_yet() {
-    assertThat(sightings.of(main.status())).isEmpty();
+    assertThat(tracker.of(main.status())).isEmpty();
   }
 
   @Test
   void should_count_a_poll_once_when_polls_of_another_server_bring_further_statuses() {
     main.succeed(slot(Verdict.LAGGING, Severity.WARNING));
-    assertThat(sightings.of(main.status())).hasSize(1);
+    assertThat(tracker.of(main.status())).hasSize(1);
 
     for (int poll = 0; poll < 3; poll++) {
-      assertThat(sightings.of(other.succeed().status(main.server())))
-          .extracting(Sighting::server)
+      assertThat(tracker.of(other.succeed().status(main.server())))
+          .extracting(PollResult::server)
           .containsExactly("other");
     }
   }
@@ -41,46 +41,46 @@ class SightingsTest {
     main.succeed();
     ServerStatus older = main.server();
     main.succeed();
-    assertThat(sightings.of(main.status())).hasSize(1);
+    assertThat(tracker.of(main.status())).hasSize(1);
 
-    assertThat(sightings.of(other.status(older))).isEmpty();
+    assertThat(tracker.of(other.status(older))).isEmpty();
   }
 
   @Test
   void should_not_look_at_slots_when_the_poll_failed() {
     main.succeed(slot(Verdict.SLOT_LOST, Severity.CRITICAL));
-    sightings.of(main.status());
+    tracker.of(main.status());
 
-    assertThat(sightings.of(main.fail().status()))
-        .containsExactly(new Sighting(main.now(), "main", false, List.of()));
+    assertThat(tracker.of(main.fail().status()))
+        .containsExactly(new PollResult(main.now(), "main", false, List.of()));
   }
 
   @Test
   void should_find_the_server_unreachable_when_it_is_stale() {
     main.succeed();
     for (int poll = 1; poll <= ServerStatus.STALE_INTERVALS; poll++) {
-      assertThat(sightings.of(main.fail().status())).flatExtracting(Sighting::findings).isEmpty();
+      assertThat(tracker.of(main.fail().status())).flatExtracting(PollResult::findings).isEmpty();
     }
 
-    assertThat(sightings.of(main.fail().status()))
-        .flatExtracting(Sighting::findings)
+    assertThat(tracker.of(main.fail().status()))
+        .flatExtracting(PollResult::findings)
         .singleElement()
         .satisfies(
             found -> {
               assertThat(found).returns("server_unreachable", Finding::name);
               assertThat(found.cause()).contains("60 s", "08001 refused");
             });
-    assertThat(sightings.of(main.succeed().status())).flatExtracting(Sighting::findings).isEmpty();
+    assertThat(tracker.of(main.succeed().status())).flatExtracting(PollResult::findings).isEmpty();
   }
 
   @Test
   void should_find_the_server_unreachable_when_it_never_answered() {
     for (int poll = 1; poll < ServerStatus.STALE_INTERVALS; poll++) {
-      assertThat(sightings.of(main.fail().status())).flatExtracting(Sighting::findings).isEmpty();
+      assertThat(tracker.of(main.fail().status())).flatExtracting(PollResult::findings).isEmpty();
     }
 
-    assertThat(sightings.of(main.fail().status()))
-        .flatExtracting(Sighting::findings)
+    assertThat(tracker.of(main.fail().status()))
+        .flatExtracting(PollResult::findings)
         .extracting(Finding::cause)
         .singleElement()
         .asString()

@@ -14,9 +14,9 @@ import org.outboxconnect.monitor.verdict.Severity;
  * @param polled whether the poll succeeded; if not, it has only findings about the server itself
  * @param findings most severe first
  */
-record Sighting(Instant at, String server, boolean polled, List<Finding> findings) {
+record PollResult(Instant at, String server, boolean polled, List<Finding> findings) {
 
-  Sighting {
+  PollResult {
     findings = List.copyOf(findings);
   }
 
