@@ -13,16 +13,15 @@ import org.outboxconnect.monitor.status.Finding;
 import org.outboxconnect.monitor.verdict.FindingKind;
 
 /**
- * The life of one alert, from the first look at which something is wrong to the last of those that
- * show that it is over. Whatever flaps, within a repeat interval each kind is told once, and each
- * rise of urgency once.
+ * The lifecycle of one alert, from the first poll with a finding to the poll that resolves it.
+ * Even if the finding flaps, each kind and each escalation is notified once per repeat interval.
  */
 final class Alert {
 
-  /** Looks until something is told that doesn't need to be told at once. */
+  /** Polls with a finding before an alert fires, unless its kind fires immediately. */
   static final int LOOKS_TO_FIRE = 2;
 
-  /** Looks without fault until it counts as over. */
+  /** Polls without a finding before an alert is resolved. */
   static final int LOOKS_TO_RESOLVE = 3;
 
   /** These never clear by themselves, or already include a waiting time, so one poll is enough. */
@@ -60,7 +59,7 @@ final class Alert {
     this.repeatInterval = repeatInterval;
   }
 
-  /** A look at which something is wrong. */
+  /** Records a poll that has a finding for this alert. */
   Optional<AlertMessage> see(Finding seen, Instant at) {
     looksOfKind = seen.kind() == finding.kind() ? looksOfKind + 1 : 1;
     looks++;
@@ -69,7 +68,7 @@ final class Alert {
     return reason(at).map(reason -> tell(reason, at));
   }
 
-  /** A look at which nothing is wrong. */
+  /** Records a poll that has no finding for this alert. */
   Optional<AlertMessage> seeNothing(Instant at) {
     looksOfKind = 0;
     clearLooks++;
@@ -77,7 +76,7 @@ final class Alert {
     return over && isFiring() ? Optional.of(message(Reason.RESOLVED, at)) : Optional.empty();
   }
 
-  /** Time passes without a look at it. */
+  /** Repeats the notification if it is due, after a poll that did not cover this alert. */
   Optional<AlertMessage> passTime(Instant at) {
     return isRepeatDue(at) ? Optional.of(tell(Reason.REPEATED, at)) : Optional.empty();
   }
@@ -86,7 +85,7 @@ final class Alert {
     return toldAt != null;
   }
 
-  /** Nothing more will come of it. */
+  /** Whether the alert has ended and will produce no more messages. */
   boolean isOver() {
     return over;
   }

@@ -34,7 +34,7 @@ final class AlertBody {
       }
       json.writeEndObject();
     } catch (IOException e) {
-      throw new UncheckedIOException(e); // a StringWriter has none
+      throw new UncheckedIOException(e); // a StringWriter never throws it
     }
     return text.toString();
   }

@@ -10,8 +10,8 @@ import org.outboxconnect.monitor.status.Finding;
 import org.outboxconnect.monitor.verdict.Severity;
 
 /**
- * Decides what to tell one webhook about what was seen. It does nothing but that: no time but the
- * sightings', no thread, no network. Not safe for use by many threads.
+ * Decides which messages to send to one webhook. It uses no thread, no network and no clock other
+ * than the timestamps of the polls. Not thread-safe.
  */
 final class AlertBook {
 
@@ -19,13 +19,13 @@ final class AlertBook {
   private final Duration repeatInterval;
   private final Map<AlertKey, Alert> alerts = new LinkedHashMap<>();
 
-  /** Tells nothing below {@code minimum}, and never that all is well. */
+  /** Ignores findings below {@code minimum}, and always those with severity OK. */
   AlertBook(Severity minimum, Duration repeatInterval) {
     this.minimum = minimum.atLeast(Severity.INFO);
     this.repeatInterval = repeatInterval;
   }
 
-  /** What to tell after a poll of a server, in the order in which alerts began. */
+  /** The messages to send after a poll of a server, in the order in which the alerts began. */
   List<AlertMessage> see(PollResult pollResult) {
     Map<AlertKey, Finding> found =
         pollResult.findings().stream()
@@ -53,7 +53,7 @@ final class AlertBook {
     return messages;
   }
 
-  /** How many alerts have been told and are not over. */
+  /** The number of alerts that have fired and are not resolved. */
   int firing() {
     return (int) alerts.values().stream().filter(Alert::isFiring).count();
   }

@@ -5,26 +5,26 @@ import java.util.Locale;
 import org.outboxconnect.monitor.status.Finding;
 
 /**
- * Something to tell about an alert.
+ * A notification about an alert.
  *
- * @param reason why it is told
- * @param finding what is wrong; of a resolved alert what was wrong last
- * @param since when the first look saw that something is wrong
- * @param at when this was found out
+ * @param reason why it is sent
+ * @param finding what is wrong; for a resolved alert, its last finding
+ * @param since the time of the first poll with a finding
+ * @param at when this state was detected
  */
 record AlertMessage(Reason reason, Finding finding, Instant since, Instant at) {
 
   /** Why a message is sent. */
   enum Reason {
-    /** Something began to be wrong. */
+    /** The alert has started firing. */
     NEW,
-    /** It became worse. */
+    /** The alert has become more urgent. */
     ESCALATED,
-    /** It is another thing now. */
+    /** The kind of finding has changed. */
     CHANGED,
     /** It is still wrong after the repeat interval. */
     REPEATED,
-    /** It is over. */
+    /** The alert is resolved. */
     RESOLVED;
 
     String label() {

@@ -5,7 +5,7 @@ import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.util.List;
 
-/** Whether alerts reach anybody. Each webhook has its series from the start. */
+/** Metrics about alert delivery. Each webhook's series exist from startup. */
 final class AlertMetrics {
 
   private static final String LABEL = "webhook";

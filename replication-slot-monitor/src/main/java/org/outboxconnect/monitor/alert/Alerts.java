@@ -25,7 +25,7 @@ public final class Alerts implements AutoCloseable {
   private final AlertLog log = new AlertLog();
   private final List<Webhook> webhooks;
 
-  /** Starts nothing before there is something to tell. */
+  /** Starts no thread until there is a message to send. */
   public Alerts(List<WebhookConfig> webhooks, InstantSource clock) {
     this(webhooks, clock, BACKOFF, null);
   }
@@ -48,7 +48,7 @@ public final class Alerts implements AutoCloseable {
     metrics.register(registry, webhooks);
   }
 
-  /** Takes note of a status after a poll; never waits for a webhook. */
+  /** Processes the status after a poll; never waits for a webhook. */
   public synchronized void accept(MonitorStatus status) {
     for (PollResult pollResult : tracker.of(status)) {
       log.see(pollResult);
@@ -56,7 +56,7 @@ public final class Alerts implements AutoCloseable {
     }
   }
 
-  /** Ends the threads; what isn't delivered by then is lost. */
+  /** Stops the threads; undelivered messages are lost. */
   @Override
   public void close() {
     webhooks.forEach(Webhook::close);

@@ -8,15 +8,15 @@ import org.outboxconnect.monitor.status.ServerStatus;
 import org.outboxconnect.monitor.verdict.FindingKind;
 
 /**
- * Finds in a status what no earlier one told. A status comes after each poll of any server and
- * repeats what is known about the others; that must not count as another look at them. Not safe for
- * use by many threads.
+ * Extracts the new polls from a status. A status is published after each poll of any server and
+ * repeats the last results of the other servers, which must not count as new polls. Not
+ * thread-safe.
  */
 final class PollTracker {
 
   private final Map<String, Long> pollsSeen = new HashMap<>();
 
-  /** One sighting for each server that was polled since the last call. */
+  /** One result for each server that was polled since the last call. */
   List<PollResult> of(MonitorStatus status) {
     return status.servers().stream()
         .filter(this::isNew)

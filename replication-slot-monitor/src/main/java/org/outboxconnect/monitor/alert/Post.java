@@ -14,12 +14,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
-/** Posts JSON. What it says about a failure never holds the address, which is a secret. */
+/** Posts JSON. Failure descriptions never contain the URL, which is a secret. */
 final class Post {
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
-  /** Answers that blame the body: another attempt would bring the same one. */
+  /** Status codes that reject the body, so a retry would fail too. */
   private static final Set<Integer> REFUSED = Set.of(400, 413, 415, 422);
 
   private final Duration timeout;
@@ -31,15 +31,15 @@ final class Post {
           .connectTimeout(CONNECT_TIMEOUT)
           .build();
 
-  /** A whole exchange may take {@code timeout}, the body of the answer included. */
+  /** {@code timeout} limits the whole exchange, including the response body. */
   Post(Duration timeout) {
     this.timeout = timeout;
   }
 
   /**
-   * What came of it.
+   * The result of one attempt.
    *
-   * @param kind whether another attempt makes sense
+   * @param kind whether a retry can help
    * @param why a status or the name of an exception
    */
   record Outcome(Kind kind, String why) {
@@ -50,7 +50,7 @@ final class Post {
     }
   }
 
-  /** What an address or a body throws is a failure as well: the thread that delivers lives on. */
+  /** An exception from either supplier counts as a failure, so the delivery thread survives it. */
   Outcome send(Supplier<URI> address, Supplier<String> body) throws InterruptedException {
     try {
       return outcome(exchange(request(address.get(), body.get())));
@@ -68,7 +68,7 @@ final class Post {
         .build();
   }
 
-  /** The client's own time-out ends with the headers; a body may dribble for ever. */
+  /** The client's own timeout covers only the headers, and a slow body could take forever. */
   private int exchange(HttpRequest request)
       throws InterruptedException, ExecutionException, TimeoutException {
     CompletableFuture<HttpResponse<Void>> answer =

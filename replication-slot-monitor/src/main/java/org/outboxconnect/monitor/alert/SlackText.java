@@ -3,9 +3,7 @@ package org.outboxconnect.monitor.alert;
 import java.time.temporal.ChronoUnit;
 import org.outboxconnect.monitor.status.Finding;
 
-/**
- * An alert as a few lines of text, with the three characters escaped that Slack gives a meaning.
- */
+/** Formats an alert as a few lines of text, escaping Slack's three control characters. */
 final class SlackText {
 
   private SlackText() {}

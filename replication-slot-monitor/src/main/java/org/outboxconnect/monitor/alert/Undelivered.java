@@ -4,8 +4,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Messages that wait for a webhook: of each subject the newest only, and a limited number, however
- * long the webhook is dead. Safe for use by many threads.
+ * The queue of a webhook's undelivered messages. It keeps only the newest message of each alert,
+ * and stays bounded however long the webhook is down. Thread-safe.
  */
 final class Undelivered {
 
@@ -17,9 +17,9 @@ final class Undelivered {
   }
 
   /**
-   * Adds a message, in place of an older one about the same subject; never waits.
+   * Adds a message, replacing an older one of the same alert; never waits.
    *
-   * @return false if the oldest message had to go for it
+   * @return false if the oldest message was dropped to make space
    */
   synchronized boolean add(AlertMessage message) {
     boolean full = !waiting.containsKey(message.key()) && waiting.size() >= capacity;
@@ -31,7 +31,7 @@ final class Undelivered {
     return !full;
   }
 
-  /** The oldest message, which stays; waits until there is one. */
+  /** Returns the oldest message without removing it; blocks until there is one. */
   synchronized AlertMessage awaitFirst() throws InterruptedException {
     while (waiting.isEmpty()) {
       wait();

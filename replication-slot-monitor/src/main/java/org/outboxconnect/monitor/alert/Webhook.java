@@ -13,8 +13,8 @@ import org.outboxconnect.monitor.alert.Post.Outcome;
 import org.outboxconnect.monitor.config.WebhookConfig;
 
 /**
- * One webhook: what it has to be told, and a thread that tells it, begun with the first message.
- * Safe for use by many threads.
+ * One webhook, with its pending messages and a delivery thread that starts with the first message.
+ * Thread-safe.
  */
 final class Webhook implements AutoCloseable {
 

@@ -1,6 +1,6 @@
 /**
- * Tells people by webhook what is wrong with a slot, outbox or server: once, in time, and when it
- * is over.
+ * Sends a webhook notification, promptly and once, when a slot, outbox or server has a problem,
+ * and again when it is resolved.
  */
 @NullMarked
 package org.outboxconnect.monitor.alert;

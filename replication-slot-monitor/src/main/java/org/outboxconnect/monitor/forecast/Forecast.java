@@ -6,16 +6,17 @@ import java.util.stream.DoubleStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long a slot can go on.
+ * Forecasts when a slot will reach a limit.
  *
  * @param outageBudgetSeconds how long its consumer may be down from now; infinity if nothing is
- *     written, null if no limit or no load is known. Finite for every healthy slot with a limit: a
- *     figure to size by, nothing to page on.
- * @param timeToExhaustionSeconds the same while the slot is not catching up, else infinity; null if
- *     unknown. The figure to page on.
- * @param limit what comes first; null if nothing is known
+ *     written, null if no limit or no load is known. It is finite for every healthy slot with a
+ *     limit, so use it for sizing, not for paging.
+ * @param timeToExhaustionSeconds the same while the slot is not catching up, else infinity; null
+ *     if unknown. The figure to page on.
+ * @param limit the limit that is reached first; null if unknown
  * @param lowConfidence whether less than a day of load is known
- * @param batchExceedsRoom whether the largest hour of the last day alone would use the room up
+ * @param batchExceedsRoom whether the busiest hour of the last day alone would exhaust the
+ *     headroom
  */
 public record Forecast(
     @Nullable Double outageBudgetSeconds,
@@ -72,7 +73,7 @@ public record Forecast(
         .orElse(null);
   }
 
-  /** Tells whether the end is nearer than this; false if it is unknown. */
+  /** Whether the time to exhaustion is less than {@code span}; false if it is unknown. */
   public boolean endsWithin(Duration span) {
     Double time = timeToExhaustionSeconds;
     return time != null && time < span.toMillis() / 1e3;

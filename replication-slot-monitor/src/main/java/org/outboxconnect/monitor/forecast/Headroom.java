@@ -14,8 +14,8 @@ import org.outboxconnect.monitor.sample.WalDirectory;
 /**
  * How much a slot may still retain, as the smallest of the known limits in bytes and in time.
  *
- * @param room in bytes; null if no such limit is known, which is not the same as none
- * @param time until a rule about unused slots strikes; null if there is none
+ * @param room in bytes; null if no such limit is known, although one may exist
+ * @param time until a limit on inactive slots applies; null if there is none
  */
 public record Headroom(@Nullable Room room, @Nullable Time time) {
 
@@ -32,13 +32,13 @@ public record Headroom(@Nullable Room room, @Nullable Time time) {
    *
    * @param limit which
    * @param left how long the slot may stay without a consumer from now on; never negative
-   * @param running whether the time runs, because nobody uses the slot
+   * @param running whether the time is counting down, because the slot is inactive
    */
   public record Time(Limit limit, Duration left, boolean running) {}
 
   private static final Headroom NONE = new Headroom(null, null);
 
-  /** The server's own figure is rounded to segments, so that less than two are none. */
+  /** The server rounds its value to segments, so less than two segments counts as no headroom. */
   private static final int ROUNDED_SEGMENTS = 2;
 
   /**

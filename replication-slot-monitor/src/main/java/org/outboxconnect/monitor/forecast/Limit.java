@@ -2,7 +2,7 @@ package org.outboxconnect.monitor.forecast;
 
 import java.util.Locale;
 
-/** What ends a slot, or its server, in the end. */
+/** A limit that eventually invalidates or removes a slot, or stops its server. */
 public enum Limit {
   /** {@code max_slot_wal_keep_size}: the slot is invalidated. */
   SLOT_KEEP_SIZE,

@@ -4,7 +4,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits that a server can't tell.
+ * Limits that a server cannot report.
  *
  * @param walVolumeBytes size of the volume that holds the WAL; null if unknown
  * @param providerIdle after how long without a consumer the provider removes a slot; null if never

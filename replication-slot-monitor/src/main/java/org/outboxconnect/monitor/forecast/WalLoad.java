@@ -4,13 +4,13 @@ import java.util.Arrays;
 import java.util.OptionalDouble;
 
 /**
- * How much WAL a server writes, as bytes of each minute, oldest first. Immutable.
+ * How much WAL a server writes, in bytes per minute, oldest first. Immutable.
  *
- * <p>With 24 hours of history a forecast is the shorter of two: the last day played again from its
- * beginning, and the mean of the last hour. The first knows nightly and hourly batches in advance,
- * where the mean saw a nightly one 7 minutes before the end in place of 4 hours; the second notices
- * that the load has become another one. Until then it is the larger of the means of 5 minutes and
- * of all, and little is known.
+ * <p>With 24 hours of history, the forecast is the shorter of two estimates: a replay of the last
+ * day from its start, and the mean rate of the last hour. The replay anticipates nightly and
+ * hourly batches; the mean alone gave 7 minutes of warning for a nightly batch instead of 4 hours.
+ * The mean detects a change in load. With less history, the forecast has low confidence and uses
+ * the higher of the 5-minute mean and the overall mean.
  */
 public final class WalLoad {
 
@@ -25,7 +25,7 @@ public final class WalLoad {
     this.bytes = bytes;
   }
 
-  /** Of a history; at most its last 24 hours count. */
+  /** Creates the load from a history, using at most its last 24 hours. */
   public static WalLoad ofMinutes(long[] minuteBytes) {
     int from = Math.max(0, minuteBytes.length - DAY);
     return new WalLoad(Arrays.copyOfRange(minuteBytes, from, minuteBytes.length));
@@ -36,7 +36,7 @@ public final class WalLoad {
     return bytes.length < DAY;
   }
 
-  /** The most WAL that 60 minutes in a row have brought. */
+  /** The most WAL written in any 60 consecutive minutes. */
   public long largestHourBytes() {
     long hour = 0;
     long largest = 0;
@@ -79,11 +79,14 @@ public final class WalLoad {
     if (day == 0) {
       return Double.POSITIVE_INFINITY;
     }
-    long wholeDays = (room - 1) / day; // so that a rest is left, which ends within a day
+    long wholeDays = (room - 1) / day; // leaves a remainder of at most one day
     return (wholeDays * DAY + minutesUntil(room - wholeDays * day)) * MINUTE_SECONDS;
   }
 
-  /** Minutes of the day that pass until so much is written; at least 1, at most what it brings. */
+  /**
+   * Minutes of the replayed day until {@code rest} bytes are written; {@code rest} is between 1
+   * and the day's total.
+   */
   private double minutesUntil(long rest) {
     long left = rest;
     int minute = 0;

@@ -1,4 +1,4 @@
-/** How much room a slot has left, and for how long. */
+/** How much headroom a slot has, and how long it will last. */
 @NullMarked
 package org.outboxconnect.monitor.forecast;
 

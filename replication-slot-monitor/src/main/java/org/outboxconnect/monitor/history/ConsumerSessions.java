@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.WalSender;
 
-/** The processes that have held a slot lately, one after the other. Not thread-safe. */
+/** The processes that have recently held a slot, in order. Not thread-safe. */
 final class ConsumerSessions {
 
   /** Bounds the memory however often consumers come and go. */
@@ -19,7 +19,7 @@ final class ConsumerSessions {
 
   private record Session(Instant seen, int pid, String application) {}
 
-  /** Notes who holds the slot; {@code seen} is when that was seen first. */
+  /** Records the process that holds the slot; {@code seen} is when it was first observed. */
   void add(Instant seen, SlotSample slot) {
     Integer pid = slot.use().pid();
     Session newest = sessions.peekLast();

@@ -7,12 +7,12 @@ import org.outboxconnect.monitor.sample.ServerIdentity;
 import org.outboxconnect.monitor.sample.ServerSample;
 
 /**
- * What tells that the server is no longer the one of the looks before: its positions can't be
- * compared with theirs.
+ * Detects that a server was replaced or rewound since earlier polls, so that its LSNs are not
+ * comparable with theirs.
  *
  * @param systemIdentifier null if unknown
  * @param timeline null if unknown
- * @param head where it stood
+ * @param head its end of WAL
  */
 record Continuity(@Nullable Long systemIdentifier, @Nullable Integer timeline, Lsn head) {
 
@@ -24,7 +24,7 @@ record Continuity(@Nullable Long systemIdentifier, @Nullable Integer timeline, L
         sample.position().head());
   }
 
-  /** What breaks the line from this look to the next one; empty if nothing does. */
+  /** Why the next poll is not comparable with this one; empty if it is comparable. */
   Optional<String> brokenBy(Continuity next) {
     if (differ(systemIdentifier, next.systemIdentifier)) {
       return Optional.of("a different server now has this address");
@@ -37,7 +37,7 @@ record Continuity(@Nullable Long systemIdentifier, @Nullable Integer timeline, L
         : Optional.empty();
   }
 
-  /** This look, with what it didn't see taken from the one before. */
+  /** Returns a copy whose unknown values are taken from the previous poll. */
   Continuity after(Continuity before) {
     return new Continuity(
         systemIdentifier == null ? before.systemIdentifier : systemIdentifier,

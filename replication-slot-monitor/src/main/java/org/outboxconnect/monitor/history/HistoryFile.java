@@ -17,9 +17,9 @@ import java.util.zip.CRC32;
 import org.outboxconnect.monitor.file.FileTrouble;
 
 /**
- * Keeps the history of one server in a small file, so that a restart of the monitor doesn't cost a
- * day of load. Written anew as a whole and put in place in one step; a file that is damaged or of
- * another version is left out with a warning, and the history begins anew.
+ * Stores one server's history in a small file, so that a monitor restart does not lose a day of
+ * load data. The file is rewritten in full and replaced atomically. A file that is corrupt or has
+ * another version is ignored with a warning, and the history starts empty.
  */
 public final class HistoryFile {
 
@@ -36,7 +36,7 @@ public final class HistoryFile {
   }
 
   /**
-   * Replaces the file; does nothing before the first look.
+   * Replaces the file; does nothing before the first poll.
    *
    * @throws IOException if it can't be written; the old one is still there
    */
@@ -48,12 +48,12 @@ public final class HistoryFile {
         Files.write(next, encoded(kept.get()));
         Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
       } finally {
-        Files.deleteIfExists(next); // a disk that is full leaves a beginning of it
+        Files.deleteIfExists(next); // a full disk leaves a partial file
       }
     }
   }
 
-  /** The history to go on with; a new one if there is no file that can be used. */
+  /** Loads the history, or returns an empty one if there is no usable file. */
   public ServerHistory load() {
     try {
       long bytes = Files.size(file);

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.sample.Lsn;
 
 /**
- * What is kept of a history over a restart of the monitor: about 12 kB and 70 bytes per slot. Of
- * the marks only those are kept that still hold then: a position that is the same did not move, and
- * nobody has used the slot.
+ * The part of a history that survives a monitor restart: about 12 kB, plus 70 bytes per slot. It
+ * includes only the marks that remain valid across the downtime: if a position is unchanged, it
+ * did not move, and the slot was not used.
  */
 record KeptHistory(Continuity server, MinutePositions minutes, Map<String, Marks> marks) {
 

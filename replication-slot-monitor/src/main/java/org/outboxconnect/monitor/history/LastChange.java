@@ -42,7 +42,7 @@ final class LastChange<T> {
     return since == null ? Duration.ZERO : Duration.between(since, now);
   }
 
-  /** How long it has had a value; zero if it has another one, or was never looked at. */
+  /** How long the value has been {@code wanted}; zero if it differs or was never polled. */
   Duration ageIf(T wanted, Instant now) {
     return wanted.equals(value) ? age(now) : Duration.ZERO;
   }

@@ -25,22 +25,22 @@ final class Marks {
   /** What its consumer has confirmed. */
   final LastChange<Lsn> confirmed = new LastChange<>();
 
-  /** The first WAL kept for it. */
+  /** The oldest WAL retained for the slot. */
   final LastChange<Lsn> restart = new LastChange<>();
 
-  /** Whether somebody used it. */
+  /** Whether the slot was active. */
   final LastChange<Boolean> active = new LastChange<>();
 
   /** The process that held it. */
   final LastChange<Integer> pid = new LastChange<>();
 
-  /** The consumer's last word, by the consumer's clock. */
+  /** The time of the consumer's last status update, by the consumer's clock. */
   final LastChange<Instant> reply = new LastChange<>();
 
-  /** Whether the next checkpoint may take its WAL. */
+  /** Whether the next checkpoint may remove its WAL. */
   final LastChange<Boolean> unreserved = new LastChange<>();
 
-  /** Whether it was ahead of what Kafka Connect keeps. */
+  /** Whether it was ahead of Kafka Connect's stored offset. */
   final LastChange<Boolean> ahead = new LastChange<>();
 
   /** Whether more rows were inserted than {@link #insertedBaseline}. */
@@ -49,13 +49,13 @@ final class Marks {
   /** Whether clearly more was retained than {@link #retainedBaseline}. */
   final LastChange<Boolean> growing = new LastChange<>();
 
-  /** What was confirmed while something was outstanding. */
+  /** The confirmed LSN, while unconfirmed WAL exists. */
   final LastChange<Lsn> outstanding = new LastChange<>();
 
-  /** Whether nobody used it while Kafka Connect called its connector running. */
+  /** Whether it was inactive while Kafka Connect reported its connector as running. */
   final LastChange<Boolean> unused = new LastChange<>();
 
-  /** Rows inserted when what was confirmed had settled. */
+  /** The insert count once the statistics had caught up with the last confirmation. */
   private long insertedBaseline = NO_BASELINE;
 
   /** Bytes retained when {@link #restart} moved last. */
@@ -85,7 +85,7 @@ final class Marks {
             .outboxOf(slot.name())
             .flatMap(outbox -> outbox.statistics().value())
             .map(OutboxStatistics::inserted);
-    boolean allConfirmed = behind != null && behind <= 0; // whatever was counted when
+    boolean allConfirmed = behind != null && behind <= 0; // regardless of statistics delay
     if (insertedBaseline == NO_BASELINE
         || allConfirmed
         || confirmed.age(now).compareTo(STATISTICS_DELAY) < 0) {

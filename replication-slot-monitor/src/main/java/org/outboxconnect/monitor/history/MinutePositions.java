@@ -8,8 +8,8 @@ import java.util.OptionalLong;
 import org.outboxconnect.monitor.sample.Lsn;
 
 /**
- * The end of the server's WAL at each full minute of the last 24 hours: 1,440 steps, 11 kB. A
- * minute without a look, while the monitor was down, lies on the line between its neighbours.
+ * The server's end of WAL at each full minute of the last 24 hours: 1,440 intervals, 11 kB.
+ * Minutes without a poll, while the monitor was down, are interpolated linearly.
  */
 final class MinutePositions {
 
@@ -24,7 +24,7 @@ final class MinutePositions {
   private OptionalLong lastMillis = OptionalLong.empty();
   private long lastBytes;
 
-  /** Adds a look; one that is not after the last is left out. */
+  /** Adds a poll; ignores it unless it is later than the previous one. */
   void add(Instant at, Lsn head) {
     long now = at.toEpochMilli();
     if (lastMillis.isPresent() && now <= lastMillis.getAsLong()) {
@@ -37,7 +37,7 @@ final class MinutePositions {
 
   private void mark(long then, long now, long bytes) {
     if (now - then > Duration.ofDays(1).toMillis()) {
-      size = 0; // what a mean over days says is no load curve
+      size = 0; // an average over days is not a load curve
       return;
     }
     double bytesPerMilli = (bytes - lastBytes) / (double) (now - then);
@@ -60,7 +60,7 @@ final class MinutePositions {
     return deltas;
   }
 
-  /** The time of the newest full minute at which the server stood no further than here. */
+  /** The latest full minute at which the end of WAL was at or before this position. */
   Optional<Instant> newestAtOrBefore(Lsn position) {
     for (long minute = newest; minute > newest - size; minute--) {
       if (at(minute) <= position.bytes()) {
@@ -84,7 +84,7 @@ final class MinutePositions {
     return positions;
   }
 
-  /** Takes kept marks over; the last is where the line to the next look begins. */
+  /** Restores saved positions; interpolation to the next poll starts from the last one. */
   void restore(Instant oldestMinute, long[] positions) {
     long minute = oldestMinute.toEpochMilli() / MINUTE_MILLIS;
     for (long position : positions) {

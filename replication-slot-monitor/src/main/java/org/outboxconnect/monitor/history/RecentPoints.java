@@ -11,13 +11,13 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A slot's distances at the looks of the last half hour, oldest first. Not thread-safe. */
+/** A slot's distances at each poll of the last half hour, oldest first. Not thread-safe. */
 final class RecentPoints {
 
-  /** How far back distances are kept: a quarter of an hour and as long before, to compare. */
+  /** How long points are kept: 15 minutes, plus the 15 minutes before them for comparison. */
   private static final Duration WINDOW = Duration.ofMinutes(30);
 
-  /** Bounds the memory however often is polled. */
+  /** Bounds memory use at any poll interval. */
   private static final int MOST = 256;
 
   private final Deque<SlotPoint> points = new ArrayDeque<>();
@@ -63,9 +63,9 @@ final class RecentPoints {
   }
 
   /**
-   * Time since the first sample, of those after the last transaction was handed out, that shows
-   * more bytes on disk than the previous one; zero if there is none. That nothing was handed out
-   * for a while before is no part of it: the server may have been idle.
+   * Time since the first sample that shows more spilled bytes than its predecessor, among those
+   * after the last decoded transaction; zero if there is none. Earlier time without a decoded
+   * transaction does not count, because the server may have been idle.
    */
   Duration spilling() {
     SlotPoint before = null;

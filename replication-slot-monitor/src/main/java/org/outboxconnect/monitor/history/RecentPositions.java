@@ -5,8 +5,8 @@ import java.util.Optional;
 import org.outboxconnect.monitor.sample.Lsn;
 
 /**
- * Where the server stood at the latest looks: a ring of (time, position). Four hours at one look in
- * 15 seconds take 16 kB.
+ * A ring buffer of the time and the server's WAL position at recent polls. Four hours at a
+ * 15-second interval take 16 kB.
  */
 final class RecentPositions {
 
@@ -24,7 +24,7 @@ final class RecentPositions {
     size = Math.min(size + 1, LOOKS);
   }
 
-  /** The time of the newest look at which the server stood no further than here. */
+  /** The time of the latest poll at which the server was at or before this position. */
   Optional<Instant> newestAtOrBefore(Lsn position) {
     for (int back = 1; back <= size; back++) {
       int index = Math.floorMod(next - back, LOOKS);

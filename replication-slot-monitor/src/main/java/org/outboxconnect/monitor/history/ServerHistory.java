@@ -13,20 +13,21 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * What earlier looks at one server saw. It begins anew when the server turns out to be another one,
- * on another timeline, or with WAL that ends earlier: rates and ages across such a break are wrong.
+ * The history of one server's polls. It is reset when the server is replaced, changes its
+ * timeline, or its end of WAL moves backward, because rates and ages across such a change would be
+ * wrong.
  *
- * <p>Not thread-safe: it belongs to the thread that polls.
+ * <p>Not thread-safe: only the polling thread uses it.
  */
 public final class ServerHistory implements LagSource {
 
   /**
-   * How far an idle consumer's confirmed position rests behind the end of WAL: 56 to 408 bytes were
-   * measured, so that less than this counts as nothing outstanding.
+   * A lag below this counts as fully confirmed. An idle consumer's confirmed position stays
+   * slightly behind the end of WAL: 56 to 408 bytes were measured.
    */
   public static final long RESIDUE_BYTES = 1_024;
 
-  /** A clock that is set back by less is waited for. */
+  /** If the clock is set back by less than this, the history waits for it to catch up. */
   private static final Duration CLOCK_STEP = Duration.ofMinutes(5);
 
   private RecentPositions recent = new RecentPositions();
@@ -39,7 +40,7 @@ public final class ServerHistory implements LagSource {
   private final LastChange<Boolean> unexplained = new LastChange<>();
   private final LastChange<Boolean> archiverFailing = new LastChange<>();
 
-  /** What a look has brought that is an event of the server and no fault of a slot. */
+  /** A server event that a poll detected, as opposed to a fault of a slot. */
   public enum Event {
     /** The server's role changed: primary to standby or back. */
     ROLE_CHANGED,
@@ -48,9 +49,9 @@ public final class ServerHistory implements LagSource {
   }
 
   /**
-   * Adds a look, to be called once for each sample in order.
+   * Adds a poll. Call it once per sample, in order.
    *
-   * @return events, each with a sentence that says what was seen
+   * @return the detected events, each with a description
    */
   public Map<Event, String> add(ServerSample sample) {
     Map<Event, String> events = events(sample);
@@ -84,7 +85,7 @@ public final class ServerHistory implements LagSource {
     return events;
   }
 
-  /** What is worth keeping over a restart of the monitor; empty before the first look. */
+  /** The state to save across a monitor restart; empty before the first poll. */
   Optional<KeptHistory> kept() {
     Continuity server = continuity;
     if (server == null) {
@@ -95,7 +96,7 @@ public final class ServerHistory implements LagSource {
     return Optional.of(new KeptHistory(server, minutes, marks));
   }
 
-  /** Goes on where an earlier run of the monitor stopped; the next look checks that it may. */
+  /** Resumes a saved history; the next poll checks that it is still valid. */
   static ServerHistory restored(KeptHistory kept) {
     ServerHistory history = new ServerHistory();
     history.continuity = kept.server();
@@ -148,7 +149,7 @@ public final class ServerHistory implements LagSource {
     return unexplained.ageIf(true, lastLook);
   }
 
-  /** How long the archiver has failed at each look; zero if it doesn't, or unknown. */
+  /** How long the archiver has been failing at every poll; zero if it is not, or if unknown. */
   public Duration archiverFailing() {
     return archiverFailing.ageIf(true, lastLook);
   }
@@ -161,12 +162,12 @@ public final class ServerHistory implements LagSource {
     return Optional.ofNullable(roleChanged).map(then -> Duration.between(then, lastLook));
   }
 
-  /** How a slot moved; empty if the last look didn't see it. */
+  /** The history of a slot; empty if the last poll did not find the slot. */
   public Optional<SlotHistory> slot(String name) {
     return Optional.ofNullable(slots.get(name));
   }
 
-  /** WAL bytes of each full minute of the last 24 hours, oldest first; fewer while it is young. */
+  /** WAL bytes per full minute of up to the last 24 hours, oldest first. */
   public long[] minuteBytes() {
     return minutes.deltas();
   }
@@ -174,9 +175,9 @@ public final class ServerHistory implements LagSource {
   /**
    * {@inheritDoc}
    *
-   * <p>It is the age of the newest look at which the server stood no further than the confirmed
-   * position, and so doesn't grow on an idle server. What lies before all looks has at least the
-   * age of the first minute known.
+   * <p>The lag is the age of the latest poll at which the server was at or before the confirmed
+   * position, so it does not grow on an idle server. A position older than all polls gets the age
+   * of the oldest known minute, which is a lower bound.
    */
   @Override
   public Optional<Duration> lag(Lsn confirmed, Lsn head, Instant now) {

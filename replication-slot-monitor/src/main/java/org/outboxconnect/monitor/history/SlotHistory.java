@@ -12,8 +12,8 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * How a slot moved: its distances over the last half hour, and since when what it shows has been
- * so. Not thread-safe: it belongs to the thread that polls.
+ * The history of a slot: its distances over the last half hour, and how long each of its values
+ * has been unchanged. Not thread-safe: only the polling thread uses it.
  */
 public final class SlotHistory {
 
@@ -33,7 +33,7 @@ public final class SlotHistory {
     return marks;
   }
 
-  /** Takes over since when positions have been the same. */
+  /** Restores the times at which the positions last changed. */
   static SlotHistory restored(Marks marks) {
     SlotHistory history = new SlotHistory();
     history.marks = marks;
@@ -43,10 +43,10 @@ public final class SlotHistory {
   void add(ServerSample sample, SlotSample slot) {
     Instant now = sample.takenAt();
     if (!now.isAfter(lastLook)) {
-      return; // the clock was set back: the next look after this time counts again
+      return; // the clock was set back: ignore polls until it catches up
     }
     firstLook = looks == 0 ? now : firstLook;
-    // Who holds the slot at the first look didn't begin there.
+    // The session found by the first poll started at an unknown earlier time.
     sessions.add(looks == 0 ? Instant.MIN : now, slot);
     compare(sample, slot);
     lastLook = now;
@@ -81,7 +81,7 @@ public final class SlotHistory {
     return points.all();
   }
 
-  /** How many looks have seen the slot. */
+  /** The number of polls that have found the slot. */
   public int looks() {
     return looks;
   }
@@ -96,17 +96,17 @@ public final class SlotHistory {
     return marks.confirmed.age(lastLook);
   }
 
-  /** How long something has been outstanding while nothing was confirmed; zero if nothing is. */
+  /** How long unconfirmed WAL has existed without any confirmation; zero if there is none. */
   public Duration unconfirmed() {
     return marks.outstanding.value() == null ? Duration.ZERO : marks.outstanding.age(lastLook);
   }
 
-  /** How long the first WAL kept has been the same. */
+  /** How long {@code restart_lsn} has been unchanged. */
   public Duration restartFlat() {
     return marks.restart.age(lastLook);
   }
 
-  /** How long nobody has used the slot; zero while somebody does. */
+  /** How long the slot has been inactive; zero while it is active. */
   public Duration inactive() {
     return marks.active.ageIf(false, lastLook);
   }
@@ -126,24 +126,25 @@ public final class SlotHistory {
     return sessions.seenAfter(lastLook.minus(window));
   }
 
-  /** The names that those processes gave themselves, as far as they can be seen. */
+  /** The application names of those processes, where visible. */
   public Set<String> applications(Duration window) {
     return sessions.applicationsAfter(lastLook.minus(window));
   }
 
-  /** How long Kafka Connect has called the connector running while nobody uses the slot. */
+  /** How long the slot has been inactive while Kafka Connect reports the connector as running. */
   public Duration unusedWhileRunning() {
     return marks.unused.ageIf(true, lastLook);
   }
 
-  /** How long ago the slot was dropped and made anew between two looks; empty if never seen. */
+  /** How long ago the slot was dropped and recreated between two polls; empty if never seen. */
   public Optional<Duration> sinceMadeAnew() {
     return Optional.ofNullable(madeAnew).map(then -> Duration.between(then, lastLook));
   }
 
   /**
-   * How long the consumer's last word has been the same, zero if it never spoke or can't be heard.
-   * Unlike the server's own age of it, this doesn't depend on the consumer's clock.
+   * How long {@code reply_time} has been unchanged; zero if the consumer has sent no status update
+   * or its walsender is not visible. Unlike the age that the server computes, this does not depend
+   * on the consumer's clock.
    */
   public Duration silent() {
     return marks.reply.value() == null ? Duration.ZERO : marks.reply.age(lastLook);
@@ -161,12 +162,12 @@ public final class SlotHistory {
     return offset.lastBeyondWal().map(then -> Duration.between(then, lastLook));
   }
 
-  /** How long the slot's WAL has been at the next checkpoint's mercy; zero while it is safe. */
+  /** How long the slot's WAL has been removable by the next checkpoint; zero while it is safe. */
   public Duration unreserved() {
     return marks.unreserved.ageIf(true, lastLook);
   }
 
-  /** How long the slot has been ahead of what Kafka Connect keeps; zero if it isn't, or unknown. */
+  /** How long the slot has been ahead of Connect's stored offset; zero if it is not, or unknown. */
   public Duration aheadOfConnect() {
     return marks.ahead.ageIf(true, lastLook);
   }
@@ -176,17 +177,19 @@ public final class SlotHistory {
     return marks.inflow.ageIf(true, lastLook);
   }
 
-  /** How long WAL has grown on the slot while the first WAL kept stood still; zero if it hasn't. */
+  /**
+   * How long retained WAL has grown while {@code restart_lsn} was unchanged; zero if it has not.
+   */
   public Duration flatGrowth() {
     return marks.growing.ageIf(true, lastLook);
   }
 
-  /** Tells whether for so long more has been retained than in as long before. */
+  /** Whether more WAL was retained throughout the last {@code time} than in the period before. */
   public boolean retainedGrows(Duration time) {
     return grows(SlotPoint::retained, time);
   }
 
-  /** Tells whether for so long the consumer has been further behind than in as long before. */
+  /** Whether the lag was greater throughout the last {@code time} than in the period before. */
   public boolean behindGrows(Duration time) {
     return grows(SlotPoint::behind, time);
   }
@@ -207,7 +210,8 @@ public final class SlotHistory {
   }
 
   /**
-   * How long decoding has spilled or streamed and handed no transaction out; half an hour at most.
+   * How long decoding has spilled or streamed without completing a transaction; at most half an
+   * hour.
    */
   public Duration spilling() {
     return points.spilling();

@@ -8,14 +8,14 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.SlotStatistics;
 
 /**
- * A slot's distances at one look, in bytes; each null where the slot or the role shows none.
+ * A slot's distances at one poll, in bytes; each null where the slot or the role shows none.
  *
  * @param at when
- * @param retained from the first WAL kept to the head
+ * @param retained from the oldest retained WAL to the end of WAL
  * @param behind from what the consumer confirmed to what could be decoded
- * @param pinned from the first WAL kept to what the consumer confirmed
+ * @param pinned from the oldest retained WAL to what the consumer confirmed
  * @param spilled decoding statistics: bytes spilled or streamed
- * @param transactions decoding statistics: transactions handed out
+ * @param transactions decoding statistics: transactions decoded
  */
 public record SlotPoint(
     Instant at,

@@ -13,19 +13,22 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.SlotStatistics;
 
 /**
- * What shows that a slot was dropped and made anew between two looks: the view has neither its age
- * nor an identity. Its decoding statistics begin anew then, at once from PostgreSQL 17 on.
+ * Detects that a slot was dropped and recreated between two polls. {@code pg_replication_slots}
+ * shows neither a slot's age nor an identity, but recreating a slot resets its decoding
+ * statistics, immediately from PostgreSQL 17.
  *
- * <p>They do so too when somebody resets them, which the server notes, and after a crash of the
- * server, which need not restart the postmaster; but a crash takes all statistics along, the
- * archiver's and those of tables too, and leaves the slot where the last checkpoint wrote it.
+ * <p>The statistics also start over after a manual reset, which the server records, and after a
+ * server crash, which need not restart the postmaster. A crash, however, resets all statistics,
+ * including those of the archiver and the tables, and leaves the slot where the last checkpoint
+ * saved it.
  *
  * @param startedAt of the server; null if unknown
- * @param statistics of the slot; null if unknown, or if they don't tell at once
- * @param countedSince since when the server counts at all; null if unknown
- * @param confirmed up to where its consumer was done; null if physical
- * @param keptFrom first WAL kept for it; null if none is
- * @param head where the server stood
+ * @param statistics of the slot; null if unknown, or if this version does not reset them
+ *     immediately
+ * @param countedSince when all of the server's statistics were last reset; null if unknown
+ * @param confirmed the confirmed LSN; null if physical
+ * @param keptFrom the oldest WAL retained for it; null if none is
+ * @param head the server's end of WAL
  * @param inserted rows inserted into the outboxes watched
  */
 record SlotTrace(
@@ -59,14 +62,14 @@ record SlotTrace(
         .sum();
   }
 
-  /** Tells whether this look shows another slot under the name of the one before. */
+  /** Whether the slot was recreated since the previous poll. */
   boolean isAnew(SlotTrace before) {
     return startedAt != null
         && startedAt.equals(before.startedAt)
         && inserted >= before.inserted
         && Objects.equals(countedSince, before.countedSince)
         && beganAnew(before.statistics)
-        && before.keptFrom != null // a lost slot is made anew by whoever repairs
+        && before.keptFrom != null // recreating a lost slot is the normal repair
         && keptFrom != null
         && keptFrom.compareTo(before.head) >= 0
         && skips(before.confirmed);

@@ -21,11 +21,11 @@ public final class Unpublished {
   private Unpublished() {}
 
   /**
-   * Age of the oldest event that waits, kept ones included.
+   * Age of the oldest waiting event, including fallback rows.
    *
-   * @param outbox the newest look at it
-   * @param slot how its slot moved; null if it has none, or the slot isn't there
-   * @return zero if none waits; empty if that can't be told
+   * @param outbox its latest sample
+   * @param slot its slot's history; null if it has no slot, or the slot is missing
+   * @return zero if none is waiting; empty if unknown
    */
   public static Optional<Duration> oldest(OutboxSample outbox, @Nullable SlotHistory slot) {
     if (outbox.progress().isPresent()) {
@@ -38,19 +38,19 @@ public final class Unpublished {
       case RETAINED ->
           behind.map(age -> kept.filter(other -> other.compareTo(age) > 0).orElse(age));
       case TRANSIENT -> Stream.concat(kept.stream(), behind.stream()).max(naturalOrder());
-      // That no row was kept says nothing about messages.
+      // Having no fallback rows does not show that no logical decoding message is waiting.
       case WAL_MESSAGE, CDC -> kept.filter(age -> !age.isZero());
     };
   }
 
   /**
-   * Age of the oldest event that waits for its slot's consumer: kept ones don't. Rows that stay are
-   * looked at; those that come and go leave only the count of inserts, to be held against the
-   * slot's movement; messages leave nothing.
+   * Age of the oldest event that waits for the slot's consumer, which excludes fallback rows.
+   * Retained rows are read directly. Transient rows leave only an insert count, which is compared
+   * with the slot's progress. Logical decoding messages leave no trace.
    *
-   * @param outbox the newest look at it
-   * @param slot how its slot moved; null if it has none, or the slot isn't there
-   * @return zero if none waits; empty if that can't be told
+   * @param outbox its latest sample
+   * @param slot its slot's history; null if it has no slot, or the slot is missing
+   * @return zero if none is waiting; empty if unknown
    */
   public static Optional<Duration> behindSlot(OutboxSample outbox, @Nullable SlotHistory slot) {
     if (outbox.progress().isPresent()) {

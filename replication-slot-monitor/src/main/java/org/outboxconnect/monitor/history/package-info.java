@@ -1,4 +1,4 @@
-/** What earlier polls saw, so that time and movement can be told. */
+/** The results of earlier polls, from which durations and trends are computed. */
 @NullMarked
 package org.outboxconnect.monitor.history;
 

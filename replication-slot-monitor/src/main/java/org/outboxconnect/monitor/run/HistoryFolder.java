@@ -15,10 +15,10 @@ import java.util.zip.CRC32;
 import org.outboxconnect.monitor.file.FileTrouble;
 import org.outboxconnect.monitor.history.HistoryFile;
 
-/** The folder of the history files, one for each server; of one monitor until it is closed. */
+/** The directory of the history files, one per server. One monitor locks it until it is closed. */
 final class HistoryFolder implements AutoCloseable {
 
-  /** The file stays: to delete it would let two have a lock, each on a file of its own. */
+  /** Never deleted: otherwise two monitors could each lock a different file of this name. */
   static final String LOCK = "monitor.lock";
 
   private static final int LONGEST_NAME = 100;
@@ -34,8 +34,8 @@ final class HistoryFolder implements AutoCloseable {
   }
 
   /**
-   * Makes the folder if it isn't there, and tries to write into it: better refused now than missed
-   * after the next restart.
+   * Creates the directory if needed and tests that it is writable, so that a problem shows at
+   * startup instead of as lost history after the next restart.
    *
    * @throws StartException if that fails, or if another monitor uses the folder
    */
@@ -65,7 +65,7 @@ final class HistoryFolder implements AutoCloseable {
       Files.createDirectories(folder);
       tryOut(folder);
       for (Path one : made) {
-        Files.delete(one); // it would belong to who checks, not to the monitor's user
+        Files.delete(one); // it would be owned by the checking user, not the monitor's
       }
     } catch (IOException | SecurityException refused) {
       throw unwritable(folder, refused);
@@ -106,7 +106,7 @@ final class HistoryFolder implements AutoCloseable {
         refused);
   }
 
-  /** Lets another monitor have it. */
+  /** Releases the lock. */
   @Override
   public void close() {
     try {
@@ -120,7 +120,7 @@ final class HistoryFolder implements AutoCloseable {
     return new HistoryFile(folder.resolve(fileName(server)));
   }
 
-  /** Whatever the name of a server is, it stays in the folder and has a file of its own. */
+  /** Maps any server name to a distinct file name that cannot escape the directory. */
   static String fileName(String server) {
     String whole =
         NOT_PLAIN

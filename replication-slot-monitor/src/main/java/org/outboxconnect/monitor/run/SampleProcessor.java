@@ -26,8 +26,8 @@ import org.outboxconnect.monitor.verdict.ReleasedEvents;
 import org.outboxconnect.monitor.verdict.SlotAssessment;
 
 /**
- * Makes a look of each sample, to be called once for each in order. All slots are remembered and
- * weighed, those selected are shown. Not thread-safe.
+ * Turns each sample into a {@link Look}. Call it once per sample, in order. All slots are recorded
+ * and assessed, but only the selected ones are shown. Not thread-safe.
  */
 final class SampleProcessor {
 
@@ -45,10 +45,10 @@ final class SampleProcessor {
   }
 
   /**
-   * What a sample brought.
+   * The result of processing a sample.
    *
-   * @param look to be shown
-   * @param events of the server
+   * @param look the data to show
+   * @param events the server events that the sample revealed
    */
   record Result(Look look, Map<ServerHistory.Event, String> events) {}
 
@@ -88,7 +88,7 @@ final class SampleProcessor {
         events);
   }
 
-  /** Positions on both sides of a break can't be compared. */
+  /** Counts the WAL written. LSNs from before and after a history reset are not comparable. */
   private void count(Lsn now, boolean broken) {
     Lsn before = head;
     if (before != null && !broken) {

@@ -27,8 +27,8 @@ import org.outboxconnect.monitor.status.ServerStatus.Event;
 import org.outboxconnect.monitor.status.Words;
 
 /**
- * What is known about one server, poll by poll. A poll that fails leaves the last look in place,
- * with the reason beside it. Polling is for one thread, asking for any.
+ * Holds the status of one server and updates it at each poll. A failed poll keeps the last
+ * successful result and adds the failure. One thread polls; any thread may read the status.
  */
 final class ServerWatch {
 
@@ -103,13 +103,13 @@ final class ServerWatch {
     Reading<ServerSample> reading = poll.apply(processor.history());
     Duration took = Duration.ofNanos(System.nanoTime() - started);
     if (reading instanceof Reading.Known<ServerSample> known) {
-      // Offsets are read after the slot: a slot that is ahead of them then is ahead indeed.
+      // Offsets are read after the slot, so a slot that is ahead of them really is ahead.
       ServerSample sample = known.found().withConnectors(connectors.read());
       SampleProcessor.Result result = processor.process(sample, took);
       connectors.judged(result.look().slots());
       succeeded(begin, result.look(), events(result));
     } else if (reading instanceof Reading.Unknown<ServerSample> unknown) {
-      connectors.ask(); // Kafka Connect may well answer while the database doesn't
+      connectors.ask(); // Connect may be reachable while the database is not
       failed(begin, unknown);
     }
   }

@@ -1,4 +1,4 @@
-/** Polls all servers at a fixed pace and says at any time what is known. */
+/** Polls all servers at a fixed rate and provides their current status. */
 @NullMarked
 package org.outboxconnect.monitor.run;
 

@@ -7,13 +7,14 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.WalSender;
 
 /**
- * How long a slot's consumer has been away, as far as server or monitor know. The server's account
- * is exact but has gaps: it begins anew when the server restarts, exists for unused slots from
- * PostgreSQL 17 on, and tells words by the consumer's clock. Where the monitor has watched for
- * longer, its own looks count; they are a lower bound.
+ * How long a slot's consumer has been silent or disconnected. The server's values are exact but
+ * incomplete: they reset when the server restarts, exist for inactive slots only from PostgreSQL
+ * 17, and date status updates by the consumer's clock. If the monitor has observed a longer time,
+ * that time is used; it is a lower bound.
  *
- * @param silence since the consumer's last word; null if nobody is connected, or can't be heard
- * @param inactive how long nobody has used the slot; null while somebody does
+ * @param silence time since the consumer's last status update; null if no consumer is connected,
+ *     or its walsender is not visible
+ * @param inactive how long the slot has been inactive; null while it is active
  */
 public record Absence(@Nullable Duration silence, @Nullable Duration inactive) {
 
@@ -26,12 +27,12 @@ public record Absence(@Nullable Duration silence, @Nullable Duration inactive) {
         slot.use().active() ? null : inactive(slot, moves));
   }
 
-  /** Who has never spoken has been silent for as long as he is connected. */
+  /** A consumer that has never sent a status update counts as silent since it connected. */
   private static Duration silence(WalSender sender, SlotHistory moves) {
     return sender.replyTime() == null ? moves.samePid() : longer(sender.replyAge(), moves.silent());
   }
 
-  /** For a standby's copy only the server's account counts: nobody ever uses it. */
+  /** A synced copy on a standby never has a consumer, so only the server's value applies. */
   static @Nullable Duration inactive(SlotSample slot, SlotHistory moves) {
     Duration told = slot.use().inactiveFor();
     return slot.isSyncedCopy() ? told : longer(told, moves.inactive());

@@ -15,12 +15,12 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.watch.Expectations;
 
 /**
- * Judges the slots of a server. Stateless: what earlier looks saw is in the history, which has to
- * hold the sample already.
+ * Assesses the slots of a server. Stateless: earlier polls are in the history, which must already
+ * contain the sample.
  *
  * @param expectations the slots that should be there
- * @param limits limits that the server can't tell
- * @param thresholds where the rules begin to speak
+ * @param limits limits that the server cannot report
+ * @param thresholds the thresholds of the rules
  * @param commands for the server's database
  */
 public record Assessor(
@@ -31,7 +31,7 @@ public record Assessor(
     this(expectations, limits, thresholds, Commands.UNKNOWN);
   }
 
-  /** Judges all slots of a sample, and those that should be among them. */
+  /** Assesses all slots of a sample, and the expected slots that are missing from it. */
   public List<SlotAssessment> assess(ServerSample sample, ServerHistory history) {
     List<SlotAssessment> slots = slots(sample, history);
     return NonSlotWalRules.judge(sample, history, thresholds)
@@ -101,8 +101,8 @@ public record Assessor(
   }
 
   /**
-   * Not catching up: over the whole window the first WAL kept stood still while WAL grew, or what
-   * is retained grew net.
+   * Whether the slot is not catching up: for the whole window, {@code restart_lsn} did not advance
+   * while WAL grew, or the retained WAL showed net growth.
    */
   private static boolean isStuck(SlotHistory moves, Duration window) {
     return Situation.reached(moves.flatGrowth(), window) || moves.retainedGrows(window);

@@ -139,7 +139,7 @@ public final class ConnectorRules {
   }
 
   /**
-   * Debezium's own class discards every change below its offset. OutboxCdcSource resumes from the
+   * PostgresConnector discards every change below its offset. OutboxCdcSource resumes from the
    * slot.
    */
   static Optional<Judgement> offsetBeyondWal(Situation now) {

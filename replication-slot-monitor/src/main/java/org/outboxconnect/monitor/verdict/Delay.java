@@ -15,7 +15,7 @@ import org.outboxconnect.monitor.sample.OutboxSample;
 record Delay(Duration time, boolean includesFlush) {
 
   /**
-   * Our connectors report what Kafka has acknowledged. Debezium's own class only writes heartbeats.
+   * Our connectors report what Kafka has acknowledged. PostgresConnector only writes heartbeats.
    */
   static Optional<Delay> reported(OutboxSample outbox, Thresholds limits) {
     return outbox

@@ -7,10 +7,10 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Applies the rules and weighs by the time that is left. */
+/** Applies the rules, and raises severities according to the time to exhaustion. */
 final class Judge {
 
-  /** What ends with the slot's room; the rest is as bad with much room as with little. */
+  /** Verdicts whose severity rises as headroom runs out. The others do not depend on headroom. */
   private static final Set<Verdict> BY_TIME =
       Set.of(
           Verdict.LAGGING,
@@ -51,7 +51,7 @@ final class Judge {
 
   private Judge() {}
 
-  /** All that is to be said, the gravest first; within a severity in the order of the rules. */
+  /** All judgements, most severe first; those of equal severity are in rule order. */
   static List<Judgement> judge(Situation now) {
     Stream<Judgement> faults = FAULTS.stream().flatMap(rule -> rule.apply(now).stream());
     return Stream.concat(faults, movement(now).stream())
@@ -60,7 +60,7 @@ final class Judge {
         .toList();
   }
 
-  /** A lost slot moves no more. */
+  /** A lost slot cannot advance, so no movement rule applies to it. */
   private static Optional<Judgement> movement(Situation now) {
     return now.slot().isLost()
         ? Optional.empty()

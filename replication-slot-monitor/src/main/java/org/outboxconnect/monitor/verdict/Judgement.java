@@ -9,9 +9,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is said about a slot, and on what grounds.
+ * A verdict about a slot, with its evidence.
  *
- * @param verdict in a word
+ * @param verdict the slot's state
  * @param severity how much it matters
  * @param evidence the numbers that it rests on
  * @param cause the likely cause, as a sentence
@@ -36,7 +36,7 @@ public record Judgement(
    */
   public record Evidence(String name, double value) {}
 
-  /** Refuses an alarm that doesn't say what to do. */
+  /** Requires three actions for a warning or critical judgement. */
   public Judgement {
     requireNonNull(verdict, "verdict");
     requireNonNull(cause, "cause");
@@ -78,7 +78,7 @@ public record Judgement(
     return new Judgement(verdict, severity.atLeast(floor), evidence, cause, actions, kind);
   }
 
-  /** A judgement in the making; a number that isn't known is left out. */
+  /** Builds a judgement. Unknown numbers are omitted. */
   static final class Draft {
 
     private final Verdict verdict;

@@ -13,10 +13,10 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.WalDirectory;
 
 /**
- * WAL piles up, and no slot is to blame: the archiver fails, or the directory holds far more than
- * slots and settings explain. It has no word of its own, so that it is said as {@link
- * Verdict#UNKNOWN}, once for a server, about the slot that would be blamed for it: one that is
- * expected, or else the one that retains most.
+ * Detects WAL growth that no slot causes: the archiver is failing, or the WAL directory is far
+ * larger than slots and settings explain. There is no verdict for this, so it is reported as
+ * {@link Verdict#UNKNOWN}, once per server. It is attached to the slot that an operator would
+ * suspect: an expected slot, or else the one that retains the most WAL.
  */
 final class NonSlotWalRules {
 
@@ -56,7 +56,7 @@ final class NonSlotWalRules {
         .bytes("unexplained_wal", UnexplainedWal.bytes(sample).orElse(null));
   }
 
-  /** Says it about one slot; about none if there is none. */
+  /** Adds the judgement to one slot, if any slot exists. */
   static List<SlotAssessment> attach(Judgement judgement, List<SlotAssessment> slots) {
     Optional<SlotAssessment> blamed =
         slots.stream()
@@ -69,7 +69,7 @@ final class NonSlotWalRules {
         .toList();
   }
 
-  /** Who keeps the oldest WAL retains most. */
+  /** The slot with the lowest LSN retains the most WAL. */
   private static long keptFrom(@Nullable SlotSample slot) {
     return slot == null || slot.keptFrom() == null ? Long.MAX_VALUE : slot.keptFrom().bytes();
   }

@@ -7,12 +7,12 @@ import org.outboxconnect.monitor.sample.OpenTransactions;
 import org.outboxconnect.monitor.sample.OpenTransactions.Oldest;
 import org.outboxconnect.monitor.sample.Surroundings;
 
-/** Of all open transactions that have written the one that began first. */
+/** Finds the oldest open write transaction. */
 final class OldestTransaction {
 
   private OldestTransaction() {}
 
-  /** Of sessions and prepared ones; empty if there is none, or none that may be seen. */
+  /** Considers sessions and prepared transactions; empty if none exists or none is visible. */
   static Optional<Oldest> of(Surroundings around) {
     return Stream.of(around.writers(), around.prepared())
         .flatMap(reading -> reading.value().stream())
@@ -21,7 +21,7 @@ final class OldestTransaction {
         .max(Comparator.comparing(Oldest::age));
   }
 
-  /** Who runs it, and in which database if it has one; for sentences. */
+  /** Names the transaction's session or prepared name, and its database if any, for messages. */
   static String named(Oldest oldest) {
     String database = oldest.database();
     return database == null

@@ -4,7 +4,7 @@ package org.outboxconnect.monitor.verdict;
 public enum Severity {
   /** Nothing to do. */
   OK,
-  /** Worth to know; may pass by itself. */
+  /** Informational; may resolve without action. */
   INFO,
   /** Needs an action on a working day. */
   WARNING,

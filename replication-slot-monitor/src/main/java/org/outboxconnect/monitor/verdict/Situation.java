@@ -20,15 +20,15 @@ import org.outboxconnect.monitor.sample.WalStatus;
 import org.outboxconnect.monitor.watch.Expectations;
 
 /**
- * All that the rules may look at, for a slot that is there.
+ * The input of the rules for a slot that exists.
  *
- * @param server the sample that holds it
+ * @param server the sample that contains the slot
  * @param slot the slot
- * @param history how it moved; the sample is its newest look
- * @param headroom how much it may still retain
- * @param forecast for how long
+ * @param history the slot's history, ending with this sample
+ * @param headroom how much more WAL it can retain
+ * @param forecast how long the headroom will last
  * @param stuck whether it is not catching up
- * @param limits where rules begin to speak
+ * @param limits the thresholds of the rules
  * @param expectations the slots that should be there
  * @param commands for its database and connector
  */
@@ -43,7 +43,7 @@ record Situation(
     Expectations expectations,
     Commands commands) {
 
-  /** Without a segment's worth nothing is worth a word. */
+  /** The size of a WAL segment. Several rules ignore distances up to this size as noise. */
   long segmentBytes() {
     return server.around().knownSettings().segmentBytes();
   }
@@ -133,14 +133,14 @@ record Situation(
     return slot.sender().value();
   }
 
-  /** The consumer is connected and has spoken lately. */
+  /** Whether the consumer is connected and has recently sent a status update. */
   boolean hears() {
     return isActive()
         && sender().isPresent()
         && history.silent().compareTo(limits.silentWarning()) < 0;
   }
 
-  /** All that can be decoded has been, up to what is on its way. */
+  /** Whether the walsender has decoded all available WAL, except up to one segment in flight. */
   boolean isDecoded() {
     return sender()
         .flatMap(sender -> Optional.ofNullable(sender.sent()))
@@ -152,14 +152,14 @@ record Situation(
     return slot.wal().status() == WalStatus.UNRESERVED;
   }
 
-  /** How long events have waited for this slot; zero if none does, empty if that can't be told. */
+  /** How long events have waited for this slot; zero if none is waiting, empty if unknown. */
   Optional<Duration> waiting() {
     return outboxes().stream()
         .flatMap(outbox -> Unpublished.behindSlot(outbox, history).stream())
         .max(Comparator.naturalOrder());
   }
 
-  /** Events are known to have waited for so long. */
+  /** Whether events are known to have waited for at least {@code limit}. */
   boolean waitsFor(Duration limit) {
     return waiting().filter(age -> reached(age, limit)).isPresent();
   }
@@ -168,7 +168,7 @@ record Situation(
     return Optional.ofNullable(server.connectors().get(slot.name()));
   }
 
-  /** How long a slot must have stood still to be called stuck; less if there is less time left. */
+  /** How long a slot must not advance to count as stuck; shorter if the outage budget is small. */
   static Duration trendWindow(Thresholds limits, Forecast forecast) {
     Double budget = forecast.outageBudgetSeconds();
     if (budget == null || budget / 2 >= limits.trendWindow().toSeconds()) {
@@ -186,7 +186,7 @@ record Situation(
     return value.compareTo(limit) >= 0;
   }
 
-  /** Tells whether readings are missing only for want of a privilege. */
+  /** Whether the slot is active, but a missing privilege hides its walsender. */
   boolean senderIsHidden() {
     return isActive() && slot.sender().isHidden();
   }

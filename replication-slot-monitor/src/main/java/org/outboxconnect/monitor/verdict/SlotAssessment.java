@@ -14,13 +14,14 @@ import org.outboxconnect.monitor.sample.SlotSample;
  * All that is known about one slot after a poll.
  *
  * @param slot its name
- * @param expected whether somebody has named it; one that nobody knows deserves a warning
+ * @param expected whether the configuration or an outbox names it; an unexpected slot deserves a
+ *     warning
  * @param sample what was seen; null if the slot isn't there
- * @param absence how long its consumer has been away
+ * @param absence how long its consumer has been silent or disconnected
  * @param lag age of the WAL that its consumer hasn't confirmed; null if unknown
  * @param headroom null if the slot isn't there
  * @param forecast null if the slot isn't there
- * @param judgements what is said, the gravest first; never empty
+ * @param judgements most severe first; never empty
  */
 public record SlotAssessment(
     String slot,
@@ -40,17 +41,17 @@ public record SlotAssessment(
     }
   }
 
-  /** The judgement that counts. */
+  /** The most severe judgement. */
   public Judgement judgement() {
     return judgements.get(0);
   }
 
-  /** Another thing that is said beside it, with this verdict. */
+  /** The first judgement with this verdict, if any. */
   public Optional<Judgement> judgement(Verdict verdict) {
     return judgements.stream().filter(judgement -> judgement.verdict() == verdict).findFirst();
   }
 
-  /** The same with one more judgement, in its place. */
+  /** Returns a copy with one more judgement, sorted by severity. */
   SlotAssessment with(Judgement judgement) {
     List<Judgement> all =
         Stream.concat(judgements.stream(), Stream.of(judgement))

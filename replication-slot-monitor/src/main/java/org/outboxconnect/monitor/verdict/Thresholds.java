@@ -5,22 +5,23 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Where the rules begin to speak.
+ * The thresholds at which the rules report a finding.
  *
- * @param silentWarning a consumer's silence; three times Debezium's status interval of 10 s
+ * @param silentWarning time without a status update from the consumer; three times Debezium's
+ *     status interval of 10 s
  * @param silentCritical the same; {@code wal_sender_timeout} ends the connection after 60 s by
  *     default, if at all
  * @param inactiveWarning no consumer while retained bytes grow; a connector's restart takes less
  * @param inactiveCritical the same
- * @param waitingCritical age of events that nobody takes, and of the oldest of an outbox
- * @param confirmFlat nothing confirmed; Connect commits offsets every 60 s by default, so that less
- *     than three minutes is noise
+ * @param waitingCritical age of events that no relay reads, and of an outbox's oldest event
+ * @param confirmFlat time without a confirmation; Connect commits offsets every 60 s by default,
+ *     so less than three minutes is noise
  * @param transactionWarning age of an open transaction that pins WAL
  * @param giantInfo a transaction being decoded from disk
  * @param giantWarning the same
- * @param trendWindow over how long something must grow to be called growing
- * @param shortestTrend the same if the slot has little time left: half of what is left, but no less
- *     than this
+ * @param trendWindow how long a value must grow to count as a trend
+ * @param shortestTrend the same if the slot has little time left: half of what is left, but no
+ *     less than this
  * @param gapFor how long a slot must be ahead of Connect: one flush of offsets
  * @param exhaustionCritical time to exhaustion
  * @param exhaustionWarning time to exhaustion
@@ -30,8 +31,8 @@ import java.util.List;
  * @param horizonCritical the same; {@code autovacuum_freeze_max_age} by default
  * @param checkpointStalled age of the last checkpoint in {@code checkpoint_timeout}s
  * @param roleChangeGrace how long after a failover or a restore an expected slot may be missing
- * @param unusedWarning nobody uses the slot while Kafka Connect calls its task running; a worker
- *     that was killed is replaced in less
+ * @param unusedWarning how long the slot may be inactive while Kafka Connect reports its task as
+ *     running; a killed worker is replaced sooner
  * @param waitingWarning age of the oldest event of an outbox, warning
  */
 public record Thresholds(
@@ -103,7 +104,7 @@ public record Thresholds(
         Collections.min(List.of(Duration.ofMinutes(1), confirmFlat, waitingCritical)));
   }
 
-  /** What holds unless told otherwise. */
+  /** The default thresholds. */
   public static final Thresholds DEFAULTS =
       new Thresholds(
           Duration.ofSeconds(30),

@@ -2,13 +2,13 @@ package org.outboxconnect.monitor.verdict;
 
 import java.util.Locale;
 
-/** What is said about a slot; one word for each state that needs another action. */
+/** The state of a slot. States that need different actions have different verdicts. */
 public enum Verdict {
   /** Events flow. */
   HEALTHY,
-  /** Nothing to do: nothing is outstanding and nothing moves. */
+  /** No WAL is unconfirmed, and the slot is not advancing. No action is needed. */
   IDLE,
-  /** Behind, and getting nearer. */
+  /** The consumer is behind, but its lag is shrinking. */
   CATCHING_UP,
   /** The consumer confirms more slowly than WAL is written. */
   LAGGING,
@@ -16,17 +16,15 @@ public enum Verdict {
   GIANT_TRANSACTION,
   /** A transaction that has written and stays open keeps WAL from being removed. */
   TRANSACTION_PINNED,
-  /**
-   * Nothing of the outbox is outstanding, but others' WAL can't be confirmed for want of events.
-   */
+  /** No outbox event is pending, but without events the consumer cannot confirm unrelated WAL. */
   IDLE_PINNED,
-  /** The consumer is connected and says nothing. */
+  /** The consumer is connected but sends no status updates. */
   FROZEN_CONSUMER,
-  /** The consumer gets everything and confirms nothing, while events wait. */
+  /** The consumer receives all changes but confirms none, while events wait. */
   COMMIT_BLOCKED,
   /** Nobody uses the slot. */
   NO_CONSUMER,
-  /** Kafka Connect has given up a task. */
+  /** A task has failed in Kafka Connect. */
   TASK_FAILED,
   /** An expected slot isn't there. */
   SLOT_MISSING,
@@ -38,7 +36,7 @@ public enum Verdict {
   PUBLICATION_WRONG,
   /** The slot holds row versions back from vacuum. */
   HORIZON,
-  /** What would be needed to tell is not known. */
+  /** The information needed for a verdict is unavailable. */
   UNKNOWN;
 
   /** The stable name in metrics and JSON. */
