@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.config.CanaryConfig;
 import org.outboxconnect.monitor.thread.SmallThreads;
 
-/** Sees messages arrive in Kafka. Safe for use by many threads. */
+/** Tracks the arrival of canary messages in Kafka. Thread-safe. */
 final class Arrivals implements AutoCloseable {
 
-  /** The class that tells whether there is a client. */
+  /** The class whose presence shows that kafka-clients is on the class path. */
   private static final String CLIENT = "org.apache.kafka.clients.consumer.KafkaConsumer";
 
-  /** What to do if it isn't there, or something that it needs. */
+  /** The hint for a missing kafka-clients or one of its dependencies. */
   static final String HINT =
       "[Hint: put the jars of kafka-clients and its dependencies in a directory named lib next to the monitor's jar]";
 
@@ -33,7 +33,7 @@ final class Arrivals implements AutoCloseable {
     this.clock = clock;
   }
 
-  /** Reads from Kafka if that is asked for, and says so if there is no client. */
+  /** Starts reading from Kafka if that is configured, and reports a missing client. */
   static Arrivals of(CanaryConfig.@Nullable Kafka kafka, InstantSource clock) {
     Arrivals arrivals = new Arrivals(kafka != null, clock);
     if (kafka != null) {
@@ -51,12 +51,12 @@ final class Arrivals implements AutoCloseable {
     return arrivals;
   }
 
-  /** Looks out for a message from now on. */
+  /** Starts waiting for a message. */
   void expect(String text, Instant written) {
     expected.add(text, written);
   }
 
-  /** The reader stands at the end of the topic; what came before isn't read. */
+  /** Called once the reader is at the end of the topic; it does not read earlier messages. */
   void connected() {
     expected.forget();
     problem = null;
@@ -70,19 +70,19 @@ final class Arrivals implements AutoCloseable {
     expected.see(record, clock.instant());
   }
 
-  /** How long the newest message took that has arrived. */
+  /** The latency of the newest message that has arrived. */
   Optional<Duration> newest() {
     return expected.newest();
   }
 
-  /** How long the oldest message has waited that has not arrived; empty if nothing can be seen. */
+  /** The age of the oldest message that has not arrived; empty if Kafka is not being read. */
   Optional<Duration> waiting() {
     return isWanted && problem == null
         ? Optional.of(expected.waiting(clock.instant()))
         : Optional.empty();
   }
 
-  /** Why nothing can be seen, as a sentence. */
+  /** Why no arrivals are seen, as a sentence. */
   Optional<String> problem() {
     return waiting()
         .filter(waiting -> waiting.compareTo(LONG) > 0)

@@ -7,10 +7,10 @@ import java.util.Deque;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The messages that have not arrived yet, and how long the newest one took that has. */
+/** The messages that have not arrived yet, and the latency of the newest one that has. */
 final class Expected {
 
-  /** Bounds the memory, and what each record is compared with. */
+  /** Bounds memory use and the comparisons per record. */
   private static final int MOST = 20;
 
   private final Deque<Message> messages = new ArrayDeque<>();
@@ -24,12 +24,12 @@ final class Expected {
       oldest = written;
     }
     if (messages.size() == MOST) {
-      messages.removeFirst(); // it waits all the same
+      messages.removeFirst(); // the dropped message still counts as waiting
     }
     messages.addLast(new Message(text, written));
   }
 
-  /** Compares a record with what is expected; earlier messages aren't waited for any more. */
+  /** Matches a record against the expected messages. A match also removes the earlier ones. */
   synchronized void see(byte[] record, Instant now) {
     Optional<Message> found =
         messages.stream().filter(message -> Token.isIn(record, message.text())).findFirst();
@@ -40,13 +40,13 @@ final class Expected {
     }
   }
 
-  /** What was written so far may have arrived unseen. */
+  /** Drops all expected messages, because they may have arrived unobserved. */
   synchronized void forget() {
     messages.clear();
     oldest = null;
   }
 
-  /** How long the oldest message has waited that has not arrived; zero if none waits. */
+  /** The age of the oldest message that has not arrived; zero if there is none. */
   synchronized Duration waiting(Instant now) {
     return Pending.age(oldest, now);
   }

@@ -15,8 +15,9 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.outboxconnect.monitor.config.CanaryConfig;
 
 /**
- * Reads the end of a topic in a daemon thread. It belongs to no consumer group and commits nothing.
- * The only class that needs {@code kafka-clients}: nothing loads it without.
+ * Reads the end of a topic in a daemon thread. It belongs to no consumer group and commits
+ * nothing. This is the only class that needs {@code kafka-clients}, and it is not loaded if that
+ * is missing.
  */
 record KafkaArrivals(CanaryConfig.Kafka config, Arrivals arrivals) implements Runnable {
 
@@ -28,9 +29,9 @@ record KafkaArrivals(CanaryConfig.Kafka config, Arrivals arrivals) implements Ru
     while (!arrivals.isClosed(Duration.ZERO)) {
       try (Consumer<byte[], byte[]> consumer = consumer()) {
         read(consumer);
-      } catch (IOException | RuntimeException failure) { // the next attempt may go better
+      } catch (IOException | RuntimeException failure) { // the next attempt may succeed
         arrivals.cannotRead(describe(failure));
-      } catch (LinkageError incomplete) { // or the thread would end, and nobody be told
+      } catch (LinkageError incomplete) { // otherwise the thread would die silently
         arrivals.cannotRead(
             "class %s is missing. %s".formatted(incomplete.getMessage(), Arrivals.HINT));
       }
@@ -40,7 +41,7 @@ record KafkaArrivals(CanaryConfig.Kafka config, Arrivals arrivals) implements Ru
     }
   }
 
-  /** Settings anew each time: a password in them may have changed. */
+  /** Rereads the settings each time, because a password in them may have changed. */
   private Consumer<byte[], byte[]> consumer() throws IOException {
     Properties properties = new Properties();
     try (Reader file = Files.newBufferedReader(config.propertiesFile())) {
@@ -79,7 +80,7 @@ record KafkaArrivals(CanaryConfig.Kafka config, Arrivals arrivals) implements Ru
     }
   }
 
-  /** The text of a client's exception can hold settings; its kind tells enough. */
+  /** A client exception's message can contain settings, so only its class name is reported. */
   private static String describe(Exception failure) {
     return failure instanceof IOException && failure.getMessage() != null
         ? failure.getMessage()

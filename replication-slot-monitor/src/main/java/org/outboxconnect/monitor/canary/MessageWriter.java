@@ -10,7 +10,7 @@ public interface MessageWriter {
   /**
    * Writes one message.
    *
-   * @return where it stands in the WAL, or why it wasn't written
+   * @return its LSN, or why it was not written
    */
   Reading<Lsn> emit(String prefix, String text);
 }

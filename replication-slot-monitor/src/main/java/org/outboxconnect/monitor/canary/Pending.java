@@ -10,7 +10,7 @@ import org.outboxconnect.monitor.sample.Lsn;
 /** The messages that one slot hasn't confirmed yet. Not thread-safe. */
 final class Pending {
 
-  /** Bounds the memory while nobody consumes: the oldest and the newest ones tell enough. */
+  /** Bounds memory use while nothing is confirmed; the oldest and newest messages suffice. */
   private static final int MOST = 100;
 
   private final Deque<Message> messages = new ArrayDeque<>();
@@ -25,7 +25,7 @@ final class Pending {
     messages.addLast(new Message(position, written));
   }
 
-  /** Takes note of a look: what was confirmed by then took until then at most. */
+  /** Records a poll. The poll's time is an upper bound on when the messages were confirmed. */
   void confirm(Lsn confirmed, Instant seen) {
     Message newest = null;
     while (!messages.isEmpty() && messages.getFirst().position().compareTo(confirmed) <= 0) {
@@ -36,7 +36,7 @@ final class Pending {
     }
   }
 
-  /** A server that ends before a message isn't the one that it was written to. */
+  /** Drops messages beyond the end of WAL, which must have been written to another server. */
   void dropBeyond(Lsn head) {
     messages.removeIf(message -> message.position().compareTo(head) > 0);
   }
@@ -50,13 +50,13 @@ final class Pending {
     return confirmedAfter;
   }
 
-  /** When the oldest message was written that waits; null if none does. */
+  /** When the oldest unconfirmed message was written; null if there is none. */
   @Nullable Instant oldest() {
     Message oldest = messages.peekFirst();
     return oldest == null ? null : oldest.written();
   }
 
-  /** Zero without a beginning, and if the clock was set back. */
+  /** Returns zero if {@code from} is null or the clock was set back. */
   static Duration age(@Nullable Instant from, Instant to) {
     return from == null || to.isBefore(from) ? Duration.ZERO : Duration.between(from, to);
   }

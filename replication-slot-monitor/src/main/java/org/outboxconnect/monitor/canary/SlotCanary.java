@@ -17,10 +17,10 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.status.CanaryStatus;
 
 /**
- * The canary of one server: notes the end of the WAL or writes a message, and sees in later samples
- * when its slots have confirmed that position. It has no connection of its own.
+ * The canary of one server. It records the end of WAL or writes a message, and detects in later
+ * samples when the slots have confirmed that position. It has no connection of its own.
  *
- * <p>{@link #after} belongs to the thread that polls, {@link #statuses} may be asked by any.
+ * <p>Only the polling thread calls {@link #after}; any thread may call {@link #statuses}.
  */
 public final class SlotCanary implements AutoCloseable {
 
@@ -36,7 +36,7 @@ public final class SlotCanary implements AutoCloseable {
   private @Nullable Instant written;
   private @Nullable String writeProblem;
 
-  /** What the last look at a slot brought. */
+  /** The result of the last poll of a slot. */
   private record Seen(
       @Nullable Instant written,
       @Nullable Duration confirmedAfter,
@@ -59,10 +59,11 @@ public final class SlotCanary implements AutoCloseable {
   }
 
   /**
-   * Writes nothing yet. If messages are to be seen in Kafka, a daemon thread begins to read there.
+   * Creates the canary without writing anything. If arrivals in Kafka are to be checked, it starts
+   * a daemon thread that reads them.
    *
    * @param server name of the server in the configuration
-   * @param config what to write, and who has to confirm it
+   * @param config what to write, and which slots must confirm it
    * @param writer writes on the connection of the poller
    * @param clock the monitor's
    */
@@ -71,7 +72,7 @@ public final class SlotCanary implements AutoCloseable {
     return new SlotCanary(server, config, writer, clock, Arrivals.of(config.kafka(), clock));
   }
 
-  /** Takes note of a sample, and writes a message if it is time; once after each good poll. */
+  /** Processes a sample and writes a message if one is due. Call it after each successful poll. */
   public void after(ServerSample sample) {
     boolean standby = sample.isStandby();
     slots.forEach((name, pending) -> look(pending, sample, sample.slot(name)));
@@ -154,7 +155,7 @@ public final class SlotCanary implements AutoCloseable {
     seen = now;
   }
 
-  /** How the canary of each slot fares, in the order of their names; waits count up to now. */
+  /** The canary status of each slot, sorted by name. Waiting times are measured up to now. */
   public List<CanaryStatus> statuses() {
     Instant now = clock.instant();
     return seen.entrySet().stream()

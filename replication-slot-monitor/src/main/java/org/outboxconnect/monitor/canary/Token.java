@@ -7,9 +7,9 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The text of a message, which no other has, and the forms in which a converter may carry it: as it
- * is, or in base64 or hexadecimal digits, as Debezium does with bytes. Its length is a multiple of
- * three, so that its base64 stands the same in any text.
+ * The unique text of a canary message, and the encodings in which a converter may deliver it:
+ * plain, Base64 or hexadecimal, as Debezium encodes bytes. Its length is a multiple of three, so
+ * its Base64 form is the same within any text.
  */
 final class Token {
 

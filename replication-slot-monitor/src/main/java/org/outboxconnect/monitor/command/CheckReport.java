@@ -19,10 +19,10 @@ import org.outboxconnect.monitor.verdict.Severity;
 import org.outboxconnect.monitor.verdict.Thresholds;
 
 /**
- * What a Nagios plugin says.
+ * The output of a Nagios plugin.
  *
- * @param state decides on the exit code
- * @param text what is wrong, the gravest first
+ * @param state determines the exit code
+ * @param text what is wrong, most severe first
  * @param performance figures for graphs
  */
 record CheckReport(CheckState state, String text, List<String> performance) {
@@ -31,15 +31,15 @@ record CheckReport(CheckState state, String text, List<String> performance) {
 
   private record Line(CheckState state, String text) {}
 
-  /** For what keeps the check from being made. */
+  /** The report for a check that could not run. */
   static CheckReport unknown(String why) {
     return new CheckReport(CheckState.UNKNOWN, why, List.of());
   }
 
   /**
-   * Sums up.
+   * Summarizes a status.
    *
-   * @param slot the only slot to look at; null for all
+   * @param slot the only slot to check; null for all
    */
   static CheckReport of(MonitorStatus status, Thresholds thresholds, @Nullable String slot) {
     List<SlotStatus> slots =

@@ -3,7 +3,7 @@ package org.outboxconnect.monitor.command;
 import org.outboxconnect.monitor.status.Finding;
 import org.outboxconnect.monitor.verdict.Verdict;
 
-/** States of a Nagios plugin, in the order in which they count. */
+/** The states of a Nagios plugin, in ascending order of precedence. */
 enum CheckState {
   OK(0),
   UNKNOWN(3),

@@ -5,12 +5,12 @@ import java.lang.reflect.Method;
 import java.util.Map;
 
 /**
- * Where a command runs.
+ * The streams and environment of a command.
  *
- * @param out for what was asked for
- * @param err for the log, and for what went wrong
+ * @param out for the command's output
+ * @param err for the log and for errors
  * @param environment its variables
- * @param terminal whether somebody looks on
+ * @param terminal whether the output is a terminal
  */
 record Console(
     PrintStream out, PrintStream err, Map<String, String> environment, boolean terminal) {
@@ -25,8 +25,8 @@ record Console(
     return terminal && !refused && !"dumb".equals(environment.get("TERM"));
   }
 
-  /** From Java 22 on there is a console even where there is no terminal, and it can be asked. */
-  @SuppressWarnings("SystemConsoleNull") // before Java 22 it is null, later it is asked
+  /** From Java 22, a console can exist without a terminal, so this calls {@code isTerminal}. */
+  @SuppressWarnings("SystemConsoleNull") // null without a terminal before Java 22
   private static boolean isTerminal() {
     java.io.Console console = System.console();
     if (console == null) {

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** Waits until the JVM is told to end, and holds its end up until all is closed. */
+/** Waits for JVM shutdown, and delays it until all resources are closed. */
 final class Ending implements AutoCloseable {
 
   private static final Logger LOG = System.getLogger(Ending.class.getName());
@@ -32,7 +32,7 @@ final class Ending implements AutoCloseable {
     }
   }
 
-  /** Returns when the JVM is told to end, by SIGTERM or Ctrl-C, or the thread is interrupted. */
+  /** Returns when SIGTERM or Ctrl-C starts the JVM's shutdown, or the thread is interrupted. */
   void await() {
     try {
       told.await();
@@ -41,7 +41,7 @@ final class Ending implements AutoCloseable {
     }
   }
 
-  /** Lets the JVM end. */
+  /** Lets the JVM exit. */
   @Override
   public void close() {
     closed.countDown();

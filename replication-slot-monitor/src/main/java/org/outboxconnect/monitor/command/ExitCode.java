@@ -1,6 +1,6 @@
 package org.outboxconnect.monitor.command;
 
-/** How {@code run} and {@code watch} end; {@code check} ends as {@link CheckState} says. */
+/** The exit codes of {@code run} and {@code watch}; {@code check} uses {@link CheckState}. */
 final class ExitCode {
 
   static final int GOOD = 0;
@@ -8,7 +8,7 @@ final class ExitCode {
   /** The address can't be bound. */
   static final int NOT_SERVING = 1;
 
-  /** Nobody takes what was to be printed: the disk is full, or the reader is gone. */
+  /** The output cannot be written: the disk is full, or the reader has closed the pipe. */
   static final int NOT_PRINTED = 1;
 
   /** {@code watch --once} could not read a server. */

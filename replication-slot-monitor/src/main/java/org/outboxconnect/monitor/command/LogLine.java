@@ -10,7 +10,7 @@ import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.watch.DriverLog;
 
-/** One line on stderr for each event, whatever is in its text. */
+/** Formats each log record as one line on stderr, whatever its text contains. */
 final class LogLine extends Formatter {
 
   private static final int MOST_CAUSES = 5;
@@ -25,7 +25,7 @@ final class LogLine extends Formatter {
     root.setLevel(Level.INFO);
   }
 
-  /** Takes the log of the whole JVM away. */
+  /** Disables logging for the whole JVM. */
   static void silence() {
     LogManager.getLogManager().reset();
     DriverLog.silence();
@@ -56,7 +56,7 @@ final class LogLine extends Formatter {
     return logger == null ? "monitor" : logger.substring(logger.lastIndexOf('.') + 1);
   }
 
-  /** Each with the place where it was thrown, which is enough to find it. */
+  /** Lists each cause with its top stack frame, which is enough to locate it. */
   private static String causes(@Nullable Throwable thrown) {
     StringBuilder text = new StringBuilder();
     Throwable cause = thrown;

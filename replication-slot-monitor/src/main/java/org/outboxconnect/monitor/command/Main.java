@@ -114,12 +114,12 @@ public final class Main implements Callable<Integer> {
   }
 
   /**
-   * Runs the program and ends the JVM.
+   * Runs the program and exits the JVM.
    *
    * @param arguments the command line
    */
   public static void main(String[] arguments) {
-    Locale.setDefault(Locale.ROOT); // of a machine's own language are neither words nor digits
+    Locale.setDefault(Locale.ROOT); // no localized words or digits
     System.getProperties().putIfAbsent("org.slf4j.simpleLogger.defaultLogLevel", "off");
     if (!LibFolder.runsAgain(Main.class, arguments)) {
       System.exit(new Main(Console.system(), new Program()).execute(arguments));
@@ -137,7 +137,7 @@ public final class Main implements Callable<Integer> {
     return console.out().checkError() ? notPrinted(code, check) : code;
   }
 
-  /** What was found reached nobody, so that it must not count as good. */
+  /** The result could not be printed, so the exit code must not indicate success. */
   private int notPrinted(int code, boolean check) {
     if (!check) {
       return Math.max(code, ExitCode.NOT_PRINTED);
@@ -172,7 +172,7 @@ public final class Main implements Callable<Integer> {
       return refuse(requireNonNull(fault.getMessage()), check);
     }
     if (fault instanceof InterruptedException) {
-      return ExitCode.GOOD; // somebody has ended a watch
+      return ExitCode.GOOD; // the user has interrupted a watch
     }
     if (check) {
       return refuse("The check failed: " + fault, true);

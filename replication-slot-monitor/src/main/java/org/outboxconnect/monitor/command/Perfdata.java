@@ -98,7 +98,7 @@ final class Perfdata {
     }
   }
 
-  /** A range that is left when the value is smaller. */
+  /** A Nagios range that alerts when the value is below the limit. */
   private static String below(Duration limit) {
     return limit.toSeconds() + ":";
   }

@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
     })
 final class WatchCommand extends PollCommand {
 
-  /** To the top left corner, and away with all that stands below. */
+  /** The ANSI sequence that moves the cursor to the top left corner and clears the screen. */
   private static final String CLEAR = "\u001b[H\u001b[2J";
 
   @Option(
@@ -53,7 +53,7 @@ final class WatchCommand extends PollCommand {
         : ExitCode.NOT_READ;
   }
 
-  /** False once nobody takes the output any more. */
+  /** Returns false once the output can no longer be written. */
   private static boolean print(String table, Console console) {
     PrintStream out = console.out();
     out.println(console.terminal() ? CLEAR + table : table);

@@ -26,7 +26,8 @@ import org.outboxconnect.monitor.verdict.Severity;
 import org.outboxconnect.monitor.verdict.SlotAssessment;
 
 /**
- * The slots as a table for a terminal, the gravest below each other with cause and first action.
+ * Renders the slots as a terminal table, and lists the most severe ones with their cause and first
+ * action.
  */
 final class WatchTable {
 
@@ -104,7 +105,7 @@ final class WatchTable {
     return time == null ? UNKNOWN : Human.time(time);
   }
 
-  /** A slot that is lost or missing has no time left, and no end to come. */
+  /** A lost or missing slot has no time to exhaustion. */
   private static String left(SlotAssessment slot) {
     SlotSample sample = slot.sample();
     Forecast forecast = slot.forecast();

@@ -1,4 +1,4 @@
-/** The program: command line, log, and the one place where its parts are put together. */
+/** The command line, the logging setup and the wiring of the monitor's components. */
 @NullMarked
 package org.outboxconnect.monitor.command;
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param interval time between two measurements
  * @param slots slots that have to confirm the position
  * @param prefix of a logical decoding message that marks the position; empty to write nothing
- * @param kafka how to see it arrive in Kafka; null to look at the slot only
+ * @param kafka how to check its arrival in Kafka; null to check only the slot
  */
 public record CanaryConfig(
     Duration interval, Set<String> slots, String prefix, @Nullable Kafka kafka) {

@@ -3,7 +3,7 @@ package org.outboxconnect.monitor.config;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The settings can't be used. Tells everything that is wrong with them, and no secret. */
+/** The configuration is invalid. The message lists every problem and contains no secret. */
 public final class ConfigException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
@@ -11,7 +11,7 @@ public final class ConfigException extends RuntimeException {
   private final transient List<ConfigProblem> problems;
 
   /**
-   * Tells all problems, one a line.
+   * Lists all problems, one per line.
    *
    * @param problems at least one
    */

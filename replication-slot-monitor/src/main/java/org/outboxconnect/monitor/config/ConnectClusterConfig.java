@@ -60,12 +60,12 @@ public record ConnectClusterConfig(
   public record Connector(String name, String server, @Nullable String slot) {}
 
   /**
-   * Restart of failed tasks. The time to wait doubles with each attempt, and begins anew when a
-   * task has run for as long as the longest wait.
+   * The restart policy for failed tasks. The backoff doubles with each attempt, and resets once a
+   * task has run for as long as the maximum backoff.
    *
-   * @param attempts after so many in a row a task is left alone
+   * @param attempts the maximum number of consecutive restarts of a task
    * @param firstWait time between the failure and the first attempt
-   * @param longestWait where doubling stops
+   * @param longestWait the maximum backoff
    */
   public record Restart(int attempts, Duration firstWait, Duration longestWait) {}
 }

@@ -24,7 +24,7 @@ public final class Durations {
 
   private Durations() {}
 
-  /** Reads a duration; null if the text is none. */
+  /** Parses a duration; null if the text is not one. */
   public static @Nullable Duration parse(String text) {
     Matcher matcher = NUMBER_AND_UNIT.matcher(text);
     if (matcher.matches()) {

@@ -14,10 +14,10 @@ import org.outboxconnect.monitor.verdict.Thresholds;
  * All settings of one monitor. Immutable, and valid as a whole.
  *
  * @param listen where HTTP is served
- * @param pollInterval time between two looks at a server
- * @param historyDirectory folder for the histories of the servers; null to keep none over a restart
- * @param thresholds where the rules begin to speak
- * @param servers what to look at; at least one, names differ
+ * @param pollInterval time between two polls of a server
+ * @param historyDirectory directory for the servers' histories; null to keep none across restarts
+ * @param thresholds the thresholds of the rules
+ * @param servers the servers to monitor; at least one, with distinct names
  * @param connectClusters clusters of Kafka Connect whose connectors belong to slots
  * @param webhooks where alerts go
  * @param externalUrl where people reach the monitor; alerts link to its runbooks

@@ -8,17 +8,17 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
 import org.outboxconnect.monitor.watch.ServerAccess;
 
 /**
- * One database to connect to, and with it one server: its slots are those of the whole server, its
- * outboxes those of this database. Several databases of one server are several of these.
+ * One database to connect to. The monitor sees the slots of its whole server, but only the
+ * outboxes of this database. Each database of a server needs its own entry.
  *
  * @param name the value of the label {@code server}; unique
  * @param access how to reach it
  * @param slots which slots to show, and which must be there
  * @param outboxes outboxes in this database
- * @param limits what the server can't tell
- * @param walDirectoryInterval time between two looks at the size of the WAL directory, which costs
- *     more than all other probes
- * @param canary what to write to see that it arrives; null to write nothing
+ * @param limits limits that the server cannot report
+ * @param walDirectoryInterval time between two measurements of the WAL directory, which cost more
+ *     than all other probes
+ * @param canary the canary's settings; null to write nothing
  */
 public record ServerConfig(
     String name,

@@ -14,8 +14,8 @@ import org.outboxconnect.monitor.status.ServerStatus;
 import org.outboxconnect.monitor.thread.SmallThreads;
 
 /**
- * All clusters of Kafka Connect that are configured. Each is read when a server is polled that has
- * a slot of one of its connectors. Safe for use by many threads.
+ * All configured Kafka Connect clusters. A cluster is polled together with each server that has a
+ * slot of one of its connectors. Thread-safe.
  */
 public final class ConnectClusters implements AutoCloseable {
 
@@ -35,8 +35,8 @@ public final class ConnectClusters implements AutoCloseable {
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
             new SmallThreads("outbox-monitor-connect"),
-            new ThreadPoolExecutor.DiscardPolicy()); // the client goes on for a moment at the end
-    if (configs.isEmpty()) { // a client has a thread from the first moment on
+            new ThreadPoolExecutor.DiscardPolicy()); // the client outlives close briefly
+    if (configs.isEmpty()) { // an HttpClient starts a thread at once
       this.clusters = List.of();
     } else {
       HttpClient http = http(client);
@@ -46,7 +46,7 @@ public final class ConnectClusters implements AutoCloseable {
   }
 
   /**
-   * Asks nothing yet.
+   * Creates the clusters without sending a request.
    *
    * @param configs the clusters
    * @param pollInterval time between two polls of a server

@@ -71,7 +71,7 @@ record ConnectorSettings(ConnectorModel model) {
         .map(Lsn::new);
   }
 
-  /** The filters of Debezium's own class; null for any other. */
+  /** The filters of {@code PostgresConnector}; null for any other. */
   @Nullable Capture capture() {
     return model.isDebezium()
         ? new Capture(

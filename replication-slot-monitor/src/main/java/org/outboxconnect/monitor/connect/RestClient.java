@@ -21,15 +21,15 @@ import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 
 /**
- * The REST interface of one cluster, at the worker that answered last, or at the next one if that
- * doesn't any more. Not thread-safe.
+ * A client for one cluster's REST API. It uses the worker that answered last, and fails over to
+ * the next one. Not thread-safe.
  *
- * <p>Redirects are not followed: workers pass requests on among themselves, and the password must
- * not go where an answer says.
+ * <p>Redirects are not followed: workers forward requests among themselves, and a response must
+ * not be able to send the password elsewhere.
  */
 final class RestClient {
 
-  /** A listing of some hundred connectors; a worker that sends more must not cost the heap. */
+  /** Enough for a listing of several hundred connectors; a larger one must not exhaust the heap. */
   private static final long MOST_BYTES = 4L << 20;
 
   private final HttpClient http;
@@ -37,7 +37,7 @@ final class RestClient {
   private final @Nullable Login login;
   private int preferred;
 
-  /** Of a cluster with at least one worker. */
+  /** Requires at least one worker. */
   RestClient(HttpClient http, List<URI> workers, @Nullable Login login) {
     this.http = http;
     this.workers = List.copyOf(workers);
@@ -57,15 +57,13 @@ final class RestClient {
     return workers.stream().map(URI::getAuthority).anyMatch(worker::equals);
   }
 
-  /**
-   * Tells whether this {@code host:port} answers as a worker that is well; without the password.
-   */
+  /** Whether this {@code host:port} responds as a healthy worker. Sends no password. */
   boolean answers(String worker, TimeLeft time) {
     try {
       URI health = URI.create("%s://%s/health".formatted(workers.get(0).getScheme(), worker));
       return ask(HttpRequest.newBuilder(health).build(), time).isAlive();
     } catch (IllegalArgumentException noAddress) {
-      return false; // a name that no client takes for an address, such as one with an underscore
+      return false; // not a valid host name, for example with an underscore
     }
   }
 

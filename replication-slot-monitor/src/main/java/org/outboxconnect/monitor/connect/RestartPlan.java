@@ -20,9 +20,9 @@ final class RestartPlan {
   enum Step {
     /** Nothing. */
     WAIT,
-    /** To restart the task, and to say so by {@link RestartPlan#restarted}. */
+    /** Restart the task, then call {@link RestartPlan#restarted}. */
     RESTART,
-    /** To leave the task alone from now on; said once. */
+    /** Stop restarting the task; returned only once. */
     GIVE_UP
   }
 
@@ -30,7 +30,7 @@ final class RestartPlan {
     this.policy = policy;
   }
 
-  /** Decides by the state that a look has shown. */
+  /** Chooses the next step from the task's polled state. */
   Step next(String state, Instant now) {
     return switch (state) {
       case ConnectSample.FAILED -> failed(now);

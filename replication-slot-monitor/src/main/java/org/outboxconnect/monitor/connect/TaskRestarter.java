@@ -14,11 +14,11 @@ import org.outboxconnect.monitor.sample.ConnectSample.Task;
 import org.outboxconnect.monitor.sample.Reading;
 
 /**
- * Restarts failed tasks of one cluster, with pauses that double and up to a number in a row. A task
- * whose slot is lost, missing or ahead of its offsets is never restarted: it would go on at a later
- * place and skip events without a word, where the failure at least is seen.
+ * Restarts the failed tasks of one cluster, with exponential backoff and a limit on consecutive
+ * attempts. A task whose slot is lost, missing or ahead of its offsets is never restarted: it
+ * would resume at a later LSN and silently skip events, whereas the failure is visible.
  *
- * <p>Not thread-safe, but for {@link #restarts}.
+ * <p>Not thread-safe, except for {@link #restarts}.
  */
 final class TaskRestarter {
 
@@ -43,10 +43,10 @@ final class TaskRestarter {
   }
 
   /**
-   * Restarts what is due.
+   * Restarts the failed tasks that are due.
    *
-   * @param sample a fresh look at the connector
-   * @param objection why nothing of it may be restarted; empty if it may
+   * @param sample the connector's latest sample
+   * @param objection why none of its tasks may be restarted; empty if they may
    * @param now by the monitor's clock
    */
   void consider(ConnectSample sample, Optional<String> objection, Instant now) {
@@ -80,7 +80,7 @@ final class TaskRestarter {
               id.task(),
               id.connector(),
               plan.attempts());
-      case WAIT -> {} // it runs, or its time has not come
+      case WAIT -> {} // it is running, or no restart is due yet
     }
   }
 

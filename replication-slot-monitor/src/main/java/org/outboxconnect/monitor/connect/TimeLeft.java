@@ -3,9 +3,9 @@ package org.outboxconnect.monitor.connect;
 import java.time.Duration;
 
 /**
- * How long something may still take.
+ * A deadline.
  *
- * @param endNanos when it is over, by {@link System#nanoTime}
+ * @param endNanos when it expires, by {@link System#nanoTime}
  */
 record TimeLeft(long endNanos) {
 
@@ -22,7 +22,7 @@ record TimeLeft(long endNanos) {
     return nanos() == 0;
   }
 
-  /** No longer than this from now on, and no longer than before. */
+  /** The earlier of this deadline and {@code time} from now. */
   TimeLeft atMost(Duration time) {
     long end = System.nanoTime() + time.toNanos();
     return end - endNanos < 0 ? new TimeLeft(end) : this;

@@ -11,12 +11,13 @@ import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.ConnectSample.Task;
 
 /**
- * Whether the worker of a running task is there at all. Tasks of a worker that was killed stay
- * RUNNING in the status topic until the group gives them to another, which takes up to {@code
- * scheduled.rebalance.max.delay.ms}, five minutes by default. So the worker itself is asked.
+ * Checks whether the worker of a running task is alive. The tasks of a killed worker stay RUNNING
+ * in the status topic until the group reassigns them, which takes up to
+ * {@code scheduled.rebalance.max.delay.ms}, five minutes by default. This class therefore queries
+ * the worker directly.
  *
- * <p>Silence counts only from a worker that is configured or has answered before: workers may have
- * addresses among themselves that lead nowhere from here. Not thread-safe.
+ * <p>A missing response counts only if the worker is configured or has responded before, because
+ * workers may advertise addresses that the monitor cannot reach. Not thread-safe.
  */
 final class WorkerTrust {
 
@@ -30,7 +31,7 @@ final class WorkerTrust {
     this.rest = rest;
   }
 
-  /** The tasks, those on a worker that has gone silent without their word of running. */
+  /** Returns the tasks, with RUNNING replaced by UNKNOWN if the worker does not respond. */
   List<Task> checked(List<Task> tasks, TimeLeft time) {
     Map<String, Boolean> silent = new HashMap<>();
     List<Task> checked = new ArrayList<>();
@@ -46,7 +47,7 @@ final class WorkerTrust {
 
   private boolean isSilent(String worker, TimeLeft time) {
     if (time.isOver()) {
-      return false; // nobody was asked
+      return false; // no request was sent
     }
     if (rest.answers(worker, time)) {
       remember(worker);
@@ -57,7 +58,7 @@ final class WorkerTrust {
 
   private void remember(String worker) {
     if (reachable.size() >= MOST) {
-      reachable.clear(); // workers with ever new addresses must not cost the heap
+      reachable.clear(); // bounds memory use if worker addresses keep changing
     }
     reachable.add(worker);
   }

@@ -9,14 +9,14 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 
 /**
- * Says what is wrong with a file or folder. The JDK's own exceptions say it by the name of their
- * class, and hold the path as text.
+ * Describes a file system error. The JDK's exceptions express the cause only by their class name,
+ * and use the path as their message.
  */
 public final class FileTrouble {
 
   private FileTrouble() {}
 
-  /** In words, without the path and without the name of a class of Java. */
+  /** A description without the path or a Java class name. */
   public static String text(Exception failure) {
     if (failure instanceof NoSuchFileException) {
       return "no such file or directory";
@@ -44,7 +44,7 @@ public final class FileTrouble {
     return failure instanceof NoSuchFileException ? "no such file" : text(failure);
   }
 
-  /** The system's own words begin with a capital letter. */
+  /** The operating system's messages begin with a capital letter. */
   private static String systemText(Exception failure) {
     String said =
         failure instanceof FileSystemException system ? system.getReason() : failure.getMessage();

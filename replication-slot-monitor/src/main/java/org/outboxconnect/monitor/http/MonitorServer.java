@@ -21,12 +21,12 @@ import org.outboxconnect.monitor.status.StatusBoard;
 import org.outboxconnect.monitor.thread.SmallThreads;
 
 /**
- * Serves the status page, metrics, JSON and health over HTTP, from what the board knows: no request
- * asks a database. Safe for use by many threads; holds its address from {@link #bind} on and serves
- * from {@link #serve} to {@link #close}.
+ * Serves the status page, metrics, JSON and health checks over HTTP from the status board, so no
+ * request queries a database. Thread-safe. It holds its address from {@link #bind}, and serves
+ * from {@link #serve} until {@link #close}.
  *
- * <p>There is neither a password nor encryption: what is served holds names and figures, never rows
- * or secrets. Put a proxy before it where that is too much.
+ * <p>It has no authentication or encryption: responses contain names and figures, never rows or
+ * secrets. Put a proxy in front of it if those must be protected.
  */
 public final class MonitorServer implements AutoCloseable {
 
@@ -44,7 +44,7 @@ public final class MonitorServer implements AutoCloseable {
   }
 
   /**
-   * Takes the address; nobody is answered yet.
+   * Binds the address without serving requests yet.
    *
    * @param listen where; port 0 for any free one
    * @throws ListenException if the address can't be used
@@ -58,10 +58,10 @@ public final class MonitorServer implements AutoCloseable {
    * Binds and serves.
    *
    * @param listen where; port 0 for any free one
-   * @param board what is known; asked at each request
-   * @param alive whether the monitor polls; asked at each request
-   * @param registry metrics to serve; gets those of the board as well
-   * @param clock tells how old what is known has become
+   * @param board supplies the status for each request
+   * @param alive whether the monitor is polling; called for each request
+   * @param registry the metrics to serve; the board's metrics are added to it
+   * @param clock used to compute the age of the status
    * @throws ListenException if the address can't be used; nothing has been registered
    */
   public static MonitorServer start(
@@ -76,12 +76,12 @@ public final class MonitorServer implements AutoCloseable {
   }
 
   /**
-   * Begins to serve, and registers the metrics of the board; once.
+   * Starts serving and registers the board's metrics. Call it once.
    *
-   * @param board what is known; asked at each request
-   * @param alive whether the monitor polls; asked at each request
-   * @param registry metrics to serve; gets those of the board as well
-   * @param clock tells how old what is known has become
+   * @param board supplies the status for each request
+   * @param alive whether the monitor is polling; called for each request
+   * @param registry the metrics to serve; the board's metrics are added to it
+   * @param clock used to compute the age of the status
    */
   public void serve(
       StatusBoard board, BooleanSupplier alive, PrometheusRegistry registry, InstantSource clock) {
@@ -133,7 +133,7 @@ public final class MonitorServer implements AutoCloseable {
     return new Answer(Answer.OK, Answer.JSON, out -> StatusJson.writeSlots(status, out));
   }
 
-  /** Few threads and a short queue: what is beyond is refused by the end of its connection. */
+  /** A small pool with a short queue. Excess requests are rejected by closing their connection. */
   private static ExecutorService threads() {
     ThreadPoolExecutor threads =
         new ThreadPoolExecutor(
@@ -152,7 +152,7 @@ public final class MonitorServer implements AutoCloseable {
     return server.getAddress().getPort();
   }
 
-  /** Stops at once; requests under way are cut off. */
+  /** Stops at once and aborts the requests in flight. */
   @Override
   public void close() {
     server.stop(0);

@@ -2,7 +2,7 @@ package org.outboxconnect.monitor.http;
 
 import org.jspecify.annotations.Nullable;
 
-/** Something with a path of its own. Safe for use by many threads, and asks no server. */
+/** An HTTP resource. Thread-safe, and never queries a database. */
 @FunctionalInterface
 interface Resource {
 

@@ -3,8 +3,8 @@ package org.outboxconnect.monitor.http;
 import java.util.Map;
 
 /**
- * Bounds what a client can cost. The JDK's server reads these system properties once, when its
- * classes are loaded, so that they have to be set before; what the operator has set stays.
+ * Limits the resources that a client can use. The JDK's server reads these system properties once,
+ * when its classes load, so they must be set earlier. The operator's values are kept.
  */
 final class ServerLimits {
 

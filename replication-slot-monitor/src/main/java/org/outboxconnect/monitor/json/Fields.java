@@ -10,7 +10,7 @@ import org.outboxconnect.monitor.sample.Lsn;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.status.Words;
 
-/** Writes members of objects; what is unknown becomes null and never disappears. */
+/** Writes the fields of JSON objects. An unknown value is written as null, never omitted. */
 record Fields(JsonGenerator json) {
 
   private static final double MILLIS = 1e3;
@@ -69,7 +69,7 @@ record Fields(JsonGenerator json) {
     return number(name, value == null ? null : (Double) (value.toMillis() / MILLIS));
   }
 
-  /** JSON has no infinity: it becomes null, and the member beside it tells. */
+  /** JSON has no infinity, so it is written as null, and a sibling field marks it. */
   Fields number(String name, @Nullable Double value) throws IOException {
     if (value == null || value.isInfinite() || value.isNaN()) {
       json.writeNullField(name);
@@ -81,7 +81,10 @@ record Fields(JsonGenerator json) {
     return this;
   }
 
-  /** Seconds that may be without end: null then, and {@code name_infinite} is true. */
+  /**
+   * Writes seconds that may be infinite, in which case they are null and {@code name_infinite} is
+   * true.
+   */
   Fields endless(String name, @Nullable Double seconds) throws IOException {
     return number(name + "_seconds", seconds)
         .flag(name + "_infinite", seconds != null && seconds.isInfinite());

@@ -21,7 +21,7 @@ public final class StatusJson {
   private static final JsonFactory FACTORY =
       new JsonFactory()
           .disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET)
-          // What breaks off must not look like a whole.
+          // Truncated output must not look like a complete document.
           .disable(JsonGenerator.Feature.AUTO_CLOSE_JSON_CONTENT);
 
   private StatusJson() {}

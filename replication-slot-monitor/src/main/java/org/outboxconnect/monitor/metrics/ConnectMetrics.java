@@ -75,7 +75,7 @@ final class ConnectMetrics {
 
   private ConnectMetrics() {}
 
-  /** A state that a later version of Connect brings must not widen the label's values. */
+  /** Maps the states of later Connect versions to unknown, so that the label's values are fixed. */
   private static String state(String told, List<String> states) {
     String state = told.toLowerCase(Locale.ROOT);
     return states.contains(state) ? state : UNKNOWN;

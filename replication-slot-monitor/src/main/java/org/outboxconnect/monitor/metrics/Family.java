@@ -9,14 +9,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is promised about all series of one name.
+ * The definition of a metric family.
  *
  * @param name as a scrape shows it, with {@code _total} and {@code _info}
  * @param type type in OpenMetrics
  * @param unit null if it has none
  * @param help a sentence without a full stop
  * @param labels names of its labels, that of a state set included
- * @param lasting whether series stay with their last value while nothing new is known
+ * @param lasting whether its series keep their last value while the status is stale
  */
 record Family(
     String name,
@@ -40,7 +40,7 @@ record Family(
 
   MetricFamilyDescriptor descriptor() {
     LinkedHashSet<String> declared = new LinkedHashSet<>(labels);
-    declared.remove(name); // a state set brings this one by itself
+    declared.remove(name); // a state set adds this label itself
     return MetricFamilyDescriptor.of(type, metadata(), declared);
   }
 

@@ -22,9 +22,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metrics about things of one kind, which have their labels in common. What is measured is left
- * out while a thing is stale or the value unknown; states stay with their last value, so that an
- * alert about a lost slot doesn't end when the server goes down.
+ * The metrics about one kind of object, which share their labels. Measurements are omitted while
+ * the object is stale or the value is unknown. States keep their last value, so that an alert
+ * about a lost slot does not resolve when the server goes down.
  *
  * @param <T> kind of thing
  */
@@ -66,7 +66,7 @@ final class Group<T> {
     return numbers(family(MetricType.GAUGE, name, unit, help, true), value);
   }
 
-  /** A count of what the monitor or Connect did: stays. */
+  /** A counter of the monitor's or Connect's actions, which keeps its value while stale. */
   Group<T> lastingCounter(String name, String help, Value<T> value) {
     return numbers(family(MetricType.COUNTER, name, null, help, true), value);
   }
@@ -112,7 +112,7 @@ final class Group<T> {
     return point.build();
   }
 
-  /** Facts as further labels; none for a thing of which they aren't known. */
+  /** An info metric with facts as extra labels; omitted for an object whose facts are unknown. */
   Group<T> info(String name, String help, List<String> facts, Function<T, List<String>> values) {
     Family family =
         new Family(
@@ -160,7 +160,7 @@ final class Group<T> {
     return values;
   }
 
-  /** What is promised about each metric, in the order of definition. */
+  /** The metric families, in the order of definition. */
   List<Family> families() {
     return List.copyOf(metrics.keySet());
   }

@@ -12,7 +12,7 @@ import org.outboxconnect.monitor.status.MonitorStatus;
 import org.outboxconnect.monitor.status.ProbeResult;
 import org.outboxconnect.monitor.status.ServerStatus;
 
-/** Metrics about the monitor itself: whether it sees what it is to look at. */
+/** Metrics about the monitor itself, which show whether its polls and probes succeed. */
 final class MonitorMetrics {
 
   static final Group<MonitorStatus> ITSELF =

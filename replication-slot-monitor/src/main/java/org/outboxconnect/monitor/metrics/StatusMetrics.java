@@ -13,12 +13,12 @@ import org.outboxconnect.monitor.status.MonitorStatus;
 import org.outboxconnect.monitor.status.StatusBoard;
 
 /**
- * Tells a registry what the board knows at the moment of a scrape: a scrape asks no server. Safe
- * for use by many threads.
+ * Exposes the board's status to a registry at scrape time; a scrape queries no server.
+ * Thread-safe.
  *
- * <p>A value that is unknown is absent, never 0. While a server is stale, what was measured is
- * absent, and states stay with their last value. Labels are bounded by the configuration, by the
- * slots that servers have and by constants of the code.
+ * <p>An unknown value is absent, never 0. While a server is stale, its measurements are absent and
+ * its states keep their last value. Label values are bounded by the configuration, the servers'
+ * slots and constants in the code.
  */
 public final class StatusMetrics implements MultiCollector {
 
@@ -74,7 +74,7 @@ public final class StatusMetrics implements MultiCollector {
         .toList();
   }
 
-  /** All that is promised, for the documentation. */
+  /** All metric definitions, for the documentation. */
   static List<Section<?>> sections() {
     return SECTIONS;
   }

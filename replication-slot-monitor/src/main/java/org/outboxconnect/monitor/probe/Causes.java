@@ -8,7 +8,7 @@ import java.net.UnknownHostException;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 
-/** What lies below a failure of the driver, whose own words are the same for many. */
+/** Inspects the causes of a driver exception, whose own message is the same for many failures. */
 final class Causes {
 
   private static final int MOST = 10;
@@ -19,7 +19,10 @@ final class Causes {
     return all(failure).anyMatch(SocketTimeoutException.class::isInstance);
   }
 
-  /** In brackets, after the driver's words; empty without a cause. Never the cause's own text. */
+  /**
+   * The root cause in parentheses, to append to the driver's message; empty without a cause. It
+   * never quotes the cause's message.
+   */
   static String suffix(Throwable failure) {
     Throwable root = all(failure).reduce(failure, (upper, lower) -> lower);
     if (root.equals(failure)) {

@@ -4,9 +4,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A column that servers have from some version on, or with another meaning. The newest definition
- * that is not newer than the server counts, so that a server of the future is asked like the newest
- * known one.
+ * A column that exists, or changes its meaning, from some PostgreSQL version on. The newest
+ * definition that is not newer than the server applies, so a future version is queried like the
+ * newest known one.
  *
  * @param type SQL type of the NULL that stands for it on older servers
  * @param expressions by the first {@code server_version_num} that has it

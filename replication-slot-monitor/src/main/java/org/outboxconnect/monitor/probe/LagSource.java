@@ -5,15 +5,15 @@ import java.time.Instant;
 import java.util.Optional;
 import org.outboxconnect.monitor.sample.Lsn;
 
-/** Tells how old the WAL is that a slot has not been confirmed for. */
+/** Provides the age of the WAL that a slot has not confirmed. */
 @FunctionalInterface
 public interface LagSource {
 
   /**
-   * How long ago the server stood where the slot is confirmed.
+   * How long ago the server's end of WAL was at the slot's confirmed position.
    *
-   * @param confirmed up to where the consumer is done
-   * @param head where the server stands
+   * @param confirmed the slot's confirmed LSN
+   * @param head the server's end of WAL
    * @param now the time by the monitor's clock
    * @return zero if nothing is outstanding; empty if the past is not known
    */

@@ -7,8 +7,8 @@ import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.outboxconnect.monitor.watch.ServerAccess;
 
 /**
- * Connects so that the monitor can't become the outage: it can't write, waits half a second for a
- * lock and five for a statement, and leaves no transaction open, which would hold vacuum back.
+ * Opens sessions that cannot cause an outage: they are read-only, time out after half a second on
+ * a lock and five seconds on a statement, and leave no transaction open that would block vacuum.
  */
 final class Login {
 

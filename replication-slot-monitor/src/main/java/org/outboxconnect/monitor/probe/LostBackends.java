@@ -7,13 +7,13 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What sessions that broke may have left behind on the server. A backend that hangs there outlives
- * its connection, and one that waits behind a network that is gone stays for hours; without this
- * each poll could add one. Not thread-safe.
+ * Tracks the server backends that broken sessions may have left behind. A hung backend outlives
+ * its connection, and one behind a failed network stays for hours, so each poll could otherwise
+ * add another. Not thread-safe.
  */
 final class LostBackends {
 
-  /** Only our own: a pid can come back, and a pooler can give a backend to somebody else. */
+  /** Matches only our own backend: a pid can be reused, and a pooler can reassign a backend. */
   private static final String THIS_ONE =
       """
        FROM pg_catalog.pg_stat_activity
@@ -24,17 +24,17 @@ final class LostBackends {
 
   private static final String FIND = "SELECT pid" + THIS_ONE;
 
-  /** Waits for half a second; a process that is stopped ends once it goes on. */
+  /** Waits for half a second; a stopped process terminates once it is resumed. */
   private static final String END =
       "SELECT pg_catalog.pg_terminate_backend(pid, 500) AS ended" + THIS_ONE;
 
   private final Set<Backend> lost = new LinkedHashSet<>();
 
   /**
-   * The server's end of a session.
+   * The server process of a session.
    *
    * @param pid of its process
-   * @param start tells it from a later one with that pid
+   * @param start distinguishes it from a later process with that pid
    */
   record Backend(int pid, String start) {}
 
@@ -42,7 +42,7 @@ final class LostBackends {
     lost.add(backend);
   }
 
-  /** Ends what was left behind, and forgets it once it is gone; else says what is still there. */
+  /** Terminates leftover backends and drops those that are gone; describes one that remains. */
   Optional<String> hanging(Session session) throws SQLException {
     for (Iterator<Backend> backends = lost.iterator(); backends.hasNext(); ) {
       Backend backend = backends.next();

@@ -44,7 +44,7 @@ record OutboxProbes(Session session, Function<String, Optional<Duration>> lag) {
     return samples;
   }
 
-  /** A relay that has registered knows better than the configuration. */
+  /** A relay's registration takes precedence over the configuration. */
   private static boolean isOutdated(OutboxWatch watch, Registered entry) {
     RelayStatus status = entry.status();
     return watch.slot() == null

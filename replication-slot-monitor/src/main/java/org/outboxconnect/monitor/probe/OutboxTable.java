@@ -82,8 +82,8 @@ record OutboxTable(OutboxWatch outbox) {
   }
 
   /**
-   * What a publication publishes of it, from its own catalogs. The view pg_publication_tables would
-   * tell the same, but opens the tables, and so waits for whoever has locked one.
+   * Reads from the catalogs what a publication publishes of this table. The view
+   * pg_publication_tables has the same information, but opens the tables and so waits for locks.
    */
   Publication publication(Session session, String name) throws SQLException {
     List<Publication> found =
@@ -97,17 +97,18 @@ record OutboxTable(OutboxWatch outbox) {
   }
 
   /**
-   * Rows that a polling relay has left, or that were kept for want of a slot. A polling relay marks
-   * its rows, and {@code outbox_write} those that it deletes at once, so that every row without a
-   * mark waits; the oldest one is what counts, so they are read oldest first.
+   * Reads the rows that a polling relay has not published, or the fallback rows. A polling relay
+   * marks the rows that it publishes, and {@code outbox_write} marks those that it deletes at
+   * once, so every unmarked row is waiting. The oldest matters most, so they are read oldest
+   * first.
    */
   Reading<WaitingRows> unmarked(Session session) {
     return waiting(session, Duration.ofDays(36_500), "ASC");
   }
 
   /**
-   * Behind a slot a row carries no mark at once: what is younger than the newest confirmed WAL
-   * waits.
+   * With a slot, rows are not marked at once, so those newer than the confirmed WAL count as
+   * waiting.
    */
   Reading<WaitingRows> behindSlot(Session session, Duration lag) {
     return waiting(session, lag, "DESC");

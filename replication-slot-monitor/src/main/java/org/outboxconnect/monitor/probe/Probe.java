@@ -3,12 +3,12 @@ package org.outboxconnect.monitor.probe;
 import java.sql.SQLException;
 
 /**
- * One question to a server.
+ * One query of a server.
  *
- * @param <T> what the answer is read into
+ * @param <T> the type of the result
  */
 interface Probe<T> {
 
-  /** Asks; one statement in its own transaction. */
+  /** Runs one statement in its own transaction. */
   T read(Session session) throws SQLException;
 }

@@ -26,11 +26,11 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
 import org.outboxconnect.monitor.watch.ServerAccess;
 
 /**
- * Polls one server over one connection, which it makes when it is needed and again after an error,
- * but not while the server still has the one before.
+ * Polls one server over one connection. It connects on demand and reconnects after an error, but
+ * not while the previous backend still exists on the server.
  *
- * <p>For use by one thread at a time: a poll that is late is left out, never queued. Connecting
- * takes five seconds at most by the driver's account, the rest of a poll {@link #DEADLINE} at most.
+ * <p>For use by one thread at a time: a late poll is skipped, never queued. The driver limits
+ * connecting to five seconds, and {@link #DEADLINE} limits the rest of a poll.
  */
 public final class ServerPoller implements AutoCloseable {
 
@@ -50,7 +50,7 @@ public final class ServerPoller implements AutoCloseable {
   private @Nullable Session session;
 
   /**
-   * Connects to nothing yet; looks at the WAL directory at each poll.
+   * Does not connect yet. The poller measures the WAL directory at each poll.
    *
    * @param server what to poll
    * @param outboxes the outboxes in the database of that URL
@@ -61,13 +61,13 @@ public final class ServerPoller implements AutoCloseable {
   }
 
   /**
-   * Connects to nothing yet.
+   * Does not connect yet.
    *
    * @param server what to poll
    * @param outboxes the outboxes in the database of that URL
    * @param clock says when a sample was taken
-   * @param walDirectoryInterval time between two looks at the WAL directory; samples in between
-   *     repeat the last one
+   * @param walDirectoryInterval time between two measurements of the WAL directory; samples in
+   *     between repeat the last one
    */
   public ServerPoller(
       ServerAccess server,
@@ -92,9 +92,10 @@ public final class ServerPoller implements AutoCloseable {
   }
 
   /**
-   * Looks once. A probe that fails hides no other; without the slots there is no sample.
+   * Polls once. A failed probe does not affect the others, but there is no sample if the slots
+   * cannot be read.
    *
-   * @param lags tells the lag of a slot, for the age of rows that wait
+   * @param lags provides a slot's lag, for the age of waiting rows
    */
   public Reading<ServerSample> poll(LagSource lags) {
     if (server.isStore()) {
@@ -104,7 +105,7 @@ public final class ServerPoller implements AutoCloseable {
       return withinDeadline(connected(), current -> sample(current, lags));
     } catch (SQLException failure) {
       return SqlState.reading(failure);
-    } catch (RuntimeException failure) { // for one, the password could not be had
+    } catch (RuntimeException failure) { // For example, the password could not be read.
       return Reading.unknown(
           Reason.FAILED, "the poll failed: " + SqlState.withoutUrl(failure.toString()));
     } finally {
@@ -225,7 +226,7 @@ public final class ServerPoller implements AutoCloseable {
   }
 
   private void close(Session current) {
-    if (current.isClosed()) { // not by us: the server may not know
+    if (current.isClosed()) { // the server may not have noticed the break
       lost.add(current.backend());
     }
     current.close();

@@ -72,7 +72,7 @@ final class ServerProbes {
    * hidden.
    */
   static OpenTransactions writers(Session session) throws SQLException {
-    // Asked first: else it would depend on whether anybody writes just now.
+    // Checked first, or the result would depend on whether anyone is writing right now.
     if (!session.one(
         "SELECT pg_catalog.pg_has_role('pg_read_all_stats', 'USAGE') AS may_see",
         row -> row.flag("may_see"))) {

@@ -40,7 +40,7 @@ final class Session implements AutoCloseable {
     T read(Row row) throws SQLException;
   }
 
-  /** Takes the connection over; it is closed if the server doesn't tell its version. */
+  /** Takes ownership of the connection, and closes it if the server's version cannot be read. */
   static Session on(Connection connection, SessionSettings settings) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(WHO);
         ResultSet result = statement.executeQuery()) {
@@ -65,12 +65,12 @@ final class Session implements AutoCloseable {
     return version;
   }
 
-  /** The server's end of it. */
+  /** The server process of this session. */
   LostBackends.Backend backend() {
     return backend;
   }
 
-  /** Runs a probe, which fails on its own. */
+  /** Runs a probe, and returns its failure as a reading instead of throwing. */
   <T> Reading<T> ask(Probe<T> probe) {
     return ask(probe, "pg_monitor");
   }
@@ -112,7 +112,7 @@ final class Session implements AutoCloseable {
     try {
       connection.close();
     } catch (SQLException alreadyGone) {
-      // Nothing is lost with it: the next poll connects anew.
+      // Harmless: the next poll reconnects.
       return;
     }
   }

@@ -31,7 +31,7 @@ final class SqlState {
     return reading(failure);
   }
 
-  /** A failure of no probe: of a login, for one. */
+  /** For a failure outside a probe, such as a failed login. */
   static <T> Reading<T> reading(SQLException failure) {
     boolean late = TIMEOUTS.contains(of(failure)) || Causes.isTimeout(failure);
     return Reading.unknown(late ? Reason.TIMED_OUT : Reason.FAILED, describe(failure));
@@ -43,7 +43,7 @@ final class SqlState {
             of(failure), withoutUrl(String.valueOf(failure.getMessage())), Causes.suffix(failure));
   }
 
-  /** The driver quotes a URL that it can't use, with all that is in it. */
+  /** The driver quotes a URL that it cannot use, including any secrets in it. */
   static String withoutUrl(String text) {
     return text.contains("jdbc:") ? "the driver cannot use the URL" : text;
   }

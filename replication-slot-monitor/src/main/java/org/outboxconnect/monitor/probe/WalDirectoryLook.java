@@ -8,8 +8,8 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
 import org.outboxconnect.monitor.sample.WalDirectory;
 
 /**
- * Looks at the WAL directory now and then, because that costs more than all other probes, and says
- * in between what it saw last. Not thread-safe.
+ * Measures the WAL directory at an interval, because that costs more than all other probes, and
+ * returns the cached result in between. Not thread-safe.
  */
 final class WalDirectoryLook {
 
@@ -17,7 +17,7 @@ final class WalDirectoryLook {
   private @Nullable Reading<WalDirectory> last;
   private Instant taken = Instant.MIN;
 
-  /** Looks again after {@code interval}; after none, each time. */
+  /** Measures again after {@code interval}; with zero, at every poll. */
   WalDirectoryLook(Duration interval) {
     this.interval = interval;
   }
@@ -29,7 +29,7 @@ final class WalDirectoryLook {
     }
     Reading<WalDirectory> found = session.ask(ServerProbes::walDirectory);
     boolean failed = found.whyUnknown().filter(Reason.FAILED::equals).isPresent();
-    last = failed ? null : found; // a missing privilege or a slow directory isn't asked for anew
+    last = failed ? null : found; // no early retry of a missing privilege or a timeout
     taken = now;
     return found;
   }
@@ -38,7 +38,10 @@ final class WalDirectoryLook {
     return !now.isBefore(taken) && Duration.between(taken, now).compareTo(interval) < 0;
   }
 
-  /** The next one who answers may be another server; it isn't asked at each new connection. */
+  /**
+   * Discards the result, because the next connection may reach another server. Reconnecting does
+   * not trigger a new measurement.
+   */
   void forget() {
     if (last != null) {
       last = Reading.unknown(Reason.NOT_APPLICABLE, "not measured since the monitor reconnected");

@@ -1,4 +1,4 @@
-/** Reads samples from a server by SQL, without ever being in its way. */
+/** Samples a server with SQL, without interfering with its workload. */
 @NullMarked
 package org.outboxconnect.monitor.probe;
 

@@ -5,14 +5,14 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the WAL archiver did. An archiver that fails keeps WAL as a slot does.
+ * The WAL archiver's statistics. A failing archiver retains WAL as a slot does.
  *
  * @param archived segments archived
  * @param failed attempts that failed
  * @param sinceArchived null if never
  * @param sinceFailed null if never
- * @param statisticsSince since when all of this is counted; a crash of the server, even of one of
- *     its sessions, begins it anew, as it does with all statistics; null if unknown
+ * @param statisticsSince when these counters were last reset; a crash of the server, even of one
+ *     backend, resets them along with all other statistics; null if unknown
  */
 public record Archiver(
     long archived,

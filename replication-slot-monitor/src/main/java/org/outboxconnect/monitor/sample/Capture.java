@@ -12,7 +12,7 @@ import org.outboxconnect.monitor.watch.OutboxMode;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
- * The settings that decide whether Debezium's own connector class captures an outbox.
+ * The settings that decide whether Debezium's {@code PostgresConnector} captures an outbox.
  *
  * @param settings the values of those {@link #KEYS} that the connector sets
  */

@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
  * @param connector its name
  * @param state of the connector itself, for example {@code RUNNING}
  * @param tasks its tasks
- * @param committed position that Connect keeps, up to where the slot may be confirmed; null if
- *     unknown, and if the driver confirms by itself ({@code lsn.flush.mode}), where the slot
- *     rightly runs ahead
+ * @param committed the offset that Connect has stored, up to which the slot may be confirmed; null
+ *     if unknown, or if the driver confirms by itself ({@code lsn.flush.mode}), in which case the
+ *     slot may legitimately be ahead
  * @param rivals other connectors that name the same slot
- * @param capture the filters of Debezium's own class; null for our connectors, and if unknown
+ * @param capture the filters of {@code PostgresConnector}; null for our connectors, and if unknown
  * @param url the worker that answered, without a login; null if unknown
  * @param failure why the connector or a task has failed, without a payload; null if unknown
  */
@@ -28,7 +28,7 @@ public record ConnectSample(
     @Nullable String url,
     @Nullable String failure) {
 
-  /** State of a connector or task that has given up. */
+  /** The state of a connector or task that has failed. */
   public static final String FAILED = "FAILED";
 
   /** State of a connector or task that Connect has started. */
@@ -81,7 +81,7 @@ public record ConnectSample(
    */
   public record Task(int id, String state, String worker) {
 
-    /** Tells whether the task has given up. */
+    /** Whether the task has failed. */
     public boolean isFailed() {
       return state.equals(FAILED);
     }
@@ -101,7 +101,7 @@ public record ConnectSample(
     return state.equals(FAILED) || tasks.stream().anyMatch(Task::isFailed);
   }
 
-  /** Tells whether Connect calls the connector and all its tasks running, right or wrong. */
+  /** Whether Connect reports the connector and all its tasks as running, correctly or not. */
   public boolean isSaidToRun() {
     return state.equals(RUNNING) && !tasks.isEmpty() && tasks.stream().allMatch(Task::isSaidToRun);
   }

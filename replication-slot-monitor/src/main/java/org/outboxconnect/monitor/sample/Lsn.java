@@ -7,7 +7,7 @@ package org.outboxconnect.monitor.sample;
  */
 public record Lsn(long bytes) implements Comparable<Lsn> {
 
-  /** Refuses a negative distance: beyond 8 EiB of WAL no server has come. */
+  /** Rejects a negative value, which would take more than 8 EiB of WAL. */
   public Lsn {
     if (bytes < 0) {
       throw new IllegalArgumentException("Expected a non-negative LSN, found " + bytes);

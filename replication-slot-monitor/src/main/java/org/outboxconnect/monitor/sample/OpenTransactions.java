@@ -4,8 +4,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Transactions of one kind, in all databases of the server, that have a transaction id: what has
- * written in any database pins the WAL of every logical slot.
+ * The open transactions of one kind that have a transaction ID, in all databases of the server. A
+ * write transaction in any database pins the WAL of every logical slot.
  *
  * @param count how many
  * @param oldest the one that began first; null if there is none

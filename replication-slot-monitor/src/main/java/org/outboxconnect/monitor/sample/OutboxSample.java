@@ -11,7 +11,7 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
  * @param watch which one
  * @param publication what is published of it
  * @param statistics what the server counts for its table
- * @param waiting rows that wait for the relay; if the mode leaves none, those that were kept
+ * @param waiting rows that wait for the relay; if the mode leaves none, the fallback rows
  * @param status its last known row of {@code outbox_status}; null if it has none
  */
 public record OutboxSample(
@@ -51,8 +51,9 @@ public record OutboxSample(
   }
 
   /**
-   * Rows that should not be there: they were kept because no slot was usable when they were
-   * written, and no relay takes them by itself; empty if unknown, or if rows stay anyway.
+   * The fallback rows, which stayed in the table because no slot was usable when they were
+   * written, and which no relay publishes by itself. Empty if unknown, or if the mode keeps all
+   * rows anyway.
    */
   public Optional<WaitingRows> kept() {
     return switch (watch.mode()) {

@@ -5,8 +5,8 @@ import static java.util.Objects.requireNonNull;
 import java.util.Optional;
 
 /**
- * What one probe brought: a value, or why there is none. A value that is missing is never a healthy
- * one.
+ * The result of one probe: a value, or the reason why there is none. A missing value never counts
+ * as healthy.
  *
  * @param <T> type of the value; immutable
  */
@@ -22,7 +22,10 @@ public sealed interface Reading<T> {
     FAILED,
     /** It took longer than a probe may, or something held a lock. */
     TIMED_OUT,
-    /** Nothing to read here: no consumer is connected, the server is a standby, or nobody asked. */
+    /**
+     * Nothing to read: no consumer is connected, the server is a standby, or the probe was not
+     * run.
+     */
     NOT_APPLICABLE
   }
 
@@ -45,7 +48,7 @@ public sealed interface Reading<T> {
    *
    * @param reason why
    * @param detail what would help: the role to grant, the SQLSTATE with the server's text
-   * @param isUnreachable whether the server is down, refuses the login or has no room
+   * @param isUnreachable whether the server is down, refuses the login or is out of resources
    * @param <T> the type that a value would have
    */
   record Unknown<T>(Reason reason, String detail, boolean isUnreachable) implements Reading<T> {
@@ -101,7 +104,7 @@ public sealed interface Reading<T> {
     return "";
   }
 
-  /** Tells whether a privilege would bring the value. */
+  /** Whether the value is missing because a privilege is. */
   default boolean isHidden() {
     return whyUnknown().filter(Reason.MISSING_PRIVILEGE::equals).isPresent();
   }

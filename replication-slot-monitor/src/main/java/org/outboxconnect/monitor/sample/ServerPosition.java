@@ -3,12 +3,12 @@ package org.outboxconnect.monitor.sample;
 import static java.util.Objects.requireNonNull;
 
 /**
- * Where a server stands in its WAL.
+ * A server's position in its WAL.
  *
  * @param standby whether it is in recovery
- * @param head end of the WAL that it has; what a slot retains is counted from here
- * @param decodable how far decoding can come: what a standby has received but not replayed is
- *     beyond
+ * @param head its end of WAL, from which a slot's retained WAL is measured
+ * @param decodable the LSN up to which decoding is possible; it excludes WAL that a standby has
+ *     received but not replayed
  */
 public record ServerPosition(boolean standby, Lsn head, Lsn decodable) {
 

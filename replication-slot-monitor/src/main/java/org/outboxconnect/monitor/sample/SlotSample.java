@@ -44,9 +44,9 @@ public record SlotSample(
    *
    * @param active whether a process holds it; no proof that anything is consumed
    * @param pid that process; null if none
-   * @param inactiveFor how long nobody has held it, by the server's account; null while held and
-   *     before PostgreSQL 17. A restart of the server begins anew, and for a copy on a standby it
-   *     is the time since it was synced.
+   * @param inactiveFor how long nobody has held it, as the server reports it; null while held and
+   *     before PostgreSQL 17. A server restart resets it, and for a copy on a standby it is the
+   *     time since it was synced.
    */
   public record Use(boolean active, @Nullable Integer pid, @Nullable Duration inactiveFor) {}
 
@@ -100,7 +100,7 @@ public record SlotSample(
     return identity.name();
   }
 
-  /** Tells whether nobody can ever consume from it again. */
+  /** Whether the slot is permanently unusable. */
   public boolean isLost() {
     return wal.status() == WalStatus.LOST || wal.invalidationReason() != null;
   }

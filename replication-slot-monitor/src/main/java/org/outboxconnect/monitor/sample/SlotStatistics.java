@@ -4,15 +4,15 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decoding statistics of one logical slot, counted since the slot was made. A fall without a
- * restart of the server means that another slot of the same name has taken its place.
+ * Decoding statistics of one logical slot, counted since the slot was created. A decrease without
+ * a server restart means that another slot of the same name has taken its place.
  *
  * @param spilledTransactions transactions that were too large for memory
  * @param spilledBytes written to disk for them; rises while such a transaction is still open
- * @param streamedBytes handed out before the transaction's end
+ * @param streamedBytes sent before the transaction's end
  * @param totalTransactions decoded and handed to the plugin
  * @param totalBytes the same in bytes
- * @param reset when somebody set them back by hand; null if never
+ * @param reset when they were reset manually; null if never
  */
 public record SlotStatistics(
     long spilledTransactions,
@@ -22,7 +22,7 @@ public record SlotStatistics(
     long totalBytes,
     @Nullable Instant reset) {
 
-  /** Never set back. */
+  /** For statistics that were never reset. */
   public SlotStatistics(
       long spilledTransactions,
       long spilledBytes,

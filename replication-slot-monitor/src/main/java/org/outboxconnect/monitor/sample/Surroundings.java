@@ -3,7 +3,8 @@ package org.outboxconnect.monitor.sample;
 import java.util.Map;
 
 /**
- * What a server shows beside its slots. Each is read on its own; one that fails hides no other.
+ * A server's state apart from its slots. Each part is read separately, so one failure does not
+ * affect the others.
  *
  * @param identity which server it is
  * @param settings its settings

@@ -10,7 +10,7 @@ import java.time.Duration;
  */
 public record WaitingRows(long count, Duration oldest) {
 
-  /** Where counting stops, so that the monitor stays cheap just when there are many. */
+  /** Counting stops here, so that the monitor stays cheap when the backlog is large. */
   public static final int LIMIT = 10_001;
 
   /** No row waits. */

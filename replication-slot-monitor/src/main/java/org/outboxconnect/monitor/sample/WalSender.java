@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
  * @param application name that the consumer gave itself
  * @param state for example {@code streaming}; no proof that the consumer lives
  * @param sent how far a logical slot has been decoded, or a physical one sent
- * @param replyTime when the consumer sent its last word, by the <em>consumer's</em> clock: only its
- *     change proves life; null before the first
+ * @param replyTime when the consumer sent its last status update, by the <em>consumer's</em>
+ *     clock, so only a change proves that it is alive; null before the first
  * @param replyAge the same as an age by the server's clock; wrong by the difference of the clocks
- * @param waitEvent what the process waits for, in the spelling of the server's version; null if for
- *     nothing
+ * @param waitEvent what the process waits for, as this server version names it; null if it is not
+ *     waiting
  * @param synchronous whether commits wait for the consumer, as for a synchronous standby
  */
 public record WalSender(

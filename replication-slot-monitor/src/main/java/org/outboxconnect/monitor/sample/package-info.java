@@ -1,4 +1,7 @@
-/** What one poll of one server found. What privilege or version hides is absent, never zero. */
+/**
+ * The results of one poll of one server. A value that is unavailable because of a privilege or the
+ * server version is absent, never zero.
+ */
 @NullMarked
 package org.outboxconnect.monitor.sample;
 

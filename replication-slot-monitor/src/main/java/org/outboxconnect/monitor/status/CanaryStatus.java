@@ -5,7 +5,7 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the canary of one slot fares.
+ * The state of one slot's canary.
  *
  * @param server name of the server
  * @param slot its slot
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param arrivedAfter how long the newest message took that was seen in Kafka; null if none was
  * @param arrivalWaiting how long the oldest message has waited that was not seen in Kafka, zero if
  *     none does; null if Kafka isn't read. It grows while the consumer skips what it confirms.
- * @param problem why there is less than was asked for, as a sentence; null if there is nothing
+ * @param problem why a configured measurement is missing, as a sentence; null if none is
  */
 public record CanaryStatus(
     String server,

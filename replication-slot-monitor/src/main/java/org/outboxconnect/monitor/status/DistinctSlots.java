@@ -11,17 +11,17 @@ import org.outboxconnect.monitor.history.SlotPoint;
 import org.outboxconnect.monitor.sample.ServerIdentity;
 import org.outboxconnect.monitor.verdict.SlotAssessment;
 
-/** Joins what several databases of one server tell about the same slot. */
+/** Merges the reports of several databases of one server about the same slot. */
 final class DistinctSlots {
 
-  /** How much a configured server has to say about a slot. Of equals, the first counts. */
+  /** Ranks the configured servers that report a slot. In a tie, the first one wins. */
   private static final Comparator<SlotStatus> RELEVANCE =
       Comparator.comparing((SlotStatus slot) -> !slot.stale())
           .thenComparing(
               slot -> slot.look().sample().outboxOf(slot.assessment().slot()).isPresent())
           .thenComparing(slot -> slot.assessment().expected());
 
-  /** A slot of a server; a server that can't be told from others stands for itself. */
+  /** Identifies a slot. A server whose identity is unknown counts as distinct from all others. */
   private record Key(Object server, String slot) {}
 
   private DistinctSlots() {}

@@ -21,7 +21,7 @@ public final class Human {
     return bytes((double) bytes);
   }
 
-  /** A size that has been reckoned, the same way. */
+  /** Formats a computed size in the same way. */
   public static String bytes(double bytes) {
     double value = Math.abs(bytes);
     int unit = 0;

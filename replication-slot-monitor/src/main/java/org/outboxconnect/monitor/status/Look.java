@@ -10,13 +10,13 @@ import org.outboxconnect.monitor.verdict.Commands;
 import org.outboxconnect.monitor.verdict.SlotAssessment;
 
 /**
- * One poll that succeeded, with what was made of it. Immutable.
+ * The result of one successful poll, with its assessments. Immutable.
  *
  * @param sample what was found; only the slots that are to be shown
- * @param slots what is said about each slot, those that are missing included
+ * @param slots the assessment of each slot, including missing ones
  * @param trends how each slot moved over the last half hour, oldest first, by its name
- * @param outboxes what is said about each outbox of the database
- * @param writtenBytes WAL that was written while the monitor has looked on; starts anew with it
+ * @param outboxes the status of each outbox of the database
+ * @param writtenBytes WAL written while the monitor was polling; resets when the monitor restarts
  * @param took how long the poll took
  * @param commands for its database
  */

@@ -28,8 +28,8 @@ public record MonitorStatus(
   }
 
   /**
-   * Each slot once, even if its server was reached through several databases: then the one whose
-   * outbox the slot relays tells about it, or else the first.
+   * Each slot once, even if its server is monitored through several databases. The database whose
+   * outbox the slot relays reports it, or else the first one.
    */
   public List<SlotStatus> slots() {
     return DistinctSlots.of(this);

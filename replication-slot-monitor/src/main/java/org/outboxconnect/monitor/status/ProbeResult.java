@@ -12,15 +12,15 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.Surroundings;
 
 /**
- * How one probe of a server fared. A probe that reads several things, one for each slot or outbox,
- * has failed if it failed for one of them.
+ * The result of one probe of a server. A probe that reads one value per slot or outbox has failed
+ * if any of them failed.
  *
  * @param probe a word in lower case
- * @param reading what it brought
+ * @param reading its result
  */
 public record ProbeResult(String probe, Reading<?> reading) {
 
-  /** All probes of a look, in a fixed order; one that had nothing to look at is left out. */
+  /** All probes of a poll, in a fixed order, except those that had nothing to read. */
   public static List<ProbeResult> of(Look look) {
     ServerSample sample = look.sample();
     Surroundings around = sample.around();

@@ -7,7 +7,7 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
  * One outbox as outputs show it.
  *
  * @param server name of its configured server
- * @param outbox what is said about it
+ * @param outbox its status
  * @param stale whether the poll is so old that all of this may be wrong by now
  */
 public record ServerOutbox(String server, OutboxStatus outbox, boolean stale) {

@@ -64,7 +64,7 @@ public record ServerStatus(
         .map(outbox -> new ServerOutbox(server, outbox, stale));
   }
 
-  /** Tells whether nothing was seen for so long that what is known may be wrong by now. */
+  /** Whether the last successful poll is too old to rely on, or there was none. */
   public boolean isStale(Instant now, Duration pollInterval) {
     Look newest = look;
     return newest == null

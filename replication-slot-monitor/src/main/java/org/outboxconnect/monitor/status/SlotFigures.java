@@ -9,7 +9,7 @@ import org.outboxconnect.monitor.verdict.Absence;
 
 /**
  * The figures of one slot as every output shows them; each null if it is unknown or the slot isn't
- * there. A lost slot keeps nothing back, whatever positions it still shows.
+ * there. A lost slot retains nothing, whatever positions it still shows.
  *
  * @param retainedBytes WAL that the server keeps for the slot
  * @param confirmedLagBytes WAL that could be decoded and isn't confirmed
@@ -17,9 +17,9 @@ import org.outboxconnect.monitor.verdict.Absence;
  *     open
  * @param safeBytes how much more WAL can be written before the server may remove what the slot
  *     needs; negative once it may
- * @param silence since the consumer's last word by the server's clock, which is wrong by the
- *     difference to the consumer's, or as long as the monitor has waited for a new one if that is
- *     longer
+ * @param silence time since the consumer's last status update by the server's clock, which
+ *     includes the clock skew between them, or the time that the monitor has waited for a new one
+ *     if that is longer
  * @param inactive how long nobody has used the slot, as server or monitor know
  * @param catalogXminAge transactions since the oldest row version of catalogs that is kept
  * @param spilledBytes written to disk to decode large transactions
@@ -37,7 +37,7 @@ public record SlotFigures(
   private static final SlotFigures NONE =
       new SlotFigures(null, null, null, null, null, null, null, null);
 
-  /** The figures of a slot at its look. */
+  /** The figures of a slot at its poll. */
   public static SlotFigures of(SlotStatus status) {
     SlotSample slot = status.assessment().sample();
     return slot == null ? NONE : of(status.look(), slot, status.assessment().absence());

@@ -7,9 +7,9 @@ import org.outboxconnect.monitor.verdict.SlotAssessment;
 /**
  * One slot as outputs show it.
  *
- * @param server name of the configured server that told about it
+ * @param server name of the configured server that reported it
  * @param look the poll that it comes from
- * @param assessment what is said about it
+ * @param assessment its assessment
  * @param trend how it moved over the last half hour, oldest first; empty if it isn't there
  * @param stale whether the poll is so old that all of this may be wrong by now
  */

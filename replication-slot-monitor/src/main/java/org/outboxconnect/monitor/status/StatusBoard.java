@@ -2,5 +2,5 @@ package org.outboxconnect.monitor.status;
 
 import java.util.function.Supplier;
 
-/** Where outputs get what the monitor knows; safe for use by many threads, never waits. */
+/** Supplies the current status to all outputs. Thread-safe, and never blocks. */
 public interface StatusBoard extends Supplier<MonitorStatus> {}

@@ -1,4 +1,4 @@
-/** Threads that cost little. */
+/** Daemon threads with small stacks. */
 @NullMarked
 package org.outboxconnect.monitor.thread;
 

@@ -4,17 +4,17 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * The log of the PostgreSQL driver, which repeats at each attempt what a failure says anyway, and
- * quotes the URL. For use by any thread.
+ * Controls the PostgreSQL driver's log, which repeats each failure at every attempt and quotes the
+ * URL. Thread-safe.
  */
 public final class DriverLog {
 
-  /** Held here, because the log manager forgets loggers that nobody holds, and their levels. */
+  /** A strong reference, because the log manager discards unreferenced loggers and their levels. */
   private static final Logger DRIVER = Logger.getLogger("org.postgresql");
 
   private DriverLog() {}
 
-  /** Takes it away; to be called again after the log manager was reset. */
+  /** Disables the driver's log. Call it again after the log manager is reset. */
   public static void silence() {
     DRIVER.setLevel(Level.OFF);
   }

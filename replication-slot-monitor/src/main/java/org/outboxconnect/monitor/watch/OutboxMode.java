@@ -1,8 +1,8 @@
 package org.outboxconnect.monitor.watch;
 
-/** How events leave an outbox; it decides how waiting events can be told. */
+/** How events leave an outbox, which determines how waiting events are detected. */
 public enum OutboxMode {
-  /** Rows come and go in one transaction; the table is always empty. */
+  /** Rows are inserted and deleted in one transaction, so the table is always empty. */
   TRANSIENT,
   /** Rows stay, a slot relays them. */
   RETAINED,

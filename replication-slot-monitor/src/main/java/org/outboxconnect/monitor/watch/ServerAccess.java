@@ -13,15 +13,18 @@ import org.outboxconnect.storeadmin.StoreUrl;
 /**
  * How to reach one server.
  *
- * @param url JDBC URL without user, password and without the settings that keep the monitor
- *     harmless, which are not to be chosen
+ * @param url JDBC URL without the user, the password and the monitor's safety settings, which
+ *     cannot be overridden
  * @param user role to log in as; {@code pg_monitor} shows everything
  * @param password read at each connection attempt, so that rotating it needs no restart; empty for
  *     a login without a password
  */
 public record ServerAccess(String url, String user, Supplier<String> password) {
 
-  /** In a URL they would win over ours, even without a value; a service is a file with more. */
+  /**
+   * In a URL, these would override ours, even without a value. A service names a file with more
+   * settings.
+   */
   private static final Pattern RESERVED =
       Pattern.compile(
           "[?&](user|password|options|ApplicationName|connectTimeout|loginTimeout|socketTimeout"

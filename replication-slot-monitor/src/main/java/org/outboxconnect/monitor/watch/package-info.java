@@ -1,4 +1,4 @@
-/** What the monitor is told to look at: servers, slots and outboxes. */
+/** The servers, slots and outboxes that the monitor is configured to watch. */
 @NullMarked
 package org.outboxconnect.monitor.watch;
 
