@@ -4,11 +4,11 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An earlier statement of this transaction failed and the application went on. PostgreSQL takes
- * nothing more in such a transaction, and a commit would roll everything back, with pgjdbc's
- * default settings without an exception. The caller must roll back.
+ * An earlier statement of this transaction failed, and the application continued. PostgreSQL
+ * accepts no further statement in such a transaction. A commit would roll everything back, and
+ * with pgjdbc's default settings it would not throw. The caller must roll back.
  *
- * <p>Without a cause, the driver knew and nothing was sent.
+ * <p>If there is no cause, the driver detected the state and nothing was sent.
  */
 public final class AbortedTransactionException extends OutboxException {
 

@@ -4,11 +4,11 @@ import java.sql.SQLException;
 import java.util.UUID;
 
 /**
- * The outbox has an event of this id already. The transaction is aborted; the caller must roll
- * back.
+ * The outbox already contains an event with this ID. The transaction is aborted; the caller must
+ * roll back.
  *
- * <p>Noticed only while the earlier row is there: in mode {@link OutboxMode#RETAINED} until
- * housekeeping removes it. Consumers recognise repeats in any case.
+ * <p>This is detected only while the earlier row exists: in mode {@link OutboxMode#RETAINED},
+ * until housekeeping removes it. Consumers detect duplicates in any case.
  */
 public final class DuplicateEventException extends OutboxException {
 

@@ -3,10 +3,11 @@ package org.outboxconnect.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A handler wanted to end the transaction that it ran in. Its connection refuses to commit, to roll
- * back, to close and to switch auto-commit on, and nothing has happened then. If it has sent COMMIT
- * or ROLLBACK as a statement, what it wrote before a commit is stored and counts as applied, the
- * rest is gone or on its own, and the caller must roll back.
+ * A handler tried to end the transaction that it runs in. Its connection rejects calls that
+ * commit, roll back, close or enable auto-commit, and such a call has no effect. If the handler
+ * sent COMMIT or ROLLBACK as an SQL statement, what it wrote before a commit is stored and counts
+ * as applied. Its other writes are lost or outside the original transaction, and the caller must
+ * roll back.
  */
 public final class EndedTransactionException extends OutboxException {
 

@@ -1,6 +1,6 @@
 package org.outboxconnect.client;
 
-/** Why an event is refused, before it is known which one of a list it is. */
+/** Why an event is rejected, before its index in the list is known. */
 final class EventFault extends Exception {
 
   private static final long serialVersionUID = 1L;

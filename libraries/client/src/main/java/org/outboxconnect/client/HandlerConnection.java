@@ -9,8 +9,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection as a handler sees it: only who began the transaction ends it. By then the inbox
- * remembers messages whose effect is still to come, and a commit would keep that without them.
+ * Guards a handler's connection, so that only the transaction's owner can end it. The inbox has
+ * already recorded messages whose effects are not written yet, and a commit would store those
+ * records without the effects.
  */
 final class HandlerConnection implements InvocationHandler {
 
@@ -65,7 +66,7 @@ final class HandlerConnection implements InvocationHandler {
     }
   }
 
-  /** To a savepoint a handler may roll back. */
+  /** A handler may roll back to a savepoint. */
   private static boolean ends(String name, @Nullable Object @Nullable [] arguments) {
     return ENDS.contains(name)
         || (name.equals("rollback") && arguments == null)

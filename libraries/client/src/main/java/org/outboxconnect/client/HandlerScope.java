@@ -7,8 +7,8 @@ import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.sql.SqlDialect.TransactionMark;
 
 /**
- * A savepoint around what is remembered and what is applied: of a failure nothing is left, whatever
- * the caller does with the exception.
+ * A savepoint around recording and applying messages, so that a failure leaves nothing behind,
+ * whatever the caller does with the exception.
  */
 final class HandlerScope {
 
@@ -74,7 +74,9 @@ final class HandlerScope {
     release(savepoint);
   }
 
-  /** The server knows more than the driver: of an aborted transaction, and of one that is gone. */
+  /**
+   * Releasing makes the server report an aborted or ended transaction, which the driver may miss.
+   */
   private void release(ManagedSavepoint savepoint) throws SQLException {
     try {
       savepoint.release();

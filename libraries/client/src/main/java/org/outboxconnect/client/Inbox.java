@@ -16,23 +16,24 @@ import org.outboxconnect.client.internal.StandardBackend;
 import org.outboxconnect.client.internal.Transactions;
 
 /**
- * Remembers which messages a consumer has applied, in the transaction that applies them: so a
- * message that is delivered twice has its effect once.
+ * Records which messages a consumer has applied, in the transaction that applies them, so that a
+ * message that is delivered twice takes effect once.
  *
  * <p>Safe for use by many threads. A {@link Connection} is not: it is used on the calling thread
- * only, and never kept, committed or closed here. Outside PostgreSQL, a failure to record a message
- * rolls the whole transaction back, as does a deadlock or a failed append that a handler catches.
+ * only, and never kept, committed or closed here. Outside PostgreSQL, a failure to record a
+ * message rolls the whole transaction back, as does a deadlock or a failed append that a handler
+ * catches.
  *
  * <p>{@link #apply(DataSource, UUID, InboxHandler)} does everything. {@link #apply(Connection,
- * UUID, InboxHandler)} and {@link #applyAll} are for a transaction of the caller, and {@link
- * #record} and {@link #recordAll} leave the effect to the caller as well.
+ * UUID, InboxHandler)} and {@link #applyAll} are for a transaction of the caller, and
+ * {@link #record} and {@link #recordAll} leave the effect to the caller as well.
  *
  * <p>If table {@code inbox} cannot detect duplicates, for example because its primary key is
  * missing, every call throws {@link OutboxException} and the caller must roll back. The table is
- * checked on first use and every second, and its indexes also before a message is skipped. A unique
- * index on columns that you added is accepted. If {@code synchronous_commit} is off, every call
- * turns it on for the rest of the transaction, so that the message can be acknowledged as soon as
- * the commit returns. Other values of that setting stay unchanged.
+ * checked on first use and every second, and its indexes also before a message is skipped. A
+ * unique index on columns that you added is accepted. If {@code synchronous_commit} is off, every
+ * call turns it on for the rest of the transaction, so that the message can be acknowledged as
+ * soon as the commit returns. Other values of that setting stay unchanged.
  */
 public final class Inbox {
 
@@ -113,8 +114,8 @@ public final class Inbox {
    *
    * <p>If another transaction has recorded the same message and is still open, this call waits for
    * its end: after its commit the outcome is {@link InboxOutcome#DUPLICATE}, after its rollback
-   * {@link InboxOutcome#FIRST_TIME}. At REPEATABLE READ and SERIALIZABLE the loser of such a race
-   * gets SQLSTATE 40001 instead, and repeats its transaction.
+   * {@link InboxOutcome#FIRST_TIME}. At REPEATABLE READ and SERIALIZABLE the waiting call fails
+   * with SQLSTATE 40001 instead, and the caller retries its transaction.
    *
    * @param connection open connection with auto-commit off, the one that the effect is written on
    * @param messageId the record's header {@code id}
@@ -159,7 +160,7 @@ public final class Inbox {
 
   /**
    * Records the message and applies it, if it is the first time, in the caller's transaction.
-   * Nothing is committed: the effect, and the memory of it, count when the caller commits.
+   * Nothing is committed: the effect and the inbox row become durable when the caller commits.
    *
    * <p>Both are inside a savepoint. Whatever is thrown here, they are undone and the rest of the
    * transaction is as it was, unless stated otherwise below; so a caller that swallows the
@@ -171,16 +172,16 @@ public final class Inbox {
    * @return {@link InboxOutcome#FIRST_TIME} if the handler was called; what it and the inbox wrote
    *     can be committed
    * @throws X what the handler threw
-   * @throws AbortedTransactionException if a statement of the handler failed and the handler
-   *     returned all the same
-   * @throws EndedTransactionException if the handler wanted to commit, roll back, close the
-   *     connection or switch auto-commit on, which it is refused; or has ended the transaction by a
+   * @throws AbortedTransactionException if a statement of the handler failed and the handler still
+   *     returned normally
+   * @throws EndedTransactionException if the handler tried to commit, roll back, close the
+   *     connection or switch auto-commit on, which is rejected; or has ended the transaction by a
    *     statement, and then the caller must roll back
    * @throws UnusableConnectionException if the connection is closed, read-only or in auto-commit
    *     mode; nothing has been sent
    * @throws MissingSchemaException if the migrations have not been run
    * @throws SQLException if the server refuses for another reason. With SQLSTATE 40001 and 40P01
-   *     the caller rolls back and repeats its transaction, as for {@link #record}
+   *     the caller rolls back and retries its transaction, as for {@link #record}
    */
   public <X extends Exception> InboxOutcome apply(
       Connection connection, UUID messageId, InboxHandler<X> handler) throws SQLException, X {
@@ -200,9 +201,8 @@ public final class Inbox {
   }
 
   /**
-   * Records the messages and applies those that are there for the first time, all or none, in the
-   * caller's transaction. Everything else is as with {@link #apply(Connection, UUID,
-   * InboxHandler)}.
+   * Records the messages and applies those that are not duplicates, all or none, in the caller's
+   * transaction. Everything else is as with {@link #apply(Connection, UUID, InboxHandler)}.
    *
    * @param messageIds the records' headers {@code id}; may be empty
    * @param handler called once, or not at all if all are duplicates
@@ -240,24 +240,25 @@ public final class Inbox {
 
   /**
    * Records the message and applies it, if it is the first time, in a transaction of its own, and
-   * commits. At every isolation level: of two that apply the same message at once, one has the
-   * effect, and the other one waits and returns {@link InboxOutcome#DUPLICATE}, or takes over if
-   * the first failed.
+   * commits. At every isolation level: if two calls apply the same message concurrently, one takes
+   * effect, and the other waits and returns {@link InboxOutcome#DUPLICATE}, or takes over if the
+   * first failed.
    *
-   * <p>A transaction that lost against another one (SQLSTATE 40001 or 40P01, also as a cause) is
-   * repeated, up to ten times in all; the handler is called again then. Whatever is thrown here,
-   * the message counts as never seen, with two exceptions: when the connection broke during the
-   * commit nobody knows, and what a handler has committed by a statement stays.
+   * <p>After a serialization failure or deadlock (SQLSTATE 40001 or 40P01, also as a cause), the
+   * transaction is retried and the handler is called again, up to ten attempts in total. Whatever
+   * is thrown here, the message counts as never seen, with two exceptions: if the connection broke
+   * during the commit, the outcome is unknown, and what a handler has committed by a statement
+   * stays.
    *
-   * @param dataSource gives a connection for each try, which is given back with auto-commit as it
-   *     was
+   * @param dataSource provides a connection for each attempt, which is returned with its original
+   *     auto-commit mode
    * @param messageId the record's header {@code id}
    * @param handler called on this thread, only for the first time
    * @return what is now committed; only then acknowledge the message
    * @throws X what the handler threw
-   * @throws AbortedTransactionException if a statement of the handler failed and the handler
-   *     returned all the same
-   * @throws EndedTransactionException if the handler wanted to end the transaction, or has done so
+   * @throws AbortedTransactionException if a statement of the handler failed and the handler still
+   *     returned normally
+   * @throws EndedTransactionException if the handler tried to end the transaction, or has done so
    *     by a statement
    * @throws MissingSchemaException if the migrations have not been run
    * @throws SQLException if there is no connection, or the server refuses

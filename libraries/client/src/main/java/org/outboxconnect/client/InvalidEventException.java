@@ -3,9 +3,9 @@ package org.outboxconnect.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event that PostgreSQL or Kafka could never take, or a payload that can't be made into JSON.
- * Nothing of its call was sent to the server, other events of the same list included; the caller's
- * transaction is as it was before.
+ * PostgreSQL or Kafka could never accept the event, or its payload cannot be serialized to JSON.
+ * The call sent nothing to the server, including the other events of the same list, so the
+ * caller's transaction is unchanged.
  */
 public final class InvalidEventException extends OutboxException {
 

@@ -1,8 +1,8 @@
 package org.outboxconnect.client;
 
 /**
- * What jsonb makes of a JSON number: it keeps every digit and writes exponents out, so that a few
- * characters may become a very long text, or none at all.
+ * Computes how jsonb renders a JSON number. It keeps every digit and expands exponents, so a few
+ * characters can become a very long text, or overflow.
  */
 final class JsonbNumber {
 

@@ -1,12 +1,12 @@
 package org.outboxconnect.client;
 
 /**
- * The quick way through a payload that is as it should be: one pass over the text that makes no
- * objects. Whatever looks odd is left to {@link JsonbText}, which explains what is wrong, or finds
- * that nothing is. It also is the measure: a test compares the two.
+ * The fast path for validating a well-formed payload: one pass over the text, with no allocation.
+ * Anything unusual is left to {@link JsonbText}, which reports the error or accepts the text. That
+ * class is also the reference implementation: a test compares the two.
  *
- * <p>It exists because every event is checked, and Jackson's parser takes longer than the driver
- * needs to send the payload.
+ * <p>This class exists because every event is checked, and Jackson's parser takes longer than the
+ * driver needs to send the payload.
  */
 final class JsonbScan {
 
@@ -41,7 +41,7 @@ final class JsonbScan {
     return good && peek() == 0 && at == json.length();
   }
 
-  /** The next character that is no blank; 0 at the end. */
+  /** The next character that is not whitespace; 0 at the end. */
   private char peek() {
     while (at < json.length()) {
       char c = json.charAt(at);
@@ -217,7 +217,7 @@ final class JsonbScan {
     int value = 0;
     for (int i = 0; i < 4; i++) {
       int digit = Character.digit(charAt(at), 16);
-      if (digit < 0 || charAt(at++) >= 0x80) { // digits of other scripts are none here
+      if (digit < 0 || charAt(at++) >= 0x80) { // only ASCII digits are valid
         return -1;
       }
       value = value << 4 | digit;

@@ -157,8 +157,8 @@ final class JsonbText {
   }
 
   /**
-   * A pair of which one half is written as an escape and the other one is not looks whole to
-   * Jackson, but the half alone can't be sent as UTF-8.
+   * If only one half of a surrogate pair is escaped, Jackson sees a valid pair, but the raw half
+   * cannot be encoded as UTF-8.
    */
   private static void refuseRawHalves(String json) throws EventFault {
     Optional<String> unstorable = Text.unstorable(json);

@@ -8,7 +8,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** Apart, because OpenTelemetry's API may be missing: only this class needs it. */
+/** A separate class, because OpenTelemetry's API is optional and only this class needs it. */
 final class OpenTelemetrySource implements Supplier<Map<String, String>> {
 
   // The two propagators are named, whatever the application has set up for its other traffic: these

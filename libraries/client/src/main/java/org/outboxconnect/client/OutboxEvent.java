@@ -16,9 +16,9 @@ import org.outboxconnect.contract.internal.Envelope;
  * same event isn't appended twice: its id is the primary key of the outbox.
  *
  * <p>The payload is JSON, exact bytes or a tombstone. An object is serialized before the event
- * exists, so what happens to it later doesn't matter. Otherwise, making an event checks nothing but
- * nulls; {@link OutboxWriter} checks it before it sends anything. The time of creation can't be
- * given: it is the database's.
+ * exists, so later changes to it have no effect. Otherwise, creating an event checks only for
+ * nulls; {@link OutboxWriter} checks it before it sends anything. The database sets the creation
+ * time; the caller cannot.
  */
 public final class OutboxEvent {
 
@@ -117,12 +117,12 @@ public final class OutboxEvent {
     return new Builder(requireNonNull(serializer, "serializer"), TopicPattern.DEFAULT);
   }
 
-  /** Identifies the event for ever; consumers recognise repeats by it. */
+  /** The event's permanent ID, by which consumers detect duplicates. */
   public UUID id() {
     return id;
   }
 
-  /** Kind of the thing that changed; names the topic. */
+  /** The type of the aggregate that changed, which determines the topic. */
   public String aggregateType() {
     return aggregateType;
   }
@@ -137,7 +137,7 @@ public final class OutboxEvent {
     return original;
   }
 
-  /** Which thing changed; the record key. */
+  /** The ID of the aggregate that changed, which is the record key. */
   public String aggregateId() {
     return aggregateId;
   }
@@ -148,8 +148,8 @@ public final class OutboxEvent {
   }
 
   /**
-   * The payload as the caller or the serializer spelled it; the record's value is PostgreSQL's
-   * spelling of it.
+   * The payload as the caller or the serializer wrote it. The record's value is its jsonb text
+   * output.
    *
    * @throws IllegalStateException unless {@link #isJson}
    */
@@ -234,8 +234,8 @@ public final class OutboxEvent {
     }
 
     /**
-     * Sets the kind of the thing that changed. The topic is {@code <aggregateType>.events}, so only
-     * letters, digits, {@code . _ -} of ASCII and at most 242 of them.
+     * Sets the type of the aggregate that changed. The topic is {@code <aggregateType>.events}, so
+     * the type may have at most 242 characters: ASCII letters, digits and {@code . _ -}.
      */
     public Builder aggregateType(String aggregateType) {
       this.aggregateType = given(aggregateType, "aggregateType");
@@ -259,7 +259,10 @@ public final class OutboxEvent {
       return this;
     }
 
-    /** Sets which thing changed: the record key. Events of one id are delivered in order. */
+    /**
+     * Sets the aggregate's ID, which is the record key. Events with the same ID are delivered in
+     * order.
+     */
     public Builder aggregateId(String aggregateId) {
       this.aggregateId = given(aggregateId, "aggregateId");
       return this;
@@ -272,9 +275,9 @@ public final class OutboxEvent {
     }
 
     /**
-     * Sets the payload, as the text of one JSON value. It is kept as jsonb: blanks, the order of
-     * members and the spelling of numbers become PostgreSQL's, no digit is lost, and of members
-     * with the same name the last one stays.
+     * Sets the payload to the text of one JSON value. It is stored as jsonb, so PostgreSQL
+     * normalizes whitespace, member order and number format. No digit is lost, and if members have
+     * the same name, the last one is kept.
      */
     public Builder payloadJson(String payloadJson) {
       payload = new EventPayload.Json(Payloads.required(payloadJson), null);
@@ -286,10 +289,11 @@ public final class OutboxEvent {
      *
      * <p>Without one, Jackson 2 does it, or Jackson 3 if Jackson 2 is absent or does not support a
      * type. A tree is always written by its own Jackson version. Times and durations become ISO
-     * texts. A number that is NaN or infinite has no JSON and is refused by the writer.
+     * 8601 strings. A number that is NaN or infinite has no JSON form and is refused by the
+     * writer.
      *
-     * @param payload any but a text or bytes, which would become one quoted JSON string: JSON text
-     *     goes to {@link #payloadJson}, and bytes to {@link #payloadBytes}
+     * @param payload any object except a string or bytes, which would become one quoted JSON
+     *     string: JSON text goes to {@link #payloadJson}, and bytes to {@link #payloadBytes}
      * @throws InvalidEventException if the object can't be serialised; the message names its type
      */
     public Builder payload(Object payload) {
@@ -348,11 +352,11 @@ public final class OutboxEvent {
     }
 
     /**
-     * Makes the event.
+     * Builds the event.
      *
      * @throws NullPointerException if there is no payload
-     * @throws InvalidEventException if another part is missing, or a {@link BinarySerializer} fails
-     *     or returns null
+     * @throws InvalidEventException if another part is missing, or a {@link BinarySerializer}
+     *     fails or returns null
      */
     public OutboxEvent build() {
       return new OutboxEvent(this);

@@ -4,11 +4,11 @@ import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Root of what {@link OutboxWriter} and {@link Inbox} refuse. The message says what was wrong, what
- * was expected, in which state the transaction is and what to do. Neither the message nor a cause
- * holds payload or header values. A message can name the payload's members. It omits the detail and
- * context of the server's error, which quote the row. What the server says beyond the cases that
- * have a subclass stays a {@link java.sql.SQLException}.
+ * The base class of the exceptions that {@link OutboxWriter} and {@link Inbox} throw. The message
+ * says what was wrong, what was expected, in which state the transaction is and what to do.
+ * Neither the message nor a cause holds payload or header values. A message can name the payload's
+ * members. It omits the detail and context of the server's error, which quote the row. A server
+ * error that has no subclass remains a {@link java.sql.SQLException}.
  */
 public class OutboxException extends RuntimeException {
 
@@ -28,7 +28,7 @@ public class OutboxException extends RuntimeException {
 
   /**
    * Which event was refused: its index in the list given to {@link OutboxWriter#appendAll}, 0 for
-   * {@link OutboxWriter#append}; empty when the trouble is not about one event.
+   * {@link OutboxWriter#append}; empty if the error does not concern a single event.
    */
   public OptionalInt eventIndex() {
     return eventIndex == NO_EVENT ? OptionalInt.empty() : OptionalInt.of(eventIndex);

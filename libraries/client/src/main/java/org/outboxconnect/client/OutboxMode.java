@@ -9,7 +9,7 @@ public enum OutboxMode {
   /**
    * The row is inserted and deleted in one call: the relay reads the insert from the WAL, and the
    * table stays empty. While the outbox has no usable replication slot the row is kept, so that
-   * nothing is lost; so it is under a polling relay. Written events can't be replayed.
+   * nothing is lost. It is also kept under a polling relay. Written events can't be replayed.
    */
   TRANSIENT("_write"),
 
@@ -20,10 +20,11 @@ public enum OutboxMode {
   RETAINED("_append"),
 
   /**
-   * No row: the event is a logical message in the WAL. Cheapest to write, and without dead rows for
-   * vacuum. The event becomes a row while the outbox has no usable replication slot, or a relay
-   * that reads no messages. Only where every role of the database is trusted, as each may write
-   * such messages. That an id was written before isn't noticed.
+   * The event is a logical decoding message in the WAL instead of a row. This is the cheapest
+   * write, and leaves no dead rows for vacuum. The event becomes a row while the outbox has no
+   * usable replication slot, or its relay reads no messages. Use this mode only if every role of
+   * the database is trusted, because any role can write such messages. Duplicate IDs are not
+   * detected.
    */
   WAL_MESSAGE("_emit");
 

@@ -15,32 +15,33 @@ import org.outboxconnect.client.internal.StandardBackend;
 import org.outboxconnect.contract.internal.ExplicitTopics;
 
 /**
- * Appends events to the outbox inside the caller's transaction: they are published if, and only if,
- * it commits. {@link OutboxMode} says how they are written; the default is {@link
- * OutboxMode#TRANSIENT}.
+ * Appends events to the outbox inside the caller's transaction: they are published if, and only
+ * if, it commits. {@link OutboxMode} says how they are written; the default is
+ * {@link OutboxMode#TRANSIENT}.
  *
  * <p>Immutable and safe for use by many threads. A {@link Connection} is not: it is used on the
  * calling thread only, and never kept, committed or closed here.
  *
- * <p>It recognizes MySQL, MariaDB and the other databases that have an {@link
- * org.outboxconnect.sql.SqlDialect} from the connection. There, each event stays a row until it is
- * cleaned up, and <b>a failed insert rolls the transaction back</b>, because the database would
- * undo only the statement. Do not continue after that, or after a deadlock: the next statement
- * begins a new transaction.
+ * <p>It recognizes MySQL, MariaDB and the other databases that have an
+ * {@link org.outboxconnect.sql.SqlDialect} from the connection. There, each event stays a row
+ * until it is cleaned up, and <b>a failed insert rolls the transaction back</b>, because the
+ * database would undo only the statement. Do not continue after that, or after a deadlock: the
+ * next statement begins a new transaction.
  *
- * <p>Delivery is at least once: consumers must expect repeats and recognise them by {@link
- * OutboxEvent#id()}, for example with {@link Inbox}.
+ * <p>Delivery is at least once: consumers must expect duplicates and detect them by
+ * {@link OutboxEvent#id()}, for example with {@link Inbox}.
  *
- * <p>A writer uses one statement text for any number of events, which pgjdbc prepares on the server
- * from its fifth use. The driver sends {@code BEGIN} and savepoints in the same packet. Other
- * drivers work too, but report less about an error.
+ * <p>A writer uses one statement text for any number of events, which pgjdbc prepares on the
+ * server from its fifth use. The driver sends {@code BEGIN} and savepoints in the same packet.
+ * Other drivers work too, but report less about an error.
  *
  * <p>Call it before the commit. A callback that runs after the commit has no transaction to join:
  * what it writes is lost, or commits on its own.
  *
- * <p>The trace context of the calling thread, {@code traceparent}, {@code tracestate} and {@code
- * baggage}, is added to the headers of events that have none of the three, if OpenTelemetry's API
- * is on the class path and a span is current; see {@link Builder#traceContext}.
+ * <p>The trace context of the calling thread, {@code traceparent}, {@code tracestate} and
+ * {@code baggage}, is added to the headers of events that have none of the three, if
+ * OpenTelemetry's API is on the class path and a span is current; see
+ * {@link Builder#traceContext}.
  */
 public final class OutboxWriter {
 
@@ -129,13 +130,13 @@ public final class OutboxWriter {
   }
 
   /**
-   * Refuses a transaction in which a statement has failed, to be called right before the commit.
-   * PostgreSQL has given up such a transaction, but pgjdbc's {@code commit()} returns normally from
-   * it, with its default settings: nothing is stored, and nobody is told. Whoever swallows SQL
-   * errors needs this check; the writer's calls do the same one.
+   * Rejects a transaction in which a statement has failed; call it right before the commit.
+   * PostgreSQL has aborted such a transaction, but with its default settings pgjdbc's
+   * {@code commit()} returns normally, so nothing is stored and no error is reported. If you catch
+   * and ignore SQL errors, you need this check. The writer's own calls perform it too.
    *
-   * <p>With pgjdbc the driver knows the answer, also below the common pools; with another driver it
-   * takes one round trip. On other databases it checks only the connection's mode.
+   * <p>With pgjdbc, even behind the common pools, the check needs no round trip; with another
+   * driver it takes one. On other databases it checks only the connection's mode.
    *
    * @param connection open connection with auto-commit off
    * @throws AbortedTransactionException if the transaction can only be rolled back
@@ -248,10 +249,10 @@ public final class OutboxWriter {
     }
 
     /**
-     * Names the outbox table: {@code table}, found by the connection's search path, or {@code
-     * schema.table}. Names are taken as they stand in the catalog, upper case and blanks included;
-     * a part that holds a dot or a quote is written in double quotes as in SQL, for example {@code
-     * "my.schema"."my table"}. The default is {@code outbox}.
+     * Names the outbox table: {@code table}, found by the connection's search path, or
+     * {@code schema.table}. Names are taken exactly as in the catalog, including upper case and
+     * whitespace; a part that holds a dot or a quote is written in double quotes as in SQL, for
+     * example {@code "my.schema"."my table"}. The default is {@code outbox}.
      *
      * @throws IllegalArgumentException if it isn't such a name, or is too long for PostgreSQL
      */
@@ -261,10 +262,10 @@ public final class OutboxWriter {
     }
 
     /**
-     * Limits the payload. Counted are the bytes, in UTF-8, of the text that PostgreSQL makes of the
-     * jsonb and Kafka will carry: it writes exponents out and adds blanks. A binary payload counts
-     * with its length. The default is 900,000, which leaves room for key and headers below Kafka's
-     * default limit of 1 MiB per record. The table has a limit of its own.
+     * Limits the payload size. The limit applies to the UTF-8 bytes of the jsonb text output,
+     * which Kafka carries and in which PostgreSQL expands exponents and adds spaces. A binary
+     * payload counts with its length. The default is 900,000, which leaves room for key and
+     * headers below Kafka's default limit of 1 MiB per record. The table has a limit of its own.
      *
      * @param bytes at least 1
      */
@@ -296,13 +297,13 @@ public final class OutboxWriter {
     }
 
     /**
-     * Says how the relay names topics, if it was set up with another pattern than the default:
-     * {@code ${aggregate_type}.events}. It bounds the length of an aggregate type: Kafka allows 249
-     * characters for a topic, and the table 242 for the type. A {@link BinarySerializer} gets the
-     * topic from it.
+     * Sets the relay's topic pattern, if it differs from the default,
+     * {@code ${aggregate_type}.events}. It bounds the length of an aggregate type: Kafka allows
+     * 249 characters for a topic, and the table 242 for the type. A {@link BinarySerializer} gets
+     * the topic from it.
      *
      * @param pattern topic characters, with {@code ${aggregate_type}} wherever the type goes
-     * @throws IllegalArgumentException if it is no such pattern
+     * @throws IllegalArgumentException if it is not such a pattern
      */
     public Builder topicPattern(String pattern) {
       topicPattern = new TopicPattern(requireNonNull(pattern, "pattern"));
@@ -321,14 +322,14 @@ public final class OutboxWriter {
     }
 
     /**
-     * Takes the trace context from a supplier instead of OpenTelemetry. It is asked once in each
-     * call, on the calling thread, and before anything is sent.
+     * Takes the trace context from a supplier instead of OpenTelemetry. The supplier is called
+     * once per call of the writer, on the calling thread, before anything is sent.
      *
-     * <p>What it gives is added to the headers of those events in which the caller has set none of
-     * the three, in whatever case. It can't make an event fail: without a valid {@code traceparent}
-     * nothing is taken; a {@code tracestate} or {@code baggage} that isn't valid, or for which
-     * there is no room beside the other headers, is left out; an exception is logged. There is one
-     * warning in the life of the writer, and it shows no values.
+     * <p>Its values are added to the headers of each event on which the caller has set none of the
+     * three, ignoring case. The supplier cannot make an event fail. Without a valid
+     * {@code traceparent}, nothing is added. A {@code tracestate} or {@code baggage} that is
+     * invalid, or does not fit beside the other headers, is omitted. An exception is logged. Each
+     * writer logs at most one warning, which contains no values.
      *
      * @param supplier gives {@code traceparent}, {@code tracestate} and {@code baggage} as W3C
      *     defines them; an empty map when there is no context
@@ -344,7 +345,7 @@ public final class OutboxWriter {
       return this;
     }
 
-    /** Makes the writer. */
+    /** Builds the writer. */
     public OutboxWriter build() {
       return new OutboxWriter(this);
     }

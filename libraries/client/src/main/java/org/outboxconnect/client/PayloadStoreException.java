@@ -2,7 +2,7 @@ package org.outboxconnect.client;
 
 /**
  * The {@link PayloadStore} failed to store a payload. No event of the call was sent to the
- * database. Roll back, or repeat the call: the transaction is still usable.
+ * database. Roll back, or retry the call: the transaction is still usable.
  */
 public final class PayloadStoreException extends OutboxException {
 

@@ -41,7 +41,7 @@ final class Pgjdbc {
     return PRESENT ? Driver.errorOf(e) : Optional.empty();
   }
 
-  /** Apart, so that only it needs the driver's classes. */
+  /** A separate class, so that only it needs the driver's classes. */
   private static final class Driver {
 
     static boolean isThere() {

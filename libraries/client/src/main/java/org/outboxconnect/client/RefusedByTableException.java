@@ -4,11 +4,11 @@ import java.sql.SQLException;
 import java.util.Optional;
 
 /**
- * The server refused a row by a constraint of the table: by a rule or limit that the client doesn't
- * know. The transaction is aborted; the caller must roll back. The cause has the SQLSTATE; values
- * of the row are nowhere in it.
+ * A constraint of the table rejected a row, by a rule or limit that the client does not check. The
+ * transaction is aborted; the caller must roll back. The cause has the SQLSTATE, but no values of
+ * the row.
  *
- * <p>{@link #eventIndex()} says which event it was, if the server told.
+ * <p>{@link #eventIndex()} identifies the event, if the server reported it.
  */
 public final class RefusedByTableException extends OutboxException {
 
@@ -23,9 +23,9 @@ public final class RefusedByTableException extends OutboxException {
   }
 
   /**
-   * Name of the constraint, such as {@code outbox_payload_size}; for a column that must not be null
-   * {@code <column> NOT NULL}. Empty if the driver is another one than PostgreSQL's own, or can't
-   * be seen from here.
+   * Name of the constraint, such as {@code outbox_payload_size}; for a column that must not be
+   * null {@code <column> NOT NULL}. Empty if the driver is not pgjdbc, or is not visible to this
+   * library's class loader.
    */
   public Optional<String> constraint() {
     return constraint.isEmpty() ? Optional.empty() : Optional.of(constraint);

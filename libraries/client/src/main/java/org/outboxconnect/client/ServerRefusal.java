@@ -7,8 +7,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes of what the server said an error that tells what to do, and that holds none of the values
- * which the server likes to quote, neither itself nor in its causes.
+ * Translates a server error into an exception that says what to do. Neither it nor its causes
+ * contain the row values that the server quotes.
  */
 final class ServerRefusal {
 
@@ -30,8 +30,8 @@ final class ServerRefusal {
   /**
    * The exception to throw instead of the driver's.
    *
-   * @throws SQLException with the same SQLSTATE, if there is nothing to say beyond what the server
-   *     said: so that whoever repeats transactions recognises those that are worth it
+   * @throws SQLException with the same SQLSTATE, if there is nothing to add to the server's error,
+   *     so that callers can recognize retryable failures
    */
   static OutboxException explain(SQLException e, Call call) throws SQLException {
     ServerRefusal refusal = new ServerRefusal(e, call);

@@ -7,7 +7,7 @@ import org.outboxconnect.contract.internal.Utf8;
 /** What PostgreSQL can't store in any text, and how text is shown in messages. */
 final class Text {
 
-  /** Letters, marks and a symbol by their kind, but nobody can see them. */
+  /** Invisible characters that Unicode classifies as letters, marks or a symbol. */
   private static final String INVISIBLE =
       "\u034f\u115f\u1160\u17b4\u17b5\u180b\u180c\u180d\u2800\u3164\uffa0"
           + "\ufe00\ufe01\ufe02\ufe03\ufe04\ufe05\ufe06\ufe07"
@@ -37,8 +37,8 @@ final class Text {
   }
 
   /**
-   * The text for a message: valid UTF-16 on one line, without characters that can't be seen or that
-   * turn the rest around; at most {@code max} characters of it.
+   * The text for a message: valid UTF-16 on one line, without invisible characters or
+   * bidirectional overrides; at most {@code max} characters of it.
    */
   static String printable(String text, int max) {
     StringBuilder shown = new StringBuilder();
@@ -59,7 +59,7 @@ final class Text {
   }
 
   private static boolean isVisible(int point) {
-    // Of the blanks only the common one: others look like it, or like nothing.
+    // Only the ASCII space is allowed: other spaces look like it, or are invisible.
     return TerminalText.prints(point)
         && INVISIBLE.indexOf(point) < 0
         && (point == ' ' || Character.getType(point) != Character.SPACE_SEPARATOR);

@@ -70,7 +70,7 @@ final class TraceSource {
     return named;
   }
 
-  /** Says no more than that: a value may be about a person. */
+  /** Logs no values, because they may contain personal data. */
   private void warn(String problem) {
     if (warned.compareAndSet(false, true)) {
       LOG.log(

@@ -4,9 +4,9 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection can't take a write that belongs to a transaction: it is closed, read-only or in
- * auto-commit mode. Nothing was written. When this has a cause, the server said so and the
- * transaction is aborted; otherwise nothing was sent and the connection is as it was before.
+ * The connection cannot perform a transactional write: it is closed, read-only or in auto-commit
+ * mode. Nothing was written. If there is a cause, the server reported the problem and the
+ * transaction is aborted. Otherwise nothing was sent and the connection is unchanged.
  */
 public final class UnusableConnectionException extends OutboxException {
 

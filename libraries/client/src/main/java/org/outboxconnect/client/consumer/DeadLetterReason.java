@@ -6,12 +6,12 @@ public enum DeadLetterReason {
   /** Every attempt failed, the last one with an exception. */
   FAILED,
 
-  /** The last attempt that was left took the process with it. */
+  /** The process crashed during the last attempt. */
   PROCESS_ENDED,
 
   /** It has no valid ID, its key is not text, or its payload cannot be read. It was not retried. */
   UNREADABLE,
 
-  /** An earlier record of its key was set aside, and {@link KeyPolicy#WAIT} holds. */
+  /** An earlier record with its key was dead-lettered, and the policy is {@link KeyPolicy#WAIT}. */
   WAITS
 }

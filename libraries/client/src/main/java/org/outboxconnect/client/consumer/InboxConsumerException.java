@@ -3,8 +3,9 @@ package org.outboxconnect.client.consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer, or a redrive, can't go on without a change from outside. Nothing is lost: what is not
- * committed comes again after the next start. The message holds no content of records.
+ * A consumer or a redrive cannot continue without outside intervention. Nothing is lost:
+ * uncommitted records are redelivered after the next start. The message contains no record
+ * content.
  */
 public final class InboxConsumerException extends RuntimeException {
 

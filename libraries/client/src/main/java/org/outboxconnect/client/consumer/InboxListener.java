@@ -4,9 +4,9 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Is told what an {@link InboxConsumer} does, for metrics and alerts. Called on the threads of the
- * consumer, one call at a time for each consumer: return soon. What a listener throws is logged
- * once and changes nothing.
+ * Receives notifications from an {@link InboxConsumer}, for metrics and alerts. Methods are called
+ * on the consumer's threads, one at a time per consumer, and should return quickly. An exception
+ * from a listener is logged once and otherwise ignored.
  */
 public interface InboxListener {
 
@@ -15,24 +15,24 @@ public interface InboxListener {
    *
    * @param firstTime messages that were applied
    * @param duplicates messages that had been applied before, and were skipped
-   * @param took from the beginning of the transaction to its end, with the handler in it
+   * @param took the duration of the transaction, including the handler
    */
   default void applied(int firstTime, int duplicates, Duration took) {}
 
   /**
-   * A record that is tried on its own has failed; it is tried again, or set aside.
+   * A record failed while it was processed individually; it will be retried or dead-lettered.
    *
-   * @param attempt number of the attempt, from 1; goes on counting after a restart
+   * @param attempt the number of the attempt, starting at 1; the count continues after a restart
    * @param failure what the handler threw, or why the transaction could not be committed. It may
-   *     quote content
+   *     quote the record's content
    */
   default void attemptFailed(RecordPosition position, int attempt, Throwable failure) {}
 
   /**
-   * A record was set aside: it is in the dead-letter topic, and a row of {@code inbox_parked} waits
-   * for its way back.
+   * A record was dead-lettered: it is in the dead-letter topic, and has a row in
+   * {@code inbox_parked} until it is redriven.
    *
-   * @param attempts how often handling it was begun; 0 for {@link DeadLetterReason#UNREADABLE} and
+   * @param attempts how many attempts were started; 0 for {@link DeadLetterReason#UNREADABLE} and
    *     {@link DeadLetterReason#WAITS}
    */
   default void deadLettered(RecordPosition position, DeadLetterReason reason, int attempts) {}
@@ -44,21 +44,22 @@ public interface InboxListener {
    */
   default void unhandled(RecordPosition position, @Nullable String eventType) {}
 
-  /** This instance was given partitions by the group. */
+  /** The group has assigned partitions to this instance. */
   default void partitionsAssigned(int partitions) {}
 
   /**
-   * The group has taken partitions from this instance.
+   * The group has revoked partitions from this instance.
    *
-   * @param lost true if that was found out afterwards: others may have been working on them
+   * @param lost true if this instance found out only afterwards, so other instances may already
+   *     have been processing them
    */
   default void partitionsRevoked(int partitions, boolean lost) {}
 
   /**
-   * The database is in trouble, or a transaction lost against another one; the work is repeated,
-   * and that is no attempt of any record.
+   * The database is unavailable, or a transaction hit a deadlock or serialization failure. The
+   * work is retried, which does not count as an attempt for any record.
    *
-   * @param failures how often in a row
+   * @param failures the number of consecutive failures
    */
   default void databaseTrouble(int failures, Throwable failure) {}
 

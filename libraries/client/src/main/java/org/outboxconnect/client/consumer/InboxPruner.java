@@ -137,7 +137,9 @@ public final class InboxPruner {
     stopped.request();
   }
 
-  /** Prepares a pruner. For one thread; what is built doesn't change with it any more. */
+  /**
+   * Builds a pruner. Not thread-safe; later changes do not affect a pruner that is already built.
+   */
   public static final class Builder {
 
     private static final int DEFAULT_BATCH = 10_000;
@@ -183,19 +185,25 @@ public final class InboxPruner {
       return this;
     }
 
-    /** How long messages are remembered after they were handled, to the millisecond. Required. */
+    /**
+     * Sets how long inbox rows are kept after their messages were handled, to the millisecond.
+     * Required.
+     */
     public Builder keep(Duration longEnough) {
       this.keep = atLeastZero("keep", longEnough);
       return this;
     }
 
-    /** What of it is left for clocks and for repeats of the relay; a day if not set. */
+    /**
+     * Sets the part of {@code keep} that is reserved for clock skew and duplicates from the relay;
+     * one day by default.
+     */
     public Builder margin(Duration relayOutage) {
       this.margin = atLeastZero("margin", relayOutage);
       return this;
     }
 
-    /** Largest number of messages of one transaction; 10,000 if not set. */
+    /** Sets the maximum number of rows that one transaction deletes; 10,000 by default. */
     public Builder batch(int messages) {
       if (messages < 1) {
         throw new IllegalArgumentException("batch is %d: expected 1 or more".formatted(messages));
@@ -204,7 +212,7 @@ public final class InboxPruner {
       return this;
     }
 
-    /** Between two transactions; 100 ms if not set. */
+    /** Sets the delay between two transactions; 100 ms by default. */
     public Builder pause(Duration betweenBatches) {
       this.pause = atLeastZero("pause", betweenBatches);
       return this;
@@ -224,14 +232,14 @@ public final class InboxPruner {
       return this;
     }
 
-    /** Told after each batch. */
+    /** Sets the listener that is called after each batch. */
     public Builder listener(PruneListener progress) {
       this.listener = requireNonNull(progress, "listener");
       return this;
     }
 
     /**
-     * Builds it; nothing is connected yet.
+     * Builds the pruner, without connecting.
      *
      * @throws IllegalStateException if something required is missing
      */

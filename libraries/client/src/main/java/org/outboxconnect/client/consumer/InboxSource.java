@@ -9,14 +9,14 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.outboxconnect.client.consumer.internal.pruning.OffsetReset;
 
 /**
- * Where the messages of one consumer in the inbox come from: what {@link InboxPruner} looks at to
- * find out whether they can come again. Immutable.
+ * The source of one consumer's inbox messages, which {@link InboxPruner} inspects to determine
+ * whether they can be redelivered. Immutable.
  *
  * @param consumer its name in the inbox
  * @param group its {@code group.id}
  * @param topics all topics that it has read since its oldest message in the inbox; at least one
- * @param autoOffsetReset its {@code auto.offset.reset}: {@code earliest}, {@code latest}, {@code
- *     none} or {@code by_duration:<ISO-8601>}
+ * @param autoOffsetReset its {@code auto.offset.reset}: {@code earliest}, {@code latest},
+ *     {@code none} or {@code by_duration:<ISO-8601>}
  */
 public record InboxSource(
     String consumer, String group, Set<String> topics, String autoOffsetReset) {

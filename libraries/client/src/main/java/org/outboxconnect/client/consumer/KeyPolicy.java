@@ -1,11 +1,11 @@
 package org.outboxconnect.client.consumer;
 
-/** What happens to later records of a key while an earlier one is set aside. */
+/** What happens to later records with a key while an earlier one is dead-lettered. */
 public enum KeyPolicy {
 
-  /** They are set aside as well, so that the order of the key holds. */
+  /** They are dead-lettered too, which preserves the key's order. */
   WAIT,
 
-  /** They are applied, so the record that was set aside comes after them, or never. */
+  /** They are applied, so the dead-lettered record is applied after them, or never. */
   PASS
 }

@@ -8,8 +8,8 @@ import java.util.List;
 /**
  * What {@link InboxPruner#check()} found. Immutable.
  *
- * @param cutoff messages that were handled before may go, by the clock of the database
- * @param reasons why nothing is deleted; empty if it may be
+ * @param cutoff messages handled before this time may be deleted, by the database's clock
+ * @param reasons why nothing may be deleted; empty if pruning is allowed
  */
 public record PruneCheck(Instant cutoff, List<PruneReason> reasons) {
 
@@ -19,7 +19,7 @@ public record PruneCheck(Instant cutoff, List<PruneReason> reasons) {
     reasons = List.copyOf(reasons);
   }
 
-  /** Whether no message that is deleted now can come again. */
+  /** Whether pruning is safe, because no message that would be deleted can be redelivered. */
   public boolean allowed() {
     return reasons.isEmpty();
   }

@@ -2,10 +2,10 @@ package org.outboxconnect.client.consumer;
 
 import static java.util.Objects.requireNonNull;
 
-/** A record's place in Kafka. */
+/** A record's topic, partition and offset in Kafka. */
 public record RecordPosition(String topic, int partition, long offset) {
 
-  /** Takes it as it is. */
+  /** Requires a non-null topic. */
   public RecordPosition {
     requireNonNull(topic, "topic");
   }

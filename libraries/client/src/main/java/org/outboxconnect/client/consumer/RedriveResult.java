@@ -4,9 +4,10 @@ package org.outboxconnect.client.consumer;
  * What a redrive has done.
  *
  * @param applied records that were applied now
- * @param duplicates records that had been applied before, by whom ever; their rows are gone, too
+ * @param duplicates records that had already been applied, by any consumer instance or redrive;
+ *     their rows are deleted too
  * @param failed records that failed again, or can't be read
- * @param left rows of {@code inbox_parked} that are left: what failed, what waits for that, what
- *     came during the redrive, and what is no longer in the dead-letter topic
+ * @param left rows that remain in {@code inbox_parked}: records that failed, wait behind a failed
+ *     one, were dead-lettered during the redrive, or are no longer in the dead-letter topic
  */
 public record RedriveResult(int applied, int duplicates, int failed, long left) {}
