@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks each outbox insert for what EventRouter, the converters, the producer or the broker would
- * choke on, before any of them sees it. An event that can't be sent fails the task, or goes to a
- * quarantine topic. Stands first in the chain, without a predicate.
+ * reject, before any of them sees it. An event that can't be sent fails the task, or goes to a
+ * quarantine topic. It goes first in the chain, without a predicate.
  *
  * <p>A record that is passed on is the same object, and no input is ever changed. Safe for use by
  * many threads once configured. The first event of an aggregate type can wait for Kafka's topic
@@ -172,7 +172,7 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
     parks = config.parks();
   }
 
-  /** Called by Connect once, after {@code configure}; shows what this plugin counts. */
+  /** Called by Connect once, after {@code configure}; registers this plugin's counters. */
   @Override
   public void withPluginMetrics(PluginMetrics metrics) {
     counters.showIn(metrics);
@@ -227,8 +227,8 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   }
 
   /**
-   * What {@code OutboxMessage} can read must not come here: it has become a row. If it does, nobody
-   * has read it, and it is no fault of the message.
+   * {@code OutboxMessage} converts every valid message to a row before this SMT. A valid message
+   * that arrives here was not read by it, which is not the message's fault.
    */
   private R asideOrFail(R record, LogicalMessage message) {
     if (message.row().isPresent()) {

@@ -84,7 +84,7 @@ final class OutboxGuardConfig extends AbstractConfig {
   }
 
   /**
-   * The rules, with no topic passed yet.
+   * The rules, with an empty topic cache.
    *
    * @throws ConfigException if no topic can be named after a listed type
    */

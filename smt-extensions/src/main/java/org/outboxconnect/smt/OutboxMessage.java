@@ -20,14 +20,14 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.wal.MessageRow;
 
 /**
- * Turns an event that {@code outbox_emit} wrote as a message of the WAL into the change record that
- * an insert of the same event gives. Stands first in the chain. Any other record comes back as the
- * same object, also a message that says it is for an outbox and is no event: {@code OutboxGuard}
- * decides about it.
+ * Turns an event that {@code outbox_emit} wrote as a logical decoding message into the change
+ * record that an insert of the same event gives. It goes first in the chain. Any other record is
+ * returned as the same object. That includes a message with an outbox prefix that is not a valid
+ * event, which {@code OutboxGuard} handles.
  *
- * <p>The form of an event is strict: a JSON object of exactly the six members that {@code
- * outbox_emit} writes, in its order and spelling, in UTF-8, with nothing before, between or after
- * them, and with text that jsonb can hold.
+ * <p>The form of an event is strict: a JSON object of exactly the six members that
+ * {@code outbox_emit} writes, in its order and spelling, in UTF-8, with nothing before, between or
+ * after them, and with text that jsonb can hold.
  *
  * <p>The input is never changed, and applying it twice gives equal records. Safe for use by many
  * threads; does no I/O.
@@ -98,7 +98,7 @@ public final class OutboxMessage<R extends ConnectRecord<R>>
     UnknownKeys.refuse("OutboxMessage", CONFIG_DEF, settings);
   }
 
-  /** Called by Connect once, after {@code configure}; shows what this plugin counts. */
+  /** Called by Connect once, after {@code configure}; registers this plugin's counters. */
   @Override
   public void withPluginMetrics(PluginMetrics metrics) {
     counters.showIn(metrics);

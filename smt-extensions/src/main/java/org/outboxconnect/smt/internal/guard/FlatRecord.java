@@ -22,8 +22,8 @@ import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 import org.outboxconnect.smt.internal.plugin.RecordHeaders;
 
 /**
- * A record of texts alone, put together piece by piece, that fits into what a producer accepts: of
- * what is too long, length and SHA-256 are written in its place. Used on one thread for one record.
+ * Builds a record that contains only strings and fits the producer's size limit. A value that is
+ * too long is replaced by its length and SHA-256. Used on one thread for one record.
  */
 final class FlatRecord {
 
@@ -44,7 +44,7 @@ final class FlatRecord {
   private PayloadFormat format = PayloadFormat.JSON;
   private boolean isIncomplete;
 
-  /** Starts with headers of before, less those that only we write. */
+  /** Starts with the existing headers, except those that only this plugin writes. */
   FlatRecord(Headers before) {
     for (Header header : before) {
       if (!header.key().startsWith(PREFIX) && !NOTES.contains(header.key())) {
@@ -60,7 +60,10 @@ final class FlatRecord {
     }
   }
 
-  /** Adds a text that was made of other bytes; length and hash, if it comes to that, are theirs. */
+  /**
+   * Adds a string derived from other bytes. If it is replaced, the length and hash are those of
+   * the bytes.
+   */
   void piece(String name, String text, byte[] original) {
     pieces.put(name, text);
     originals.put(name, original);

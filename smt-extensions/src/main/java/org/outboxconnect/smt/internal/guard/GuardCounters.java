@@ -11,7 +11,7 @@ import org.outboxconnect.records.internal.guard.Rule;
 import org.outboxconnect.smt.internal.plugin.PluginCounters;
 import org.outboxconnect.smt.internal.row.ProbeFilter;
 
-/** What the guard counts, and what of it came for the first time. Safe for use by many threads. */
+/** The guard's counters, which also track the first occurrence of each case. Thread-safe. */
 public final class GuardCounters {
 
   private static final String OTHER = "other";
@@ -44,7 +44,7 @@ public final class GuardCounters {
         Map.of("op", operation));
   }
 
-  /** Shows all of them. */
+  /** Registers all counters as metrics. */
   public void showIn(PluginMetrics metrics) {
     all.showIn(metrics);
   }
@@ -54,12 +54,12 @@ public final class GuardCounters {
     return probes;
   }
 
-  /** Counts a record that went on. */
+  /** Counts a record that was passed on. */
   public void passed() {
     passed.increment();
   }
 
-  /** Counts an event that was taken aside; true for the first of its rule. */
+  /** Counts a quarantined event; returns true for the first one of its rule. */
   public boolean quarantined(Rule rule) {
     Objects.requireNonNull(quarantined.get(rule)).increment();
     return seen.add(rule);

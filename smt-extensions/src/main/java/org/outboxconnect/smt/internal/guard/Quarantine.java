@@ -9,10 +9,10 @@ import org.outboxconnect.smt.internal.row.CapturedRow;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
 /**
- * Takes events aside that can't be sent: flat records of texts that any converter for text writes,
- * with all columns of the row and the reason. Immutable.
+ * Builds the quarantine records of events that cannot be sent. They are flat records of strings,
+ * which any string converter can write, with all columns of the row and the reason. Immutable.
  *
- * @param topic where to
+ * @param topic the quarantine topic
  * @param maxBytes of such a record's key, value and headers together
  */
 public record Quarantine(String topic, int maxBytes) {

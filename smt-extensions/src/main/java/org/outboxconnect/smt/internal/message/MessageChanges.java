@@ -10,11 +10,11 @@ import org.outboxconnect.smt.internal.wal.MessageRow;
 import org.outboxconnect.smt.internal.wal.MessageTable;
 
 /**
- * Makes the change record that an insert of the same event into the outbox table gives.
+ * Builds the change record that an insert of the same event into the outbox table would produce.
  *
- * <p>Schemas are made once per outbox, because what stands behind knows a table by the identity of
- * its schema, and kept for the last few: names of outboxes come from prefixes that anybody can
- * write. Safe for use by many threads.
+ * <p>Schemas are created once per outbox, because later SMTs recognize a table by the identity of
+ * its schema. Only the last few are cached, because outbox names come from prefixes that any role
+ * can write. Thread-safe.
  */
 public final class MessageChanges {
 

@@ -8,15 +8,15 @@ import org.apache.kafka.common.metrics.PluginMetrics;
 
 /**
  * Counts what a plugin does, for as long as it lives. Connect shows the counters as metrics of the
- * group {@code plugins}, tagged with connector, task and alias, and takes them away when it closes
- * the plugin. Outside of a worker nobody asks for them, and they count all the same.
+ * group {@code plugins}, tagged with connector, task and alias, and removes them when it closes
+ * the plugin. Outside a worker they still count, but are not exposed.
  *
  * <p>Counters are declared while the plugin is constructed; adding to one is safe for use by many
  * threads.
  */
 public final class PluginCounters {
 
-  /** Someone may try a hundred times to find the right setting; there is an end all the same. */
+  /** Allows for many failed starts while a setting is being corrected, but is still bounded. */
   private static final int MOST_STARTS = 1_000;
 
   private record Name(String name, String description, Map<String, String> tags) {}
@@ -44,11 +44,12 @@ public final class PluginCounters {
   }
 
   /**
-   * Shows all counters; Connect calls a plugin's {@code withPluginMetrics} once.
+   * Registers all counters; Connect calls a plugin's {@code withPluginMetrics} once.
    *
-   * <p>When a task can't start because of a plugin further on, Connect 4.1 to 4.4 doesn't close
-   * those before it, and their metrics stay until the worker ends. The names are taken then; with a
-   * tag {@code start} from 2 on they are not, and a corrected task runs and is seen.
+   * <p>If a task cannot start because of a later plugin, Connect 4.1 to 4.4 does not close the
+   * earlier ones, and their metrics stay registered until the worker exits. To avoid the name
+   * conflict, later starts add a tag {@code start}, counting from 2, so that a corrected task runs
+   * and has metrics.
    */
   public void showIn(PluginMetrics metrics) {
     counters.forEach(

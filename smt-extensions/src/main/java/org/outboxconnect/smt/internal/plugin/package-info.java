@@ -1,4 +1,4 @@
-/** What each of our plugins needs towards Kafka Connect. */
+/** Kafka Connect support code that all our plugins share. */
 @NullMarked
 package org.outboxconnect.smt.internal.plugin;
 

@@ -1,6 +1,6 @@
 package org.outboxconnect.smt.internal.row;
 
-/** What a record of a connector is to the relay of an outbox. */
+/** Classifies a connector's record from the point of view of an outbox relay. */
 public sealed interface Captured {
 
   /**

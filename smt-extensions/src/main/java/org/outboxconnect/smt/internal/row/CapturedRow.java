@@ -59,8 +59,9 @@ public final class CapturedRow implements OutboxRow {
   }
 
   /**
-   * Without the column's DEFAULT, which Connect would put in the place of an SQL NULL. Only that
-   * very object is looked at again: Connect can do it by name alone, which costs a map look-up.
+   * Reads a value without the column's DEFAULT, which Connect would substitute for an SQL NULL. It
+   * rereads only if the value is that very default object, because Connect can do so only by name,
+   * which costs a map lookup.
    */
   private @Nullable Object value(Field field) {
     Object value = row.get(field);
@@ -104,7 +105,9 @@ public final class CapturedRow implements OutboxRow {
             Objects.toString(logSequenceNumber(), "unknown"));
   }
 
-  /** "unknown" if there is no such column, "illegible" for a text that is no name of anything. */
+  /**
+   * Returns "unknown" if the column is missing, and "illegible" if the ID is long or unprintable.
+   */
   @Override
   public String id() {
     Field field = table.column(Column.ID);

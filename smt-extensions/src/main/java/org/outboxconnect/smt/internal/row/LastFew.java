@@ -3,10 +3,10 @@ package org.outboxconnect.smt.internal.row;
 import java.util.function.IntFunction;
 
 /**
- * What was found out last, for whoever compares a few entries quicker than it finds out again. The
- * newest comes first, the oldest falls out.
+ * A small cache for entries that are quicker to scan than to recompute. The newest entry comes
+ * first, and the oldest is evicted.
  *
- * <p>Safe for use by many threads: of two that add at once, one entry may be lost.
+ * <p>Thread-safe, but if two threads add at once, one entry may be lost.
  *
  * @param <E> an entry
  */

@@ -8,12 +8,12 @@ import org.apache.kafka.connect.errors.DataException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows outbox inserts among the records of a connector. What it found out about a schema is kept
- * by the schema's identity (comparing schemas by content costs more than the look-up saves), for
- * the last few schemas: a connector uses one object per table until the table changes.
+ * Recognizes outbox inserts among a connector's records. Results are cached for the last few
+ * schemas by identity, because comparing schemas by content costs more than the cache saves. A
+ * connector uses one schema object per table until the table changes.
  *
- * <p>Safe for use by many threads: two that meet a new schema at once both look, and one result
- * stays.
+ * <p>Thread-safe: if two threads meet a new schema at once, both inspect it, and one result is
+ * kept.
  */
 public final class OutboxTables {
 
@@ -33,10 +33,11 @@ public final class OutboxTables {
   }
 
   /**
-   * Tells what the record is to the relay.
+   * Classifies the record.
    *
-   * @throws DataException for a captured change of a table that is no outbox, with its name: such a
-   *     record would go to its raw topic with the task RUNNING, or be dropped without a sound
+   * @throws DataException for a captured change of a table that is not an outbox, with its name.
+   *     Such a record would otherwise go to its raw topic while the task stays RUNNING, or be
+   *     dropped silently
    */
   public Captured capturedBy(ConnectRecord<?> record) {
     if (!(record.value() instanceof Struct change)) {
@@ -65,9 +66,9 @@ public final class OutboxTables {
   }
 
   /**
-   * A row that a snapshot reads ({@code r}) counts as added: somebody asked for it, EventRouter
-   * routes it like an insert, and left alone it would end on the raw topic where no consumer of
-   * events sees it. Consumers know repeats by their id.
+   * A snapshot read ({@code r}) counts as an insert: the snapshot was requested, and EventRouter
+   * routes it like an insert. If ignored, it would end up on the raw topic, where no event
+   * consumer sees it. Consumers detect duplicates by their ID.
    */
   private static boolean isInsert(String operation) {
     return operation.equals("c") || operation.equals("r");

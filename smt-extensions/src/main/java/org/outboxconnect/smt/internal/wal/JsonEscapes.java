@@ -1,9 +1,9 @@
 package org.outboxconnect.smt.internal.wal;
 
 /**
- * The escapes of a JSON text. JSON allows some that stand for no character: half a surrogate pair,
- * which becomes a question mark on its way to Kafka, and {@code U+0000}, which PostgreSQL's texts
- * can't hold.
+ * The escapes of a JSON text. JSON allows some that stand for no character: an unpaired surrogate,
+ * which becomes a question mark when encoded for Kafka, and {@code U+0000}, which PostgreSQL
+ * cannot store in text.
  */
 final class JsonEscapes {
 

@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Utf8;
 
 /**
- * A message of the WAL ({@code pg_logical_emit_message}) that says it is for an outbox: its prefix
- * begins with {@code outbox.}, in any case. Everybody who may connect to the database can write
- * one, so prefix and content can be anything.
+ * A logical decoding message ({@code pg_logical_emit_message}) that is addressed to an outbox: its
+ * prefix begins with {@code outbox.}, ignoring case. Any role that can connect to the database can
+ * write one, so its prefix and content are untrusted.
  */
 public final class LogicalMessage {
 
@@ -36,8 +36,8 @@ public final class LogicalMessage {
   }
 
   /**
-   * Empty for any record that is no logical message of Debezium's, and for a message with a prefix
-   * of others, the heartbeat among them.
+   * Empty for a record that is not a Debezium logical decoding message, and for a message with
+   * another prefix, including the heartbeat.
    */
   public static Optional<LogicalMessage> forOutbox(ConnectRecord<?> record) {
     if (record.value() instanceof Struct change
@@ -52,9 +52,9 @@ public final class LogicalMessage {
   }
 
   /**
-   * The event, or empty if the message is none in the form that {@code outbox_emit} writes. A
-   * message that isn't transactional is none either: it is sent also if its transaction is rolled
-   * back. Debezium gives no transaction id for one.
+   * The event, or empty if the message is not in the form that {@code outbox_emit} writes. A
+   * non-transactional message is not an event either, because it is sent even if its transaction
+   * rolls back. Debezium gives it no transaction ID.
    *
    * @throws DataException see {@link #content()}
    */
@@ -66,7 +66,7 @@ public final class LogicalMessage {
     return text.flatMap(MessageRow::read);
   }
 
-  /** The outbox that the message names; empty if it names none that can be. */
+  /** The outbox that the message names; empty if the name is not valid. */
   public Optional<MessageTable> table() {
     if (table == null) {
       table = MessageTable.of(prefix).orElse(null);
@@ -90,7 +90,7 @@ public final class LogicalMessage {
   }
 
   /**
-   * The content as text, or empty if it is no UTF-8.
+   * The content as text, or empty if it is not UTF-8.
    *
    * @throws DataException see {@link #content()}
    */

@@ -10,12 +10,12 @@ import org.outboxconnect.records.internal.header.JsonSyntaxException;
  * these six members in this order, nothing between them, and jsonb's own text as the last two.
  * Headers and payload are cut out and never rendered again.
  *
- * <p>Nothing else is taken for an event: no other order, no blank between members, no member more
- * or less, no byte before or after. A text that differs was not written by {@code outbox_emit}, and
- * who reads it generously has to guess what was meant
+ * <p>Nothing else is accepted as an event: no other order, no whitespace between members, no extra
+ * or missing member, no byte before or after. A text that differs was not written by
+ * {@code outbox_emit}, and a lenient parser would have to guess what was meant
  * (docs/development/rationale.md#why-is-a-message-accepted-in-one-form-only).
  *
- * @param id UUID in PostgreSQL's spelling
+ * @param id UUID in PostgreSQL's text format
  * @param aggregateType any text
  * @param aggregateId any text
  * @param eventType any text
@@ -31,13 +31,13 @@ public record MessageRow(
     String payload) {
 
   /**
-   * PostgreSQL's jsonb parser is recursive. Its default stack ends before 20,000 levels, the most
-   * that can be set where a process has 8 MB before 76,000. What is deeper never was jsonb, and
-   * breaks parsers of consumers.
+   * PostgreSQL's jsonb parser is recursive. It runs out of stack before 20,000 levels by default,
+   * and before 76,000 at the highest setting for a process with 8 MB of stack. Deeper text cannot
+   * have been jsonb, and breaks consumers' parsers.
    */
   static final int MAX_DEPTH = 80_000;
 
-  /** Empty for a text that is no event in this form; never throws. */
+  /** Empty if the text is not an event in this form; never throws. */
   static Optional<MessageRow> read(String text) {
     try {
       MessageRow row = cut(text);

@@ -2,14 +2,16 @@ package org.outboxconnect.smt.internal.wal;
 
 import org.outboxconnect.contract.internal.TerminalText;
 
-/** Text that others chose, as it may stand in a message or log line: bounded, and on one line. */
+/** Makes untrusted text safe for a message or log line: bounded, and on one line. */
 final class PrintableText {
 
   private static final int MAX_LENGTH = 128;
 
   private PrintableText() {}
 
-  /** Escapes what doesn't print, and cuts what is too long; the length is told then. */
+  /**
+   * Escapes unprintable characters. Text that is too long is truncated, and its length is added.
+   */
   static String of(String text) {
     StringBuilder printable = new StringBuilder();
     int at = 0;

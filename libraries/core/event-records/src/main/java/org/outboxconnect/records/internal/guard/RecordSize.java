@@ -11,10 +11,10 @@ import org.outboxconnect.records.internal.row.Column;
 import org.outboxconnect.records.internal.row.OutboxRow;
 
 /**
- * The bytes of a record as the converters for text write it: key, value, and each header's name and
- * value with their lengths, two bytes for a small header. Few headers make little of them; a
- * hundred thousand would exceed the producer's limit. What Kafka adds once for a record isn't
- * counted.
+ * Computes the size of a record as the string converters write it: key, value, and each header's
+ * name and value with their lengths, which take two bytes for a small header. The lengths are
+ * negligible for a few headers, but for a hundred thousand they would exceed the producer's limit.
+ * Kafka's fixed overhead per record is not counted.
  */
 public final class RecordSize {
 
@@ -26,8 +26,9 @@ public final class RecordSize {
   private RecordSize() {}
 
   /**
-   * Tells, by the number of characters alone, that a record is small enough; false says nothing.
-   * Nearly all records are far below the limit, and counting bytes costs more than all else here.
+   * Whether the character count alone proves that a record is small enough; false is inconclusive.
+   * Nearly all records are far below the limit, and counting bytes is the most expensive step
+   * here.
    */
   static boolean isSurelyWithin(long maxBytes, OutboxRow row, PriorHeaders given) {
     // A header with its lengths is never longer than the JSON that it is read from. CloudEvents

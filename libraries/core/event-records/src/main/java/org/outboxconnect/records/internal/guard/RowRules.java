@@ -23,8 +23,9 @@ import org.outboxconnect.records.internal.row.Column;
 import org.outboxconnect.records.internal.row.OutboxRow;
 
 /**
- * What a row must have so that EventRouter, converters, producer and broker can deal with it. Knows
- * the topics that it has let pass; see {@link TopicNames} for threads.
+ * The rules that a row must satisfy so that EventRouter, the converters, the producer and the
+ * broker accept it. It caches the topics that it has accepted; see {@link TopicNames} for thread
+ * safety.
  */
 public final class RowRules {
 
@@ -70,7 +71,7 @@ public final class RowRules {
    */
   public void requireTopics(String typesKey, String patternKey) {
     Map<String, String> typesByName = new HashMap<>();
-    for (String type : new TreeSet<>(types)) { // in order, so that the text is the same
+    for (String type : new TreeSet<>(types)) { // sorted, for a stable message
       String topic = pattern.topicOf(type);
       String fault = topics.faultOf(topic);
       if (fault != null) {
@@ -212,8 +213,8 @@ public final class RowRules {
   }
 
   /**
-   * Says which topic is wanted: it may be one that nobody has made. A pattern without the type
-   * gives a legal topic for a type of any length.
+   * Names the topic in the message, because it may not have been created. A pattern without the
+   * type gives a legal topic for a type of any length.
    */
   private String unlisted(String type) {
     String topic = pattern.topicOf(type);
@@ -279,7 +280,7 @@ public final class RowRules {
     return json == null || isObject(json);
   }
 
-  /** Of valid JSON the first character tells. */
+  /** For valid JSON, the first character determines the type. */
   private static boolean isObject(String json) {
     int at = 0;
     while (json.charAt(at) <= ' ') {

@@ -36,7 +36,7 @@ public enum Rule {
     this.hint = hint;
   }
 
-  /** What to do, apart from taking the event aside; to be read in brackets. */
+  /** The remedy other than quarantining the event, for the hint in brackets. */
   public String hint() {
     return hint;
   }

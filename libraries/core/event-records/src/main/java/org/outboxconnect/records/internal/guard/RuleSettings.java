@@ -16,13 +16,13 @@ import org.outboxconnect.contract.internal.TopicNaming;
 import org.outboxconnect.contract.internal.Topics;
 import org.outboxconnect.records.internal.header.HeaderSelection;
 
-/** What can be set of the rules that a row must keep, and the only place of these keys. */
+/** The settings of the row rules. Their keys are declared only here. */
 public final class RuleSettings {
 
   /**
-   * In these a quarantined record always finds room: each of its twelve pieces has at most 150
-   * bytes, or is left out and takes as much, and rule, reason and topic names of 249 characters
-   * take less than 1,500.
+   * The smallest size limit in which a quarantine record always fits. Each of its twelve parts has
+   * at most 150 bytes, or is replaced by as much, and the rule, the reason and topic names of 249
+   * characters take less than 1,500.
    */
   public static final int LEAST_BYTES = 4_096;
 
@@ -132,7 +132,7 @@ public final class RuleSettings {
   }
 
   /**
-   * The rules that the plugin's settings make, with no topic passed yet.
+   * Creates the rules from the plugin's settings, with an empty topic cache.
    *
    * @param quarantineTopic the topic that no event may go to by itself
    * @throws ConfigException if no topic can be named after a listed type

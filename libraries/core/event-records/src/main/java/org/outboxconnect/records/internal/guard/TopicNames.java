@@ -7,12 +7,12 @@ import org.outboxconnect.contract.internal.Limits;
 import org.outboxconnect.contract.internal.Topics;
 
 /**
- * Checks a topic name, also against the names that are already in use. Keeps a bounded number of
- * names: one that comes when it is full is checked and not kept. Without {@link ExistingTopics}, a
- * collision with a topic from before the task's start is left to Kafka, which fails the task.
+ * Checks a topic name, also against the names that are already in use. The cache of names is
+ * bounded: once it is full, new names are checked but not cached. Without {@link ExistingTopics},
+ * a collision with a topic from before the task's start is left to Kafka, which fails the task.
  *
- * <p>Safe for use by many threads, but for two colliding names that come first at the same moment;
- * a task has one thread.
+ * <p>Thread-safe, unless two colliding names are first seen at the same moment; a task has one
+ * thread.
  */
 final class TopicNames {
 

@@ -11,12 +11,12 @@ import org.apache.kafka.common.config.ConfigException;
 import org.outboxconnect.contract.internal.Nearest;
 
 /**
- * Refuses settings that a plugin doesn't know. Connect ignores them in silence, so a typing error
- * would leave the default in force.
+ * Rejects settings that a plugin does not declare. Connect silently ignores them, so a typo would
+ * leave the default in effect.
  */
 public final class UnknownKeys {
 
-  /** What Connect itself hands over; it takes {@code predicate} and {@code negate} out before. */
+  /** The keys that Connect itself passes; it removes {@code predicate} and {@code negate} first. */
   private static final Set<String> FROM_CONNECT = Set.of("type", "plugin.version");
 
   private UnknownKeys() {}

@@ -141,8 +141,8 @@ public final class HeaderSet {
   }
 
   /**
-   * Which of the W3C headers is left out because it isn't valid, or because nothing of it is within
-   * its limits; null if none is. With {@code traceparent} goes {@code tracestate}.
+   * The W3C header that was dropped because it is invalid or none of it fits its limits; null if
+   * none was. Dropping {@code traceparent} also drops {@code tracestate}.
    */
   public @Nullable String droppedTraceHeader() {
     return droppedTraceHeader;
@@ -203,7 +203,7 @@ public final class HeaderSet {
     }
     refuseUnsendable(name, row, selection);
     if (name.equals(member) || texts.get(name) == null) {
-      texts.put(name, text); // of several spellings the standard's own wins
+      texts.put(name, text); // the W3C spelling wins over others
     }
   }
 
@@ -232,7 +232,7 @@ public final class HeaderSet {
   private void settleTraceContext() {
     String traceparent = texts.get(HeaderNames.TRACEPARENT);
     if (traceparent == null) {
-      texts.remove(HeaderNames.TRACESTATE); // alone it says nothing
+      texts.remove(HeaderNames.TRACESTATE); // meaningless without traceparent
       return;
     }
     String parent = Traceparent.trim(traceparent);

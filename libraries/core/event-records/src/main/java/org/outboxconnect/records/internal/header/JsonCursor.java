@@ -22,7 +22,10 @@ public final class JsonCursor {
     this(text, Integer.MAX_VALUE);
   }
 
-  /** Starts at the first letter; a value that is nested deeper is refused as if it were no JSON. */
+  /**
+   * Starts at the first character. A value nested deeper than {@code maxDepth} is rejected as
+   * invalid JSON.
+   */
   public JsonCursor(String text, int maxDepth) {
     this.text = text;
     this.maxDepth = maxDepth;
@@ -83,7 +86,7 @@ public final class JsonCursor {
     }
   }
 
-  /** Without recursion: the depth of a stored document must not decide over the task's stack. */
+  /** Iterative, so that a deeply nested document cannot overflow the task's stack. */
   private void skipNested() throws JsonSyntaxException {
     BitSet objects = new BitSet(); // by depth: an object, otherwise an array
     int depth = 0;
@@ -205,7 +208,10 @@ public final class JsonCursor {
     return escaped;
   }
 
-  /** Up to what needs a look; most of a text is passed here, so the place isn't kept up to date. */
+  /**
+   * Skips to the next special character. This is the hot loop, so it updates the position only at
+   * the end.
+   */
   private void skipPlain() {
     int end = at;
     while (end < text.length() && isPlain(text.charAt(end))) {

@@ -1,6 +1,9 @@
 package org.outboxconnect.records.internal.header;
 
-/** A text is not JSON. Says where, never what stands there: it may be confidential. */
+/**
+ * A string is not valid JSON. The message gives the position but never the content, which may be
+ * confidential.
+ */
 public final class JsonSyntaxException extends Exception {
 
   private static final long serialVersionUID = 1L;

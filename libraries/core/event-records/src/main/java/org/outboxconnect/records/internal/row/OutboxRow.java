@@ -11,14 +11,14 @@ public interface OutboxRow {
   /**
    * The column's text, null for an SQL NULL.
    *
-   * @throws RuntimeException if the column is missing or no text
+   * @throws RuntimeException if the column is missing or is not a string
    */
   @Nullable String nullableText(Column column);
 
   /**
    * The column's text.
    *
-   * @throws RuntimeException if the column is missing, NULL or no text
+   * @throws RuntimeException if the column is missing, NULL or not a string
    */
   default String text(Column column) {
     String text = nullableText(column);
@@ -28,12 +28,12 @@ public interface OutboxRow {
     return text;
   }
 
-  /** The column's text; null for an SQL NULL, a missing column, or one that is no text. */
+  /** The column's text; null for an SQL NULL, a missing column, or one that is not a string. */
   @Nullable String textIfAny(Column column);
 
   /** The event's id, for messages. */
   String id();
 
-  /** What stands in messages for a topic that the event can't have. */
+  /** The topic to show in messages when the event cannot have its own. */
   String topic();
 }
