@@ -5,7 +5,7 @@ import java.util.Map;
 /**
  * The text of the headers column: a flat JSON object of strings.
  *
- * @param json without blanks between its parts
+ * @param json without whitespace between its parts
  * @param members how many it has
  */
 record HeadersJson(String json, int members) {
@@ -34,7 +34,7 @@ record HeadersJson(String json, int members) {
     return new HeadersJson(head + (members == 0 ? "" : ",") + member + "}", members + 1);
   }
 
-  /** Bytes of the text that PostgreSQL makes of it: with a blank after each colon and comma. */
+  /** The size in bytes of its jsonb text output, which has a space after each colon and comma. */
   int renderedBytes() {
     return Text.utf8Length(json) + Math.max(0, 2 * members - 1);
   }

@@ -9,10 +9,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.outboxconnect.contract.internal.Causes;
 
-/**
- * What the SQL errors say that an exception holds. Frameworks wrap them, so all causes are looked
- * at.
- */
+/** Classifies an exception by its SQL errors. Frameworks wrap them, so all causes are inspected. */
 public final class SqlStates {
 
   private static final int MYSQL_UNKNOWN_DATABASE = 1049;
@@ -24,12 +21,12 @@ public final class SqlStates {
     return sqlErrors(failure).flatMap(error -> Stream.ofNullable(error.getSQLState())).findFirst();
   }
 
-  /** Serialization failure or deadlock: the same transaction may succeed when it is repeated. */
+  /** Serialization failure or deadlock: the same transaction may succeed when it is retried. */
   public static boolean isConflict(Throwable failure) {
     return hasState(failure, state -> state.equals("40001") || state.equals("40P01"));
   }
 
-  /** Waited for somebody else's lock, or took longer than the role may. */
+  /** A lock timeout, or a statement that ran longer than the role allows. */
   public static boolean isTimeout(Throwable failure) {
     return hasState(failure, state -> state.equals("55P03") || state.equals("57014"));
   }
@@ -40,8 +37,9 @@ public final class SqlStates {
   }
 
   /**
-   * The server or the way to it is in trouble, whatever was sent: the connection broke or the pool
-   * has none, the server starts, stops, has become a standby or lacks connections, memory or disk.
+   * The server is unavailable, regardless of the statement: the connection broke, the pool has
+   * none, or the server is starting, is stopping, has become a standby, or is out of connections,
+   * memory or disk.
    */
   public static boolean isOutage(Throwable failure) {
     return sqlErrors(failure).anyMatch(SqlStates::isConnectionError)

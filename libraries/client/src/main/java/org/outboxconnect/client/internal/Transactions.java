@@ -15,8 +15,8 @@ public final class Transactions {
   private Transactions() {}
 
   /**
-   * Runs the body and commits; repeats that when it lost against another transaction. What the last
-   * try threw is thrown.
+   * Runs the body and commits, and retries after a deadlock or serialization failure. Throws the
+   * last attempt's exception.
    */
   public static <T, X extends Exception> T repeated(DataSource dataSource, Body<T, X> body)
       throws SQLException, X {
@@ -41,7 +41,7 @@ public final class Transactions {
     }
   }
 
-  /** How long to wait before a transaction is repeated: at random, so that two don't meet again. */
+  /** The backoff before a retry. It is random, so that two transactions do not collide again. */
   public static long pauseMillis(int tries) {
     long longest = Math.min(LONGEST_PAUSE_MILLIS, FIRST_PAUSE_MILLIS << Math.min(tries, 10));
     return ThreadLocalRandom.current().nextLong(longest);
@@ -74,14 +74,14 @@ public final class Transactions {
     }
   }
 
-  /** Not all pools do that. */
+  /** Restores auto-commit, which not all pools do. */
   private static void giveBack(Connection connection, boolean autoCommit) {
     try {
       if (autoCommit) {
         connection.setAutoCommit(true);
       }
     } catch (SQLException brokenOrClosed) {
-      // What counts has been committed or rolled back by now.
+      // Harmless: the transaction is already committed or rolled back.
     }
   }
 

@@ -1,4 +1,4 @@
-/** Public only so that the packages of this module share it; no promise to anybody else. */
+/** Not API. These types are public only so that this module's packages can share them. */
 @NullMarked
 package org.outboxconnect.client.internal;
 
