@@ -26,8 +26,8 @@ import org.outboxconnect.monitor.verdict.Severity;
 import org.outboxconnect.monitor.verdict.SlotAssessment;
 
 /**
- * Renders the slots as a terminal table, and lists the most severe ones with their cause and first
- * action.
+ * Renders the slots as a terminal table, followed by the incidents, most severe first, with their
+ * cause and first action.
  */
 final class WatchTable {
 
