@@ -19,10 +19,10 @@ import org.outboxconnect.monitor.verdict.FindingKind;
 final class Alert {
 
   /** Polls with a finding before an alert fires, unless its kind fires immediately. */
-  static final int LOOKS_TO_FIRE = 2;
+  static final int POLLS_TO_FIRE = 2;
 
   /** Polls without a finding before an alert is resolved. */
-  static final int LOOKS_TO_RESOLVE = 3;
+  static final int POLLS_TO_RESOLVE = 3;
 
   /** These never clear by themselves, or already include a waiting time, so one poll is enough. */
   private static final Set<FindingKind> IMMEDIATE =
@@ -43,46 +43,46 @@ final class Alert {
 
   private final Instant since;
   private final Duration repeatInterval;
-  private final Set<FindingKind> toldKinds = new HashSet<>();
+  private final Set<FindingKind> sentKinds = new HashSet<>();
   private Finding finding;
-  private int looks;
-  private int looksOfKind;
-  private int clearLooks;
-  private Finding mostUrgentTold;
-  private @Nullable Instant toldAt; // null until the first message
+  private int polls;
+  private int pollsOfKind;
+  private int clearPolls;
+  private Finding mostUrgentSent;
+  private @Nullable Instant sentAt; // null until the first message
   private boolean over;
 
   Alert(Finding first, Instant since, Duration repeatInterval) {
     this.finding = first;
-    this.mostUrgentTold = first;
+    this.mostUrgentSent = first;
     this.since = since;
     this.repeatInterval = repeatInterval;
   }
 
   /** Records a poll that has a finding for this alert. */
   Optional<AlertMessage> see(Finding seen, Instant at) {
-    looksOfKind = seen.kind() == finding.kind() ? looksOfKind + 1 : 1;
-    looks++;
-    clearLooks = 0;
+    pollsOfKind = seen.kind() == finding.kind() ? pollsOfKind + 1 : 1;
+    polls++;
+    clearPolls = 0;
     finding = seen;
-    return reason(at).map(reason -> tell(reason, at));
+    return reason(at).map(reason -> nextMessage(reason, at));
   }
 
   /** Records a poll that has no finding for this alert. */
   Optional<AlertMessage> seeNothing(Instant at) {
-    looksOfKind = 0;
-    clearLooks++;
-    over = !isFiring() || clearLooks >= LOOKS_TO_RESOLVE;
+    pollsOfKind = 0;
+    clearPolls++;
+    over = !isFiring() || clearPolls >= POLLS_TO_RESOLVE;
     return over && isFiring() ? Optional.of(message(Reason.RESOLVED, at)) : Optional.empty();
   }
 
   /** Repeats the notification if it is due, after a poll that did not cover this alert. */
   Optional<AlertMessage> passTime(Instant at) {
-    return isRepeatDue(at) ? Optional.of(tell(Reason.REPEATED, at)) : Optional.empty();
+    return isRepeatDue(at) ? Optional.of(nextMessage(Reason.REPEATED, at)) : Optional.empty();
   }
 
   boolean isFiring() {
-    return toldAt != null;
+    return sentAt != null;
   }
 
   /** Whether the alert has ended and will produce no more messages. */
@@ -92,15 +92,15 @@ final class Alert {
 
   private Optional<Reason> reason(Instant at) {
     if (!isFiring()) {
-      return when(IMMEDIATE.contains(finding.kind()) || looks >= LOOKS_TO_FIRE, Reason.NEW);
+      return when(IMMEDIATE.contains(finding.kind()) || polls >= POLLS_TO_FIRE, Reason.NEW);
     }
-    if (BY_URGENCY.compare(finding, mostUrgentTold) > 0) {
+    if (BY_URGENCY.compare(finding, mostUrgentSent) > 0) {
       return Optional.of(Reason.ESCALATED);
     }
     if (isRepeatDue(at)) {
       return Optional.of(Reason.REPEATED);
     }
-    boolean another = looksOfKind >= LOOKS_TO_FIRE && !toldKinds.contains(finding.kind());
+    boolean another = pollsOfKind >= POLLS_TO_FIRE && !sentKinds.contains(finding.kind());
     return when(another, Reason.CHANGED);
   }
 
@@ -109,18 +109,18 @@ final class Alert {
   }
 
   private boolean isRepeatDue(Instant at) {
-    Instant told = toldAt;
-    return told != null && Duration.between(told, at).compareTo(repeatInterval) >= 0;
+    Instant sent = sentAt;
+    return sent != null && Duration.between(sent, at).compareTo(repeatInterval) >= 0;
   }
 
-  private AlertMessage tell(Reason reason, Instant at) {
+  private AlertMessage nextMessage(Reason reason, Instant at) {
     if (reason == Reason.NEW || reason == Reason.REPEATED) {
-      toldAt = at;
-      toldKinds.clear();
-      mostUrgentTold = finding;
+      sentAt = at;
+      sentKinds.clear();
+      mostUrgentSent = finding;
     }
-    toldKinds.add(finding.kind());
-    mostUrgentTold = BinaryOperator.maxBy(BY_URGENCY).apply(mostUrgentTold, finding);
+    sentKinds.add(finding.kind());
+    mostUrgentSent = BinaryOperator.maxBy(BY_URGENCY).apply(mostUrgentSent, finding);
     return message(reason, at);
   }
 

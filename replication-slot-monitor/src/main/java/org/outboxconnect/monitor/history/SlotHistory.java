@@ -24,7 +24,7 @@ public final class SlotHistory {
   private Instant lastLook = Instant.MIN;
   private int looks;
   private @Nullable SlotTrace trace;
-  private @Nullable Instant madeAnew;
+  private @Nullable Instant recreatedAt;
   private Duration lastSilence = Duration.ZERO;
   private @Nullable Instant lastHalted;
   private final OffsetCheck offset = new OffsetCheck();
@@ -70,8 +70,8 @@ public final class SlotHistory {
   private void compare(ServerSample sample, SlotSample slot) {
     SlotTrace before = trace;
     SlotTrace seen = SlotTrace.of(sample, slot);
-    if (before != null && seen.isAnew(before)) {
-      madeAnew = sample.takenAt();
+    if (before != null && seen.isRecreatedSince(before)) {
+      recreatedAt = sample.takenAt();
     }
     trace = seen;
   }
@@ -138,7 +138,7 @@ public final class SlotHistory {
 
   /** How long ago the slot was dropped and recreated between two polls; empty if never seen. */
   public Optional<Duration> sinceMadeAnew() {
-    return Optional.ofNullable(madeAnew).map(then -> Duration.between(then, lastLook));
+    return Optional.ofNullable(recreatedAt).map(then -> Duration.between(then, lastLook));
   }
 
   /**

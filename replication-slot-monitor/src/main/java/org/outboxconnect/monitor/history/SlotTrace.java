@@ -63,12 +63,12 @@ record SlotTrace(
   }
 
   /** Whether the slot was recreated since the previous poll. */
-  boolean isAnew(SlotTrace before) {
+  boolean isRecreatedSince(SlotTrace before) {
     return startedAt != null
         && startedAt.equals(before.startedAt)
         && inserted >= before.inserted
         && Objects.equals(countedSince, before.countedSince)
-        && beganAnew(before.statistics)
+        && statisticsRestarted(before.statistics)
         && before.keptFrom != null // recreating a lost slot is the normal repair
         && keptFrom != null
         && keptFrom.compareTo(before.head) >= 0
@@ -80,7 +80,7 @@ record SlotTrace(
     return from == null || keptFrom == null || keptFrom.minus(from) > ServerHistory.RESIDUE_BYTES;
   }
 
-  private boolean beganAnew(@Nullable SlotStatistics before) {
+  private boolean statisticsRestarted(@Nullable SlotStatistics before) {
     return statistics != null
         && before != null
         && statistics.totalTransactions() < before.totalTransactions()

@@ -70,8 +70,8 @@ final class MonitorMetrics {
               "Whether a probe succeeded at the last successful poll; absent if it does not apply to this server",
               probe -> Numbers.flag(probe.result().success()));
 
-  static final Group<Happening> EVENTS =
-      new Group<Happening>(
+  static final Group<LatestEvent> EVENTS =
+      new Group<LatestEvent>(
               List.of("server", "event"),
               happening -> List.of(happening.server(), happening.event().kind()),
               happening -> false)
@@ -97,13 +97,13 @@ final class MonitorMetrics {
   }
 
   /** The newest event of its kind. */
-  record Happening(String server, ServerStatus.Event event) {
+  record LatestEvent(String server, ServerStatus.Event event) {
 
-    static List<Happening> of(MonitorStatus status) {
-      Map<List<String>, Happening> newest = new LinkedHashMap<>();
+    static List<LatestEvent> of(MonitorStatus status) {
+      Map<List<String>, LatestEvent> newest = new LinkedHashMap<>();
       for (ServerStatus server : status.servers()) {
         for (ServerStatus.Event event : server.events()) {
-          newest.put(List.of(server.server(), event.kind()), new Happening(server.server(), event));
+          newest.put(List.of(server.server(), event.kind()), new LatestEvent(server.server(), event));
         }
       }
       return List.copyOf(newest.values());

@@ -28,7 +28,7 @@ public final class StatusMetrics implements MultiCollector {
           new Section<>("Monitor", MonitorMetrics.ITSELF, status -> List.of(status)),
           new Section<>("Polls", MonitorMetrics.POLLS, Watched::of),
           new Section<>("Probes", MonitorMetrics.PROBES, MonitorMetrics.Probe::of),
-          new Section<>("Events", MonitorMetrics.EVENTS, MonitorMetrics.Happening::of),
+          new Section<>("Events", MonitorMetrics.EVENTS, MonitorMetrics.LatestEvent::of),
           new Section<>("Servers", ServerMetrics.GROUP, Watched::of),
           new Section<>("Slots", SlotMetrics.GROUP, MonitorStatus::slots),
           new Section<>("Outbox tables", TableMetrics.GROUP, MonitorStatus::outboxes),

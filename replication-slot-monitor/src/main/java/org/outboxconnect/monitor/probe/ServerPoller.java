@@ -43,7 +43,7 @@ public final class ServerPoller implements AutoCloseable {
   private final Duration deadline;
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(new SmallThreads("outbox-monitor-deadline"));
-  private final WalDirectoryLook walDirectory;
+  private final WalDirectoryCache walDirectory;
   private final RegistryProbe registry = new RegistryProbe();
   private final LostBackends lost = new LostBackends();
   private final StoreProbe store;
@@ -87,7 +87,7 @@ public final class ServerPoller implements AutoCloseable {
     this.store = new StoreProbe(server);
     this.outboxes = List.copyOf(outboxes);
     this.clock = clock;
-    this.walDirectory = new WalDirectoryLook(walDirectoryInterval);
+    this.walDirectory = new WalDirectoryCache(walDirectoryInterval);
     this.deadline = deadline;
   }
 

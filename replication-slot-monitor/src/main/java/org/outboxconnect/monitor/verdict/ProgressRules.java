@@ -20,7 +20,7 @@ final class ProgressRules {
   /** The spilled bytes grow while the transaction is still open, before any event is late. */
   static Optional<Judgement> giantTransaction(Situation now) {
     Duration spilling = now.history().spilling();
-    if (!now.hears()
+    if (!now.isResponsive()
         || !reached(spilling, now.limits().giantInfo())
         || now.history().spilled(now.limits().giantInfo()).orElse(0L) <= 0) {
       return Optional.empty();
@@ -107,7 +107,7 @@ final class ProgressRules {
   /** Without an event or a heartbeat, the connector cannot confirm the WAL of other tables. */
   static Optional<Judgement> idlePinned(Situation now) {
     if (!now.isLogical()
-        || !now.hears()
+        || !now.isResponsive()
         || !now.isDecoded()
         || !now.isBehind(now.segmentBytes())
         || !now.isUnconfirmed()

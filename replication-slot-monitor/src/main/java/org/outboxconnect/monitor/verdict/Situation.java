@@ -134,7 +134,7 @@ record Situation(
   }
 
   /** Whether the consumer is connected and has recently sent a status update. */
-  boolean hears() {
+  boolean isResponsive() {
     return isActive()
         && sender().isPresent()
         && history.silent().compareTo(limits.silentWarning()) < 0;

@@ -212,7 +212,7 @@ final class StallRules {
 
   /** Heartbeats are always something to confirm, even when Kafka has acknowledged every event. */
   static Optional<Judgement> commitBlocked(Situation now) {
-    if (!now.hears()
+    if (!now.isResponsive()
         || !now.isDecoded()
         || !now.isBehind(ServerHistory.RESIDUE_BYTES)
         || !now.isUnconfirmed()

@@ -118,7 +118,7 @@ class AlertBookPropertyTest {
   void should_have_resolved_everything_when_nothing_is_wrong_for_long_enough(
       @ForAll("polls") List<Poll> polls) {
     List<Poll> quiet = new ArrayList<>(polls);
-    for (int look = 0; look < Alert.LOOKS_TO_RESOLVE; look++) {
+    for (int look = 0; look < Alert.POLLS_TO_RESOLVE; look++) {
       quiet.add(new Poll(true, List.of(Wrong.NOTHING, Wrong.NOTHING)));
     }
     List<AlertMessage> messages = run(quiet);

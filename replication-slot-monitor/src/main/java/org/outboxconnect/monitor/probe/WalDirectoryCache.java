@@ -11,14 +11,14 @@ import org.outboxconnect.monitor.sample.WalDirectory;
  * Measures the WAL directory at an interval, because that costs more than all other probes, and
  * returns the cached result in between. Not thread-safe.
  */
-final class WalDirectoryLook {
+final class WalDirectoryCache {
 
   private final Duration interval;
   private @Nullable Reading<WalDirectory> last;
   private Instant taken = Instant.MIN;
 
   /** Measures again after {@code interval}; with zero, at every poll. */
-  WalDirectoryLook(Duration interval) {
+  WalDirectoryCache(Duration interval) {
     this.interval = interval;
   }
 
