@@ -189,7 +189,7 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   @Override
   public @Nullable R apply(R record) {
     boolean isValidated = parks && GuardHost.current().validates();
-    if (parks && !isValidated && isFromDebeziumsClass(record)) {
+    if (parks && !isValidated && isFromPostgresConnector(record)) {
       throw new DataException(
           "Debezium's own connector class cannot park events. No event is lost. [Hint: use OutboxCdcSource, or set on.violation to fail or quarantine]");
     }
@@ -205,11 +205,11 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
       return null;
     }
     Optional<LogicalMessage> message = LogicalMessage.forOutbox(record);
-    return message.isEmpty() ? passed(record) : asideOrFail(record, message.get());
+    return message.isEmpty() ? passed(record) : rejectMessage(record, message.get());
   }
 
   /** Connect's validation does not show an SMT its connector. Ours adds a key to each offset. */
-  private boolean isFromDebeziumsClass(R record) {
+  private boolean isFromPostgresConnector(R record) {
     return record instanceof SourceRecord source
         && source.sourceOffset() != null
         && source.sourceOffset().containsKey("lsn_proc")
@@ -230,7 +230,7 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
    * {@code OutboxMessage} converts every valid message to a row before this SMT. A valid message
    * that arrives here was not read by it, which is not the message's fault.
    */
-  private R asideOrFail(R record, LogicalMessage message) {
+  private R rejectMessage(R record, LogicalMessage message) {
     if (message.row().isPresent()) {
       throw new DataException(
           "Cannot send %s: it contains an event that no OutboxMessage has read. [Hint: put OutboxMessage first in transforms, without a predicate]"
