@@ -13,10 +13,10 @@ import org.outboxconnect.smt.internal.row.Captured;
 import org.outboxconnect.smt.internal.row.OutboxTables;
 
 /**
- * True for an insert into an outbox table. It recognizes one by Debezium's envelope and the
- * table's columns, never by the topic, so that a renamed prefix, schema or table needs no change
- * here. A topic pattern that no longer matched would send every event to Debezium's raw topic
- * without an error.
+ * True for an insert into an outbox table. It recognizes one by Debezium's envelope and the table's
+ * columns, never by the topic, so that a renamed prefix, schema or table needs no change here. A
+ * topic pattern that no longer matched would send every event to Debezium's raw topic without an
+ * error.
  *
  * <p>Safe for use by many threads; does no I/O.
  *

@@ -33,8 +33,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Gives the record of an outbox insert its headers: event id, event type and the members of the
- * headers column. It goes before EventRouter, which unwraps the row and adds the header
- * {@code id}. Any other record is returned unchanged, as the same object.
+ * headers column. It goes before EventRouter, which unwraps the row and adds the header {@code id}.
+ * Any other record is returned unchanged, as the same object.
  *
  * <p>The input is never changed, and applying it twice gives equal records. Safe for use by many
  * threads once configured; does no I/O.

@@ -25,9 +25,9 @@ import org.outboxconnect.smt.internal.wal.MessageRow;
  * returned as the same object. That includes a message with an outbox prefix that is not a valid
  * event, which {@code OutboxGuard} handles.
  *
- * <p>The form of an event is strict: a JSON object of exactly the six members that
- * {@code outbox_emit} writes, in its order and spelling, in UTF-8, with nothing before, between or
- * after them, and with text that jsonb can hold.
+ * <p>The form of an event is strict: a JSON object of exactly the six members that {@code
+ * outbox_emit} writes, in its order and spelling, in UTF-8, with nothing before, between or after
+ * them, and with text that jsonb can hold.
  *
  * <p>The input is never changed, and applying it twice gives equal records. Safe for use by many
  * threads; does no I/O.

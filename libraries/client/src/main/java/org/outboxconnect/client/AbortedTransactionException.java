@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An earlier statement of this transaction failed, and the application continued. PostgreSQL
- * accepts no further statement in such a transaction. A commit would roll everything back, and
- * with pgjdbc's default settings it would not throw. The caller must roll back.
+ * accepts no further statement in such a transaction. A commit would roll everything back, and with
+ * pgjdbc's default settings it would not throw. The caller must roll back.
  *
  * <p>If there is no cause, the driver detected the state and nothing was sent.
  */

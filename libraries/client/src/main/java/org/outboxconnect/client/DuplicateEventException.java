@@ -7,8 +7,8 @@ import java.util.UUID;
  * The outbox already contains an event with this ID. The transaction is aborted; the caller must
  * roll back.
  *
- * <p>This is detected only while the earlier row exists: in mode {@link OutboxMode#RETAINED},
- * until housekeeping removes it. Consumers detect duplicates in any case.
+ * <p>This is detected only while the earlier row exists: in mode {@link OutboxMode#RETAINED}, until
+ * housekeeping removes it. Consumers detect duplicates in any case.
  */
 public final class DuplicateEventException extends OutboxException {
 

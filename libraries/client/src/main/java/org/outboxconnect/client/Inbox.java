@@ -20,20 +20,19 @@ import org.outboxconnect.client.internal.Transactions;
  * message that is delivered twice takes effect once.
  *
  * <p>Safe for use by many threads. A {@link Connection} is not: it is used on the calling thread
- * only, and never kept, committed or closed here. Outside PostgreSQL, a failure to record a
- * message rolls the whole transaction back, as does a deadlock or a failed append that a handler
- * catches.
+ * only, and never kept, committed or closed here. Outside PostgreSQL, a failure to record a message
+ * rolls the whole transaction back, as does a deadlock or a failed append that a handler catches.
  *
  * <p>{@link #apply(DataSource, UUID, InboxHandler)} does everything. {@link #apply(Connection,
- * UUID, InboxHandler)} and {@link #applyAll} are for a transaction of the caller, and
- * {@link #record} and {@link #recordAll} leave the effect to the caller as well.
+ * UUID, InboxHandler)} and {@link #applyAll} are for a transaction of the caller, and {@link
+ * #record} and {@link #recordAll} leave the effect to the caller as well.
  *
  * <p>If table {@code inbox} cannot detect duplicates, for example because its primary key is
  * missing, every call throws {@link OutboxException} and the caller must roll back. The table is
- * checked on first use and every second, and its indexes also before a message is skipped. A
- * unique index on columns that you added is accepted. If {@code synchronous_commit} is off, every
- * call turns it on for the rest of the transaction, so that the message can be acknowledged as
- * soon as the commit returns. Other values of that setting stay unchanged.
+ * checked on first use and every second, and its indexes also before a message is skipped. A unique
+ * index on columns that you added is accepted. If {@code synchronous_commit} is off, every call
+ * turns it on for the rest of the transaction, so that the message can be acknowledged as soon as
+ * the commit returns. Other values of that setting stay unchanged.
  */
 public final class Inbox {
 

@@ -12,8 +12,8 @@ import java.util.UUID;
 public interface InboxHandler<X extends Exception> {
 
   /**
-   * Writes the effect of the message on this connection, and neither commits, rolls back nor
-   * closes it.
+   * Writes the effect of the message on this connection, and neither commits, rolls back nor closes
+   * it.
    *
    * <p>What happens outside of this database isn't undone by a rollback and may happen again when
    * the message is delivered again. Give such calls the message's id as their idempotency key, so

@@ -4,8 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * PostgreSQL or Kafka could never accept the event, or its payload cannot be serialized to JSON.
- * The call sent nothing to the server, including the other events of the same list, so the
- * caller's transaction is unchanged.
+ * The call sent nothing to the server, including the other events of the same list, so the caller's
+ * transaction is unchanged.
  */
 public final class InvalidEventException extends OutboxException {
 

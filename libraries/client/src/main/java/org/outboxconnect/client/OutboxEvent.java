@@ -289,8 +289,7 @@ public final class OutboxEvent {
      *
      * <p>Without one, Jackson 2 does it, or Jackson 3 if Jackson 2 is absent or does not support a
      * type. A tree is always written by its own Jackson version. Times and durations become ISO
-     * 8601 strings. A number that is NaN or infinite has no JSON form and is refused by the
-     * writer.
+     * 8601 strings. A number that is NaN or infinite has no JSON form and is refused by the writer.
      *
      * @param payload any object except a string or bytes, which would become one quoted JSON
      *     string: JSON text goes to {@link #payloadJson}, and bytes to {@link #payloadBytes}
@@ -355,8 +354,8 @@ public final class OutboxEvent {
      * Builds the event.
      *
      * @throws NullPointerException if there is no payload
-     * @throws InvalidEventException if another part is missing, or a {@link BinarySerializer}
-     *     fails or returns null
+     * @throws InvalidEventException if another part is missing, or a {@link BinarySerializer} fails
+     *     or returns null
      */
     public OutboxEvent build() {
       return new OutboxEvent(this);

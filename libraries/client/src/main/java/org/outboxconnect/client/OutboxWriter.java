@@ -15,33 +15,32 @@ import org.outboxconnect.client.internal.StandardBackend;
 import org.outboxconnect.contract.internal.ExplicitTopics;
 
 /**
- * Appends events to the outbox inside the caller's transaction: they are published if, and only
- * if, it commits. {@link OutboxMode} says how they are written; the default is
- * {@link OutboxMode#TRANSIENT}.
+ * Appends events to the outbox inside the caller's transaction: they are published if, and only if,
+ * it commits. {@link OutboxMode} says how they are written; the default is {@link
+ * OutboxMode#TRANSIENT}.
  *
  * <p>Immutable and safe for use by many threads. A {@link Connection} is not: it is used on the
  * calling thread only, and never kept, committed or closed here.
  *
- * <p>It recognizes MySQL, MariaDB and the other databases that have an
- * {@link org.outboxconnect.sql.SqlDialect} from the connection. There, each event stays a row
- * until it is cleaned up, and <b>a failed insert rolls the transaction back</b>, because the
- * database would undo only the statement. Do not continue after that, or after a deadlock: the
- * next statement begins a new transaction.
+ * <p>It recognizes MySQL, MariaDB and the other databases that have an {@link
+ * org.outboxconnect.sql.SqlDialect} from the connection. There, each event stays a row until it is
+ * cleaned up, and <b>a failed insert rolls the transaction back</b>, because the database would
+ * undo only the statement. Do not continue after that, or after a deadlock: the next statement
+ * begins a new transaction.
  *
- * <p>Delivery is at least once: consumers must expect duplicates and detect them by
- * {@link OutboxEvent#id()}, for example with {@link Inbox}.
+ * <p>Delivery is at least once: consumers must expect duplicates and detect them by {@link
+ * OutboxEvent#id()}, for example with {@link Inbox}.
  *
- * <p>A writer uses one statement text for any number of events, which pgjdbc prepares on the
- * server from its fifth use. The driver sends {@code BEGIN} and savepoints in the same packet.
- * Other drivers work too, but report less about an error.
+ * <p>A writer uses one statement text for any number of events, which pgjdbc prepares on the server
+ * from its fifth use. The driver sends {@code BEGIN} and savepoints in the same packet. Other
+ * drivers work too, but report less about an error.
  *
  * <p>Call it before the commit. A callback that runs after the commit has no transaction to join:
  * what it writes is lost, or commits on its own.
  *
- * <p>The trace context of the calling thread, {@code traceparent}, {@code tracestate} and
- * {@code baggage}, is added to the headers of events that have none of the three, if
- * OpenTelemetry's API is on the class path and a span is current; see
- * {@link Builder#traceContext}.
+ * <p>The trace context of the calling thread, {@code traceparent}, {@code tracestate} and {@code
+ * baggage}, is added to the headers of events that have none of the three, if OpenTelemetry's API
+ * is on the class path and a span is current; see {@link Builder#traceContext}.
  */
 public final class OutboxWriter {
 
@@ -131,9 +130,9 @@ public final class OutboxWriter {
 
   /**
    * Rejects a transaction in which a statement has failed; call it right before the commit.
-   * PostgreSQL has aborted such a transaction, but with its default settings pgjdbc's
-   * {@code commit()} returns normally, so nothing is stored and no error is reported. If you catch
-   * and ignore SQL errors, you need this check. The writer's own calls perform it too.
+   * PostgreSQL has aborted such a transaction, but with its default settings pgjdbc's {@code
+   * commit()} returns normally, so nothing is stored and no error is reported. If you catch and
+   * ignore SQL errors, you need this check. The writer's own calls perform it too.
    *
    * <p>With pgjdbc, even behind the common pools, the check needs no round trip; with another
    * driver it takes one. On other databases it checks only the connection's mode.
@@ -249,8 +248,8 @@ public final class OutboxWriter {
     }
 
     /**
-     * Names the outbox table: {@code table}, found by the connection's search path, or
-     * {@code schema.table}. Names are taken exactly as in the catalog, including upper case and
+     * Names the outbox table: {@code table}, found by the connection's search path, or {@code
+     * schema.table}. Names are taken exactly as in the catalog, including upper case and
      * whitespace; a part that holds a dot or a quote is written in double quotes as in SQL, for
      * example {@code "my.schema"."my table"}. The default is {@code outbox}.
      *
@@ -262,10 +261,10 @@ public final class OutboxWriter {
     }
 
     /**
-     * Limits the payload size. The limit applies to the UTF-8 bytes of the jsonb text output,
-     * which Kafka carries and in which PostgreSQL expands exponents and adds spaces. A binary
-     * payload counts with its length. The default is 900,000, which leaves room for key and
-     * headers below Kafka's default limit of 1 MiB per record. The table has a limit of its own.
+     * Limits the payload size. The limit applies to the UTF-8 bytes of the jsonb text output, which
+     * Kafka carries and in which PostgreSQL expands exponents and adds spaces. A binary payload
+     * counts with its length. The default is 900,000, which leaves room for key and headers below
+     * Kafka's default limit of 1 MiB per record. The table has a limit of its own.
      *
      * @param bytes at least 1
      */
@@ -297,10 +296,10 @@ public final class OutboxWriter {
     }
 
     /**
-     * Sets the relay's topic pattern, if it differs from the default,
-     * {@code ${aggregate_type}.events}. It bounds the length of an aggregate type: Kafka allows
-     * 249 characters for a topic, and the table 242 for the type. A {@link BinarySerializer} gets
-     * the topic from it.
+     * Sets the relay's topic pattern, if it differs from the default, {@code
+     * ${aggregate_type}.events}. It bounds the length of an aggregate type: Kafka allows 249
+     * characters for a topic, and the table 242 for the type. A {@link BinarySerializer} gets the
+     * topic from it.
      *
      * @param pattern topic characters, with {@code ${aggregate_type}} wherever the type goes
      * @throws IllegalArgumentException if it is not such a pattern
@@ -322,14 +321,14 @@ public final class OutboxWriter {
     }
 
     /**
-     * Takes the trace context from a supplier instead of OpenTelemetry. The supplier is called
-     * once per call of the writer, on the calling thread, before anything is sent.
+     * Takes the trace context from a supplier instead of OpenTelemetry. The supplier is called once
+     * per call of the writer, on the calling thread, before anything is sent.
      *
      * <p>Its values are added to the headers of each event on which the caller has set none of the
-     * three, ignoring case. The supplier cannot make an event fail. Without a valid
-     * {@code traceparent}, nothing is added. A {@code tracestate} or {@code baggage} that is
-     * invalid, or does not fit beside the other headers, is omitted. An exception is logged. Each
-     * writer logs at most one warning, which contains no values.
+     * three, ignoring case. The supplier cannot make an event fail. Without a valid {@code
+     * traceparent}, nothing is added. A {@code tracestate} or {@code baggage} that is invalid, or
+     * does not fit beside the other headers, is omitted. An exception is logged. Each writer logs
+     * at most one warning, which contains no values.
      *
      * @param supplier gives {@code traceparent}, {@code tracestate} and {@code baggage} as W3C
      *     defines them; an empty map when there is no context

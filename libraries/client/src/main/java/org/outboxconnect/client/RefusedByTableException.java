@@ -23,8 +23,8 @@ public final class RefusedByTableException extends OutboxException {
   }
 
   /**
-   * Name of the constraint, such as {@code outbox_payload_size}; for a column that must not be
-   * null {@code <column> NOT NULL}. Empty if the driver is not pgjdbc, or is not visible to this
+   * Name of the constraint, such as {@code outbox_payload_size}; for a column that must not be null
+   * {@code <column> NOT NULL}. Empty if the driver is not pgjdbc, or is not visible to this
    * library's class loader.
    */
   public Optional<String> constraint() {

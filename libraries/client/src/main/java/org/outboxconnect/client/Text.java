@@ -37,8 +37,8 @@ final class Text {
   }
 
   /**
-   * The text for a message: valid UTF-16 on one line, without invisible characters or
-   * bidirectional overrides; at most {@code max} characters of it.
+   * The text for a message: valid UTF-16 on one line, without invisible characters or bidirectional
+   * overrides; at most {@code max} characters of it.
    */
   static String printable(String text, int max) {
     StringBuilder shown = new StringBuilder();

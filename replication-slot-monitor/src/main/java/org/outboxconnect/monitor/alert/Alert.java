@@ -13,8 +13,8 @@ import org.outboxconnect.monitor.status.Finding;
 import org.outboxconnect.monitor.verdict.FindingKind;
 
 /**
- * The lifecycle of one alert, from the first poll with a finding to the poll that resolves it.
- * Even if the finding flaps, each kind and each escalation is notified once per repeat interval.
+ * The lifecycle of one alert, from the first poll with a finding to the poll that resolves it. Even
+ * if the finding flaps, each kind and each escalation is notified once per repeat interval.
  */
 final class Alert {
 

@@ -1,6 +1,6 @@
 /**
- * Sends a webhook notification, promptly and once, when a slot, outbox or server has a problem,
- * and again when it is resolved.
+ * Sends a webhook notification, promptly and once, when a slot, outbox or server has a problem, and
+ * again when it is resolved.
  */
 @NullMarked
 package org.outboxconnect.monitor.alert;

@@ -15,9 +15,8 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.outboxconnect.monitor.config.CanaryConfig;
 
 /**
- * Reads the end of a topic in a daemon thread. It belongs to no consumer group and commits
- * nothing. This is the only class that needs {@code kafka-clients}, and it is not loaded if that
- * is missing.
+ * Reads the end of a topic in a daemon thread. It belongs to no consumer group and commits nothing.
+ * This is the only class that needs {@code kafka-clients}, and it is not loaded if that is missing.
  */
 record KafkaArrivals(CanaryConfig.Kafka config, Arrivals arrivals) implements Runnable {
 

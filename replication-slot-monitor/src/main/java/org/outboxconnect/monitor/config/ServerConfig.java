@@ -8,8 +8,8 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
 import org.outboxconnect.monitor.watch.ServerAccess;
 
 /**
- * One database to connect to. The monitor sees the slots of its whole server, but only the
- * outboxes of this database. Each database of a server needs its own entry.
+ * One database to connect to. The monitor sees the slots of its whole server, but only the outboxes
+ * of this database. Each database of a server needs its own entry.
  *
  * @param name the value of the label {@code server}; unique
  * @param access how to reach it

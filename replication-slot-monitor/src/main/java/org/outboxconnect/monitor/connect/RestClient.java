@@ -21,11 +21,11 @@ import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 
 /**
- * A client for one cluster's REST API. It uses the worker that answered last, and fails over to
- * the next one. Not thread-safe.
+ * A client for one cluster's REST API. It uses the worker that answered last, and fails over to the
+ * next one. Not thread-safe.
  *
- * <p>Redirects are not followed: workers forward requests among themselves, and a response must
- * not be able to send the password elsewhere.
+ * <p>Redirects are not followed: workers forward requests among themselves, and a response must not
+ * be able to send the password elsewhere.
  */
 final class RestClient {
 

@@ -15,8 +15,8 @@ import org.outboxconnect.monitor.sample.Reading;
 
 /**
  * Restarts the failed tasks of one cluster, with exponential backoff and a limit on consecutive
- * attempts. A task whose slot is lost, missing or ahead of its offsets is never restarted: it
- * would resume at a later LSN and silently skip events, whereas the failure is visible.
+ * attempts. A task whose slot is lost, missing or ahead of its offsets is never restarted: it would
+ * resume at a later LSN and silently skip events, whereas the failure is visible.
  *
  * <p>Not thread-safe, except for {@link #restarts}.
  */

@@ -12,9 +12,9 @@ import org.outboxconnect.monitor.sample.ConnectSample.Task;
 
 /**
  * Checks whether the worker of a running task is alive. The tasks of a killed worker stay RUNNING
- * in the status topic until the group reassigns them, which takes up to
- * {@code scheduled.rebalance.max.delay.ms}, five minutes by default. This class therefore queries
- * the worker directly.
+ * in the status topic until the group reassigns them, which takes up to {@code
+ * scheduled.rebalance.max.delay.ms}, five minutes by default. This class therefore queries the
+ * worker directly.
  *
  * <p>A missing response counts only if the worker is configured or has responded before, because
  * workers may advertise addresses that the monitor cannot reach. Not thread-safe.

@@ -7,10 +7,10 @@ import java.util.OptionalDouble;
  * How much WAL a server writes, in bytes per minute, oldest first. Immutable.
  *
  * <p>With 24 hours of history, the forecast is the shorter of two estimates: a replay of the last
- * day from its start, and the mean rate of the last hour. The replay anticipates nightly and
- * hourly batches; the mean alone gave 7 minutes of warning for a nightly batch instead of 4 hours.
- * The mean detects a change in load. With less history, the forecast has low confidence and uses
- * the higher of the 5-minute mean and the overall mean.
+ * day from its start, and the mean rate of the last hour. The replay anticipates nightly and hourly
+ * batches; the mean alone gave 7 minutes of warning for a nightly batch instead of 4 hours. The
+ * mean detects a change in load. With less history, the forecast has low confidence and uses the
+ * higher of the 5-minute mean and the overall mean.
  */
 public final class WalLoad {
 
@@ -84,8 +84,8 @@ public final class WalLoad {
   }
 
   /**
-   * Minutes of the replayed day until {@code rest} bytes are written; {@code rest} is between 1
-   * and the day's total.
+   * Minutes of the replayed day until {@code rest} bytes are written; {@code rest} is between 1 and
+   * the day's total.
    */
   private double minutesUntil(long rest) {
     long left = rest;

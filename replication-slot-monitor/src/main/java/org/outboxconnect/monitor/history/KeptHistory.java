@@ -13,8 +13,8 @@ import org.outboxconnect.monitor.sample.Lsn;
 
 /**
  * The part of a history that survives a monitor restart: about 12 kB, plus 70 bytes per slot. It
- * includes only the marks that remain valid across the downtime: if a position is unchanged, it
- * did not move, and the slot was not used.
+ * includes only the marks that remain valid across the downtime: if a position is unchanged, it did
+ * not move, and the slot was not used.
  */
 record KeptHistory(Continuity server, MinutePositions minutes, Map<String, Marks> marks) {
 

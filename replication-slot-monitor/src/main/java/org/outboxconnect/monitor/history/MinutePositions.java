@@ -8,8 +8,8 @@ import java.util.OptionalLong;
 import org.outboxconnect.monitor.sample.Lsn;
 
 /**
- * The server's end of WAL at each full minute of the last 24 hours: 1,440 intervals, 11 kB.
- * Minutes without a poll, while the monitor was down, are interpolated linearly.
+ * The server's end of WAL at each full minute of the last 24 hours: 1,440 intervals, 11 kB. Minutes
+ * without a poll, while the monitor was down, are interpolated linearly.
  */
 final class MinutePositions {
 

@@ -13,9 +13,8 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * The history of one server's polls. It is reset when the server is replaced, changes its
- * timeline, or its end of WAL moves backward, because rates and ages across such a change would be
- * wrong.
+ * The history of one server's polls. It is reset when the server is replaced, changes its timeline,
+ * or its end of WAL moves backward, because rates and ages across such a change would be wrong.
  *
  * <p>Not thread-safe: only the polling thread uses it.
  */

@@ -12,8 +12,8 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * The history of a slot: its distances over the last half hour, and how long each of its values
- * has been unchanged. Not thread-safe: only the polling thread uses it.
+ * The history of a slot: its distances over the last half hour, and how long each of its values has
+ * been unchanged. Not thread-safe: only the polling thread uses it.
  */
 public final class SlotHistory {
 

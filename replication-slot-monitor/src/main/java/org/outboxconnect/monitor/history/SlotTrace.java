@@ -14,8 +14,8 @@ import org.outboxconnect.monitor.sample.SlotStatistics;
 
 /**
  * Detects that a slot was dropped and recreated between two polls. {@code pg_replication_slots}
- * shows neither a slot's age nor an identity, but recreating a slot resets its decoding
- * statistics, immediately from PostgreSQL 17.
+ * shows neither a slot's age nor an identity, but recreating a slot resets its decoding statistics,
+ * immediately from PostgreSQL 17.
  *
  * <p>The statistics also start over after a manual reset, which the server records, and after a
  * server crash, which need not restart the postmaster. A crash, however, resets all statistics,

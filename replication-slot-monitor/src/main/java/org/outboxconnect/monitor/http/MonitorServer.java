@@ -22,8 +22,8 @@ import org.outboxconnect.monitor.thread.SmallThreads;
 
 /**
  * Serves the status page, metrics, JSON and health checks over HTTP from the status board, so no
- * request queries a database. Thread-safe. It holds its address from {@link #bind}, and serves
- * from {@link #serve} until {@link #close}.
+ * request queries a database. Thread-safe. It holds its address from {@link #bind}, and serves from
+ * {@link #serve} until {@link #close}.
  *
  * <p>It has no authentication or encryption: responses contain names and figures, never rows or
  * secrets. Put a proxy in front of it if those must be protected.

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The metrics about one kind of object, which share their labels. Measurements are omitted while
- * the object is stale or the value is unknown. States keep their last value, so that an alert
- * about a lost slot does not resolve when the server goes down.
+ * the object is stale or the value is unknown. States keep their last value, so that an alert about
+ * a lost slot does not resolve when the server goes down.
  *
  * @param <T> kind of thing
  */

@@ -103,7 +103,8 @@ final class MonitorMetrics {
       Map<List<String>, LatestEvent> newest = new LinkedHashMap<>();
       for (ServerStatus server : status.servers()) {
         for (ServerStatus.Event event : server.events()) {
-          newest.put(List.of(server.server(), event.kind()), new LatestEvent(server.server(), event));
+          newest.put(
+              List.of(server.server(), event.kind()), new LatestEvent(server.server(), event));
         }
       }
       return List.copyOf(newest.values());

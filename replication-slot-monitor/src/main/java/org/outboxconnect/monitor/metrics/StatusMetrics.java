@@ -13,8 +13,7 @@ import org.outboxconnect.monitor.status.MonitorStatus;
 import org.outboxconnect.monitor.status.StatusBoard;
 
 /**
- * Exposes the board's status to a registry at scrape time; a scrape queries no server.
- * Thread-safe.
+ * Exposes the board's status to a registry at scrape time; a scrape queries no server. Thread-safe.
  *
  * <p>An unknown value is absent, never 0. While a server is stale, its measurements are absent and
  * its states keep their last value. Label values are bounded by the configuration, the servers'

@@ -7,8 +7,8 @@ import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.outboxconnect.monitor.watch.ServerAccess;
 
 /**
- * Opens sessions that cannot cause an outage: they are read-only, time out after half a second on
- * a lock and five seconds on a statement, and leave no transaction open that would block vacuum.
+ * Opens sessions that cannot cause an outage: they are read-only, time out after half a second on a
+ * lock and five seconds on a statement, and leave no transaction open that would block vacuum.
  */
 final class Login {
 

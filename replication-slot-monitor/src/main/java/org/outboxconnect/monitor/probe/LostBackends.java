@@ -7,9 +7,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Tracks the server backends that broken sessions may have left behind. A hung backend outlives
- * its connection, and one behind a failed network stays for hours, so each poll could otherwise
- * add another. Not thread-safe.
+ * Tracks the server backends that broken sessions may have left behind. A hung backend outlives its
+ * connection, and one behind a failed network stays for hours, so each poll could otherwise add
+ * another. Not thread-safe.
  */
 final class LostBackends {
 

@@ -98,9 +98,8 @@ record OutboxTable(OutboxWatch outbox) {
 
   /**
    * Reads the rows that a polling relay has not published, or the fallback rows. A polling relay
-   * marks the rows that it publishes, and {@code outbox_write} marks those that it deletes at
-   * once, so every unmarked row is waiting. The oldest matters most, so they are read oldest
-   * first.
+   * marks the rows that it publishes, and {@code outbox_write} marks those that it deletes at once,
+   * so every unmarked row is waiting. The oldest matters most, so they are read oldest first.
    */
   Reading<WaitingRows> unmarked(Session session) {
     return waiting(session, Duration.ofDays(36_500), "ASC");

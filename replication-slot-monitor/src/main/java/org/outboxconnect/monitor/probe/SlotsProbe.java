@@ -10,9 +10,9 @@ import org.outboxconnect.monitor.sample.ServerPosition;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * Slots, their walsenders and the server's position in one statement, so that the distances
- * between them are consistent. Works on primary and standby with no privilege; without
- * {@code pg_read_all_stats} the server leaves the walsenders out.
+ * Slots, their walsenders and the server's position in one statement, so that the distances between
+ * them are consistent. Works on primary and standby with no privilege; without {@code
+ * pg_read_all_stats} the server leaves the walsenders out.
  *
  * <p>The head of a standby is what it has received or replayed, whichever is greater: received WAL
  * is unknown without streaming and can be behind just after a start.

@@ -51,9 +51,8 @@ public record OutboxSample(
   }
 
   /**
-   * The fallback rows, which stayed in the table because no slot was usable when they were
-   * written, and which no relay publishes by itself. Empty if unknown, or if the mode keeps all
-   * rows anyway.
+   * The fallback rows, which stayed in the table because no slot was usable when they were written,
+   * and which no relay publishes by itself. Empty if unknown, or if the mode keeps all rows anyway.
    */
   public Optional<WaitingRows> kept() {
     return switch (watch.mode()) {

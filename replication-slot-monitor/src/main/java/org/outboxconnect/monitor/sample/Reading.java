@@ -23,8 +23,7 @@ public sealed interface Reading<T> {
     /** It took longer than a probe may, or something held a lock. */
     TIMED_OUT,
     /**
-     * Nothing to read: no consumer is connected, the server is a standby, or the probe was not
-     * run.
+     * Nothing to read: no consumer is connected, the server is a standby, or the probe was not run.
      */
     NOT_APPLICABLE
   }

@@ -4,8 +4,8 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decoding statistics of one logical slot, counted since the slot was created. A decrease without
- * a server restart means that another slot of the same name has taken its place.
+ * Decoding statistics of one logical slot, counted since the slot was created. A decrease without a
+ * server restart means that another slot of the same name has taken its place.
  *
  * @param spilledTransactions transactions that were too large for memory
  * @param spilledBytes written to disk for them; rises while such a transaction is still open

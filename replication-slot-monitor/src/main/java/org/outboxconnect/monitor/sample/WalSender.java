@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * @param application name that the consumer gave itself
  * @param state for example {@code streaming}; no proof that the consumer lives
  * @param sent how far a logical slot has been decoded, or a physical one sent
- * @param replyTime when the consumer sent its last status update, by the <em>consumer's</em>
- *     clock, so only a change proves that it is alive; null before the first
+ * @param replyTime when the consumer sent its last status update, by the <em>consumer's</em> clock,
+ *     so only a change proves that it is alive; null before the first
  * @param replyAge the same as an age by the server's clock; wrong by the difference of the clocks
  * @param waitEvent what the process waits for, as this server version names it; null if it is not
  *     waiting

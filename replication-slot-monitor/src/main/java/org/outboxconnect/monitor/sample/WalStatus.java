@@ -3,8 +3,8 @@ package org.outboxconnect.monitor.sample;
 import java.util.Locale;
 
 /**
- * The server's {@code wal_status} of a slot. The values do not measure headroom: a stalled slot
- * can go from {@code EXTENDED} to {@code LOST} between two polls.
+ * The server's {@code wal_status} of a slot. The values do not measure headroom: a stalled slot can
+ * go from {@code EXTENDED} to {@code LOST} between two polls.
  */
 public enum WalStatus {
   /** Within {@code max_wal_size}; says nothing about how much room is left. */

@@ -17,9 +17,9 @@ import org.outboxconnect.monitor.verdict.Absence;
  *     open
  * @param safeBytes how much more WAL can be written before the server may remove what the slot
  *     needs; negative once it may
- * @param silence time since the consumer's last status update by the server's clock, which
- *     includes the clock skew between them, or the time that the monitor has waited for a new one
- *     if that is longer
+ * @param silence time since the consumer's last status update by the server's clock, which includes
+ *     the clock skew between them, or the time that the monitor has waited for a new one if that is
+ *     longer
  * @param inactive how long nobody has used the slot, as server or monitor know
  * @param catalogXminAge transactions since the oldest row version of catalogs that is kept
  * @param spilledBytes written to disk to decode large transactions

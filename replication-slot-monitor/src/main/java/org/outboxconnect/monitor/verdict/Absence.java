@@ -12,8 +12,8 @@ import org.outboxconnect.monitor.sample.WalSender;
  * 17, and date status updates by the consumer's clock. If the monitor has observed a longer time,
  * that time is used; it is a lower bound.
  *
- * @param silence time since the consumer's last status update; null if no consumer is connected,
- *     or its walsender is not visible
+ * @param silence time since the consumer's last status update; null if no consumer is connected, or
+ *     its walsender is not visible
  * @param inactive how long the slot has been inactive; null while it is active
  */
 public record Absence(@Nullable Duration silence, @Nullable Duration inactive) {

@@ -14,14 +14,14 @@ import java.util.List;
  * @param inactiveWarning no consumer while retained bytes grow; a connector's restart takes less
  * @param inactiveCritical the same
  * @param waitingCritical age of events that no relay reads, and of an outbox's oldest event
- * @param confirmFlat time without a confirmation; Connect commits offsets every 60 s by default,
- *     so less than three minutes is noise
+ * @param confirmFlat time without a confirmation; Connect commits offsets every 60 s by default, so
+ *     less than three minutes is noise
  * @param transactionWarning age of an open transaction that pins WAL
  * @param giantInfo a transaction being decoded from disk
  * @param giantWarning the same
  * @param trendWindow how long a value must grow to count as a trend
- * @param shortestTrend the same if the slot has little time left: half of what is left, but no
- *     less than this
+ * @param shortestTrend the same if the slot has little time left: half of what is left, but no less
+ *     than this
  * @param gapFor how long a slot must be ahead of Connect: one flush of offsets
  * @param exhaustionCritical time to exhaustion
  * @param exhaustionWarning time to exhaustion

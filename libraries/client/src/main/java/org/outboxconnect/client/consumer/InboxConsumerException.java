@@ -4,8 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A consumer or a redrive cannot continue without outside intervention. Nothing is lost:
- * uncommitted records are redelivered after the next start. The message contains no record
- * content.
+ * uncommitted records are redelivered after the next start. The message contains no record content.
  */
 public final class InboxConsumerException extends RuntimeException {
 

@@ -29,8 +29,8 @@ public interface InboxListener {
   default void attemptFailed(RecordPosition position, int attempt, Throwable failure) {}
 
   /**
-   * A record was dead-lettered: it is in the dead-letter topic, and has a row in
-   * {@code inbox_parked} until it is redriven.
+   * A record was dead-lettered: it is in the dead-letter topic, and has a row in {@code
+   * inbox_parked} until it is redriven.
    *
    * @param attempts how many attempts were started; 0 for {@link DeadLetterReason#UNREADABLE} and
    *     {@link DeadLetterReason#WAITS}
@@ -56,8 +56,8 @@ public interface InboxListener {
   default void partitionsRevoked(int partitions, boolean lost) {}
 
   /**
-   * The database is unavailable, or a transaction hit a deadlock or serialization failure. The
-   * work is retried, which does not count as an attempt for any record.
+   * The database is unavailable, or a transaction hit a deadlock or serialization failure. The work
+   * is retried, which does not count as an attempt for any record.
    *
    * @param failures the number of consecutive failures
    */

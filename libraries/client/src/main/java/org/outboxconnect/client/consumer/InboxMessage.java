@@ -16,16 +16,16 @@ import org.outboxconnect.client.UnreadablePayloadException;
 import org.outboxconnect.contract.internal.Utf8;
 
 /**
- * A record of the topic. Immutable. If the record refers to a stored payload, the handler gets
- * that payload and its content type.
+ * A record of the topic. Immutable. If the record refers to a stored payload, the handler gets that
+ * payload and its content type.
  *
  * @param id the event's id, from header {@code id}, or {@code eventId} where that is missing;
  *     without either, it is derived from the position
  * @param key the record's key, which for an event is the aggregate's ID. A key that is not text is
  *     {@code 0x} and its hexadecimal digits; see {@link #keyBytes}
  * @param value the record's value as text, null for a tombstone; see also {@link #ofBytes}
- * @param headers by name, with the last value where a name is repeated; headers without a value
- *     are left out, and bytes that are not UTF-8 are replaced
+ * @param headers by name, with the last value where a name is repeated; headers without a value are
+ *     left out, and bytes that are not UTF-8 are replaced
  */
 public record InboxMessage(
     UUID id,

@@ -15,8 +15,8 @@ import org.outboxconnect.client.consumer.internal.pruning.OffsetReset;
  * @param consumer its name in the inbox
  * @param group its {@code group.id}
  * @param topics all topics that it has read since its oldest message in the inbox; at least one
- * @param autoOffsetReset its {@code auto.offset.reset}: {@code earliest}, {@code latest},
- *     {@code none} or {@code by_duration:<ISO-8601>}
+ * @param autoOffsetReset its {@code auto.offset.reset}: {@code earliest}, {@code latest}, {@code
+ *     none} or {@code by_duration:<ISO-8601>}
  */
 public record InboxSource(
     String consumer, String group, Set<String> topics, String autoOffsetReset) {

@@ -14,14 +14,14 @@ public interface MessageHandler {
    * closes.
    *
    * <p>What happens outside of this database isn't undone by a rollback and may happen again. Give
-   * such calls {@link InboxMessage#id()} as their idempotency key, so that the other side detects
-   * a duplicate.
+   * such calls {@link InboxMessage#id()} as their idempotency key, so that the other side detects a
+   * duplicate.
    *
    * @param connection in a transaction that also records the message in the inbox; do not keep it
    * @param message a message that had not been applied
    * @throws Exception if the message can't be applied; the transaction is rolled back, and what
-   *     follows depends on the attempts that are left. An SQL error that is swallowed counts as
-   *     one that was thrown
+   *     follows depends on the attempts that are left. An SQL error that is swallowed counts as one
+   *     that was thrown
    */
   void handle(Connection connection, InboxMessage message) throws Exception;
 }

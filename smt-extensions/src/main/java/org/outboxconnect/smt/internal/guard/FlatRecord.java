@@ -61,8 +61,8 @@ final class FlatRecord {
   }
 
   /**
-   * Adds a string derived from other bytes. If it is replaced, the length and hash are those of
-   * the bytes.
+   * Adds a string derived from other bytes. If it is replaced, the length and hash are those of the
+   * bytes.
    */
   void piece(String name, String text, byte[] original) {
     pieces.put(name, text);

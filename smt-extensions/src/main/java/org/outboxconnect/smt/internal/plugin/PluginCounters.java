@@ -8,8 +8,8 @@ import org.apache.kafka.common.metrics.PluginMetrics;
 
 /**
  * Counts what a plugin does, for as long as it lives. Connect shows the counters as metrics of the
- * group {@code plugins}, tagged with connector, task and alias, and removes them when it closes
- * the plugin. Outside a worker they still count, but are not exposed.
+ * group {@code plugins}, tagged with connector, task and alias, and removes them when it closes the
+ * plugin. Outside a worker they still count, but are not exposed.
  *
  * <p>Counters are declared while the plugin is constructed; adding to one is safe for use by many
  * threads.

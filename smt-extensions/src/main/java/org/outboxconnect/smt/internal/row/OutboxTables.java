@@ -67,8 +67,8 @@ public final class OutboxTables {
 
   /**
    * A snapshot read ({@code r}) counts as an insert: the snapshot was requested, and EventRouter
-   * routes it like an insert. If ignored, it would end up on the raw topic, where no event
-   * consumer sees it. Consumers detect duplicates by their ID.
+   * routes it like an insert. If ignored, it would end up on the raw topic, where no event consumer
+   * sees it. Consumers detect duplicates by their ID.
    */
   private static boolean isInsert(String operation) {
     return operation.equals("c") || operation.equals("r");

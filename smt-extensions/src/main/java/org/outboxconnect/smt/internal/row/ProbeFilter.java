@@ -7,8 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recognizes the rows that {@code outbox_cdc_probe} inserts. OutboxCdcSource drops them itself,
- * but some can still be in the slot when {@code PostgresConnector} takes over. Thread-safe.
+ * Recognizes the rows that {@code outbox_cdc_probe} inserts. OutboxCdcSource drops them itself, but
+ * some can still be in the slot when {@code PostgresConnector} takes over. Thread-safe.
  */
 public final class ProbeFilter {
 

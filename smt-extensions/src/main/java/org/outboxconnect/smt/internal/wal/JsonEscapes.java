@@ -2,8 +2,8 @@ package org.outboxconnect.smt.internal.wal;
 
 /**
  * The escapes of a JSON text. JSON allows some that stand for no character: an unpaired surrogate,
- * which becomes a question mark when encoded for Kafka, and {@code U+0000}, which PostgreSQL
- * cannot store in text.
+ * which becomes a question mark when encoded for Kafka, and {@code U+0000}, which PostgreSQL cannot
+ * store in text.
  */
 final class JsonEscapes {
 

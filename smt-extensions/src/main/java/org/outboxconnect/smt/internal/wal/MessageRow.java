@@ -11,8 +11,8 @@ import org.outboxconnect.records.internal.header.JsonSyntaxException;
  * Headers and payload are cut out and never rendered again.
  *
  * <p>Nothing else is accepted as an event: no other order, no whitespace between members, no extra
- * or missing member, no byte before or after. A text that differs was not written by
- * {@code outbox_emit}, and a lenient parser would have to guess what was meant
+ * or missing member, no byte before or after. A text that differs was not written by {@code
+ * outbox_emit}, and a lenient parser would have to guess what was meant
  * (docs/development/rationale.md#why-is-a-message-accepted-in-one-form-only).
  *
  * @param id UUID in PostgreSQL's text format

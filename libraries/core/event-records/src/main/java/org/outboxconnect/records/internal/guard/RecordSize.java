@@ -27,8 +27,7 @@ public final class RecordSize {
 
   /**
    * Whether the character count alone proves that a record is small enough; false is inconclusive.
-   * Nearly all records are far below the limit, and counting bytes is the most expensive step
-   * here.
+   * Nearly all records are far below the limit, and counting bytes is the most expensive step here.
    */
   static boolean isSurelyWithin(long maxBytes, OutboxRow row, PriorHeaders given) {
     // A header with its lengths is never longer than the JSON that it is read from. CloudEvents

@@ -7,9 +7,9 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Header values by name, in insertion order. Nearly every row has only a few, which two arrays
- * hold at a third of a map's cost; an index map is added when there are many. Used on one thread
- * for one row.
+ * Header values by name, in insertion order. Nearly every row has only a few, which two arrays hold
+ * at a third of a map's cost; an index map is added when there are many. Used on one thread for one
+ * row.
  */
 final class HeaderTexts {
 
