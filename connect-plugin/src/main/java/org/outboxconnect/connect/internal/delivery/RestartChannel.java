@@ -3,9 +3,6 @@ package org.outboxconnect.connect.internal.delivery;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -33,23 +30,24 @@ public final class RestartChannel implements AutoCloseable {
   private static final int WAITS_PER_PING = 20;
   private static final int NETWORK_TIMEOUT_MILLIS = 30_000;
 
-  /** The sender stays connected for this long, so that the listener can look up its role. */
-  private static final int LINGER_SECONDS = 5;
+  /** The sender stays connected until it gets this reply, so the listener can look up its role. */
+  private static final String RECEIVED = "received ";
 
-  /** A request is repeated once, for a connector that was reconnecting. */
-  private static final int REPEAT_SECONDS = RECONNECT_SECONDS + 1;
+  /** A connector that was reconnecting gets a later one. */
+  private static final int MAX_REPEATS = 3;
 
   private static final int MAX_ATTEMPTS = 120;
 
   private static final SessionSettings SESSION =
       SessionSettings.BOOKKEEPING.with("application_name", "outbox-restarts");
+  private static final String NOTIFY = "SELECT pg_catalog.pg_notify(?, ?)";
+
   private static final String IS_OWN_ROLE =
       "SELECT FROM pg_catalog.pg_stat_activity WHERE pid = ? AND usename = session_user";
 
   private final String connector;
   private final String channel;
   private final Connections connections;
-  private final Deque<RestartRequest> handled = new ArrayDeque<>();
   private final CountDownLatch closed = new CountDownLatch(1);
 
   /** Does not connect yet. */
@@ -88,15 +86,11 @@ public final class RestartChannel implements AutoCloseable {
             connection.unwrap(PGConnection.class).getNotifications(WAIT_MILLIS)) {
           RestartRequest request = RestartRequest.parse(received.getParameter());
           if (!request.equals(RestartRequest.NONE)
-              && !handled.contains(request)
               && isOwnRole(connection, received.getPID())
               && closed.getCount() > 0) {
             LOG.info("Restarting the tasks of connector [{}] at a task's request", connector);
             restart.accept(RestartRequest.KEY, request.text());
-            handled.addFirst(request);
-            if (handled.size() > MAX_ATTEMPTS) {
-              handled.removeLast();
-            }
+            Queries.run(connection, NOTIFY, channel, RECEIVED + request.atMillis());
           }
         }
         if (waits % WAITS_PER_PING == 0) {
@@ -129,12 +123,15 @@ public final class RestartChannel implements AutoCloseable {
         });
   }
 
-  private boolean notifies(RestartRequest request, int attempt) throws InterruptedException {
+  private boolean notifies(RestartRequest request, int attempt) {
     try (Connection connection = connections.open()) {
       SESSION.apply(connection);
-      for (int pause : List.of(REPEAT_SECONDS, LINGER_SECONDS)) {
-        Queries.run(connection, "SELECT pg_catalog.pg_notify(?, ?)", channel, request.text());
-        TimeUnit.SECONDS.sleep(pause);
+      Queries.execute(connection, "LISTEN " + channel);
+      for (int repeat = 0; repeat < MAX_REPEATS; repeat++) {
+        Queries.run(connection, NOTIFY, channel, request.text());
+        if (isReceived(connection.unwrap(PGConnection.class), request)) {
+          break;
+        }
       }
       return true;
     } catch (SQLException e) {
@@ -143,6 +140,19 @@ public final class RestartChannel implements AutoCloseable {
       }
       return !Jdbc.isTransient(e);
     }
+  }
+
+  private static boolean isReceived(PGConnection connection, RestartRequest request)
+      throws SQLException {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(RECONNECT_SECONDS);
+    while (System.nanoTime() - deadline < 0) {
+      for (PGNotification reply : connection.getNotifications(WAIT_MILLIS)) {
+        if (reply.getParameter().equals(RECEIVED + request.atMillis())) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   private void start(Runnable work) {

@@ -200,7 +200,10 @@ public final class Parking {
     return pipeline.texts("SELECT " + condition).contains("t");
   }
 
-  /** A deleted connector repeats its last restart request, which would reach its successor. */
+  /**
+   * A task repeats a restart request that no connector has received, which would reach the next
+   * one.
+   */
   long taskStartsOfEarlierTests() throws Exception {
     await("NOT EXISTS (SELECT FROM pg_stat_activity WHERE application_name = 'outbox-restarts')");
     return taskStarts();
