@@ -190,6 +190,9 @@ record ModuleBoundary(String module, String own, List<String> known) {
                           "io.debezium.service..",
                           "javax.management", // a task reads its producer's metrics
                           "org.outboxconnect.smt",
+                          "org.outboxconnect.smt.internal.guard", // the task applies its rules
+                          "org.outboxconnect.smt.internal.row",
+                          "org.outboxconnect.internal.standby",
                           "org.outboxconnect.smt.internal.plugin",
                           "org.outboxconnect.smt.internal.wal",
                           POSTGRESQL_STORE,
