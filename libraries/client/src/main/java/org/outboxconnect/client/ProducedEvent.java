@@ -5,22 +5,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.Base64;
-import java.util.HexFormat;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.contract.internal.HeaderNames;
-import org.outboxconnect.contract.internal.Hex;
-import org.outboxconnect.contract.internal.Limits;
-import org.outboxconnect.contract.internal.Utf8;
 
 /** Converts a serialized Kafka record into an event, whose aggregate is its topic and key. */
 final class ProducedEvent {
   private static final String EVENT_TYPE = "KafkaRecord";
-  private static final int MAX_TEXT_KEY_BYTES = 255;
-  private static final int MAX_HEX_KEY_BYTES = 32;
 
   private ProducedEvent() {}
 
@@ -31,29 +25,17 @@ final class ProducedEvent {
       long timestamp,
       CurrentTransaction transaction)
       throws SQLException {
-    String type = Envelope.TYPE_PREFIX + record.topic();
     String encodedKey = key == null ? null : Base64.getEncoder().encodeToString(key);
     return OutboxEvent.builder()
         .topic(record.topic())
-        .aggregateType(type.substring(0, Math.min(type.length(), Limits.AGGREGATE_TYPE_LENGTH)))
-        .aggregateId(key == null ? "no-key:" + transaction.id() : aggregateId(key))
+        .aggregateType(Envelope.aggregateTypeOf(record.topic()))
+        .aggregateId(key == null ? "no-key:" + transaction.id() : Envelope.aggregateIdOf(key))
         .eventType(EVENT_TYPE)
         .original(
             new Envelope.Original(
                 record.partition(), timestamp, encodedKey, toJson(record.headers())),
             value)
         .build();
-  }
-
-  /** Two keys with the same result would only share their order. */
-  private static String aggregateId(byte[] key) {
-    String text = key.length > MAX_TEXT_KEY_BYTES ? null : Utf8.decode(key);
-    if (text != null && !text.isBlank() && text.chars().noneMatch(Character::isISOControl)) {
-      return text;
-    }
-    return key.length > MAX_HEX_KEY_BYTES
-        ? "sha256:" + Hex.sha256(key)
-        : "0x" + HexFormat.of().formatHex(key);
   }
 
   /**

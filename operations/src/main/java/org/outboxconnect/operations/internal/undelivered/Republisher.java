@@ -5,16 +5,12 @@ import static org.outboxconnect.storeadmin.ParkedEvents.COLUMNS;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Envelope;
-import org.outboxconnect.contract.internal.Hex;
-import org.outboxconnect.contract.internal.Limits;
 import org.outboxconnect.contract.internal.PayloadFormat;
-import org.outboxconnect.contract.internal.Utf8;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.undelivered.Quarantine.Entry;
@@ -86,26 +82,16 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
     }
     Envelope.Original record = envelope.original();
     if (record != null && corrections.has("topic") && !corrections.has("aggregate_type")) {
-      String type = Envelope.TYPE_PREFIX + envelope.topic();
-      event.put(
-          "aggregate_type",
-          type.substring(0, Math.min(type.length(), Limits.AGGREGATE_TYPE_LENGTH)));
+      event.put("aggregate_type", Envelope.aggregateTypeOf(envelope.topic()));
     }
     if (record != null && corrections.has("key") && !corrections.has("aggregate_id")) {
       byte[] key = record.keyBytes();
       event.put(
           "aggregate_id",
-          key == null ? "no-key:" + database.text("SELECT txid_current()") : aggregateId(key));
+          key == null
+              ? "no-key:" + database.text("SELECT txid_current()")
+              : Envelope.aggregateIdOf(key));
     }
-  }
-
-  /** The same as that of {@code OutboxProducer}. */
-  private static String aggregateId(byte[] key) {
-    String text = key.length > 255 ? null : Utf8.decode(key);
-    if (text != null && !text.isBlank() && text.chars().noneMatch(Character::isISOControl)) {
-      return text;
-    }
-    return key.length > 32 ? "sha256:" + Hex.sha256(key) : "0x" + HexFormat.of().formatHex(key);
   }
 
   private static Map<String, String> columns(ResultSet row) throws SQLException {

@@ -1,6 +1,7 @@
 package org.outboxconnect.contract.internal;
 
 import java.util.Base64;
+import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,9 @@ public record Envelope(
   /** The Connect header that carries {@link Original#headers} to the converter. */
   public static final String HEADERS_NOTE = "__connect.outbox.headers";
 
+  private static final int MAX_TEXT_KEY_BYTES = 255;
+  private static final int MAX_HEX_KEY_BYTES = 32;
+
   /**
    * The other parts of a producer's record.
    *
@@ -44,6 +48,23 @@ public record Envelope(
     public String toString() {
       return "record";
     }
+  }
+
+  /** The aggregate type of a producer's record. */
+  public static String aggregateTypeOf(String topic) {
+    String type = TYPE_PREFIX + topic;
+    return type.substring(0, Math.min(type.length(), Limits.AGGREGATE_TYPE_LENGTH));
+  }
+
+  /** The aggregate ID of a record. Two keys with the same result would only share their order. */
+  public static String aggregateIdOf(byte[] key) {
+    String text = key.length > MAX_TEXT_KEY_BYTES ? null : Utf8.decode(key);
+    if (text != null && !text.isBlank() && text.chars().noneMatch(Character::isISOControl)) {
+      return text;
+    }
+    return key.length > MAX_HEX_KEY_BYTES
+        ? "sha256:" + Hex.sha256(key)
+        : "0x" + HexFormat.of().formatHex(key);
   }
 
   /** Whether a column is meant to be one. It may still be malformed. */
