@@ -190,8 +190,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
                           "io.debezium.service..",
                           "javax.management", // a task reads its producer's metrics
                           "org.outboxconnect.smt",
-                          "org.outboxconnect.smt.internal.guard", // the task applies its rules
-                          "org.outboxconnect.smt.internal.row",
+                          "org.outboxconnect.smt.internal.row", // the task applies the rules
                           "org.outboxconnect.internal.standby",
                           "org.outboxconnect.smt.internal.plugin",
                           "org.outboxconnect.smt.internal.wal",

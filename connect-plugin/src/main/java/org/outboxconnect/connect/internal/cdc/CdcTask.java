@@ -23,9 +23,9 @@ import org.outboxconnect.connect.internal.delivery.TopicWatch;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.postgresql.internal.Connections;
 import org.outboxconnect.postgresql.internal.Reports;
-import org.outboxconnect.smt.internal.guard.GuardHost;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.outboxconnect.smt.internal.plugin.SingleRelease;
+import org.outboxconnect.smt.internal.row.GuardHost;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -6,6 +6,7 @@ import org.outboxconnect.records.internal.guard.Violation;
 import org.outboxconnect.records.internal.row.Column;
 import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 import org.outboxconnect.smt.internal.row.CapturedRow;
+import org.outboxconnect.smt.internal.row.GuardHost;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
 /**

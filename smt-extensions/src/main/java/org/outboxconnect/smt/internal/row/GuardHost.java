@@ -1,8 +1,7 @@
-package org.outboxconnect.smt.internal.guard;
+package org.outboxconnect.smt.internal.row;
 
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.smt.internal.row.CapturedRow;
 
 /**
  * What the task of {@code OutboxCdcSource} does for the guard. Connect gives an SMT no access to
