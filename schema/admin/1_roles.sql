@@ -8,7 +8,7 @@
 --   outbox_writer       for services: may only call the write functions
 --   outbox_inserter     for ORMs that must INSERT; those rows stay in the table. For RETURNING, it reads id, created_at,
 --                       published_at and position
---   outbox_relay        for the CDC connector's login role, which also needs REPLICATION
+--   outbox_relay        for the login roles of the CDC connector and outboxctl spill, which also need REPLICATION
 --   outbox_poller       for the polling connector's login role, which does not need REPLICATION
 --   outbox_monitor      for monitoring: reads aggregate_type, created_at, published_at and position, and the reasons
 --                       of parked events, but no payloads or headers
@@ -235,6 +235,11 @@ BEGIN
       name, suffix);
   END LOOP;
   FOR name IN
+    SELECT oid::regclass FROM pg_class WHERE relnamespace = ANY (homes) AND relname = 'outbox_spills' AND relowner = owner
+  LOOP
+    EXECUTE format('GRANT SELECT (slot_name, checked_at) ON %s TO outbox_relay%2$s, outbox_poller%2$s, outbox_monitor%2$s, outbox_housekeeper%2$s', name, suffix);
+  END LOOP;
+  FOR name IN
     SELECT oid::regclass FROM pg_class
     WHERE relnamespace = ANY (homes) AND relname IN ('outbox_registry', 'outbox_adoptions', 'outbox_status') AND relowner = owner
   LOOP
@@ -255,10 +260,12 @@ BEGIN
         outbox_cdc_fallback, outbox_cdc_delivered, outbox_cdc_messages_until,
         outbox_cdc_watch, outbox_cdc_probe, outbox_cdc_confirm_reads, outbox_cdc_probe_lost,
         outbox_cdc_held_begin, outbox_cdc_held_changes, outbox_cdc_held_aggregates, outbox_cdc_held_among, outbox_cdc_hold,
-        outbox_cdc_held_page, outbox_cdc_held_outcomes, outbox_cdc_standby_behind, outbox_cdc_keep_quarantined}'),
+        outbox_cdc_held_page, outbox_cdc_held_outcomes, outbox_cdc_standby_behind, outbox_cdc_keep_quarantined,
+        outbox_cdc_spill_reader, outbox_cdc_spill_state, outbox_cdc_spill, outbox_cdc_spill_confirm,
+        outbox_cdc_spilled_page, outbox_cdc_spilled_place, outbox_cdc_spilled_delete}'),
       ('outbox_poller', '{outbox_polling_register}'),
       ('outbox_relay, outbox_poller', '{outbox_relay_report, outbox_explicit_topics}'),
-      ('outbox_relay, outbox_poller, outbox_monitor, outbox_housekeeper', '{outbox_read_status, outbox_is_replaying}')
+      ('outbox_relay, outbox_poller, outbox_monitor, outbox_housekeeper', '{outbox_read_status, outbox_is_replaying, outbox_spill_obstacle}')
     ) AS privilege (grantees, functions) ON proname = ANY (functions)
     WHERE pronamespace = ANY (homes) AND proowner = owner
   LOOP

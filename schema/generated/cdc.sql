@@ -130,7 +130,9 @@ BEGIN
       MESSAGE = format('outbox_beat: slot "%s" does not exist in database %I.', slot, current_database()),
       HINT = 'Pass the value of the connector''s slot.name.';
   END IF;
-  -- Only a connector that releases held events has this setting.
+  -- The setting is true for a connector that releases held events, and false for one that sends only spilled ones.
+  UPDATE public.outbox_spills SET is_served = NOT is_served
+  WHERE slot_name = slot AND is_served <> (coalesce(current_setting('outbox.parks', true), '') <> '');
   UPDATE public.outbox_held_slots SET is_served = NOT is_served
   WHERE slot_name = slot AND is_served <> (current_setting('outbox.parks', true) IS NOT DISTINCT FROM 'true');
   DELETE FROM public.outbox_heartbeat WHERE slot_name = slot AND beat_at < read_until;
@@ -248,7 +250,7 @@ BEGIN
      marked AS (
        UPDATE %2$s AS event SET published_at = now() FROM unflagged
        WHERE (event.id, event.position) = (unflagged.id, unflagged.position) AND unflagged.retained AND event.published_at IS NULL
-         AND NOT EXISTS (SELECT FROM %3$s AS held WHERE (held.event_id, held.outbox_table) = (event.id, $1)))
+         AND NOT EXISTS (SELECT FROM %3$s AS held WHERE (held.event_id, held.outbox_table) = (event.id, $1) AND held.place + 0 > 0))
      DELETE FROM %2$s AS event USING unflagged
      WHERE (event.id, event.position) = (unflagged.id, unflagged.position) AND NOT unflagged.retained',
     $name$public.outbox_fallback$name$, outbox, $name$public.outbox_held$name$)

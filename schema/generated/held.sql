@@ -8,7 +8,7 @@ CREATE TABLE outbox_held (
   event_id uuid NOT NULL,
   lsn pg_lsn,
   committed_at timestamp with time zone NOT NULL,
-  aggregate_hash bigint NOT NULL,
+  aggregate_hash bigint,
   topic text NOT NULL,
   state text NOT NULL,
   reason text,
@@ -21,24 +21,28 @@ CREATE TABLE outbox_held (
   column_types text[] NOT NULL,
   column_texts text[] NOT NULL,
   bytes bigint NOT NULL,
+  transaction_id bigint,
+  relation bytea,
+  change bytea,
   CONSTRAINT outbox_held_pkey PRIMARY KEY (slot_name, place),
-  CONSTRAINT outbox_held_state_check CHECK ((state = ANY (ARRAY['parked'::text, 'queued'::text, 'topic_denied'::text, 'topic_missing'::text])))
+  CONSTRAINT outbox_held_state_check CHECK ((state = ANY (ARRAY['parked'::text, 'queued'::text, 'topic_denied'::text, 'topic_missing'::text, 'spilled'::text])))
 );
-CREATE INDEX outbox_held_aggregate ON public.outbox_held USING btree (aggregate_hash, slot_name, place);
+CREATE INDEX outbox_held_aggregate ON public.outbox_held USING btree (aggregate_hash, slot_name, place) WHERE (aggregate_hash IS NOT NULL);
 CREATE INDEX outbox_held_event ON public.outbox_held USING btree (event_id);
 CREATE INDEX outbox_held_fallback ON public.outbox_held USING btree (aggregate_hash, place) WHERE (lsn IS NULL);
 CREATE INDEX outbox_held_state ON public.outbox_held USING btree (outbox_table, state, committed_at);
 ALTER TABLE outbox_held OWNER TO outbox_owner;
 COMMENT ON TABLE outbox_held IS 'Private: the events that a slot has passed and Kafka has not acknowledged. OutboxCdcSource maintains the rows; operators call outbox_release, outbox_correct or outbox_discard.';
-COMMENT ON COLUMN outbox_held.place IS 'Rises in the order of the slot.';
+COMMENT ON COLUMN outbox_held.place IS 'Rises in the order of the slot. Spilled events have their own, negative sequence.';
 COMMENT ON COLUMN outbox_held.event_id IS 'A substitute for a message that holds no event.';
 COMMENT ON COLUMN outbox_held.lsn IS 'Recognizes the event when the slot repeats it. NULL for a fallback row.';
-COMMENT ON COLUMN outbox_held.aggregate_hash IS 'Of the original aggregate type and ID. Events with the same hash leave in the order of place.';
-COMMENT ON COLUMN outbox_held.state IS 'parked waits for an operator; topic_denied and topic_missing wait for the topic; queued waits for an earlier event, or for the relay.';
+COMMENT ON COLUMN outbox_held.aggregate_hash IS 'Of the original aggregate type and ID. Events with the same hash leave in the order of place. NULL for a spilled event.';
+COMMENT ON COLUMN outbox_held.state IS 'parked waits for an operator; topic_denied and topic_missing wait for the topic; queued waits for an earlier event, or for the relay; spilled has not been read by the relay.';
 COMMENT ON COLUMN outbox_held.reason IS 'For a parked event, the violated rule or the class of the error. It contains no event data.';
 COMMENT ON COLUMN outbox_held.is_refused IS 'Kafka refused it although the relay had predicted otherwise, which cost a task restart.';
 COMMENT ON COLUMN outbox_held.holds_topic IS 'It was the second such event of its topic within ten minutes, so the topic waits while it is parked.';
 COMMENT ON COLUMN outbox_held.column_texts IS 'The published columns. A message that holds no event has prefix and content instead.';
+COMMENT ON COLUMN outbox_held.change IS 'For a spilled event, the Insert or Message of pgoutput, protocol version 1, in UTF-8 and UTC. An insert has its Relation message in relation. Heartbeats are spilled too, because an offset can name one.';
 GRANT SELECT (attempts) ON outbox_held TO outbox_housekeeper, outbox_monitor;
 GRANT SELECT (committed_at) ON outbox_held TO outbox_housekeeper, outbox_monitor;
 GRANT SELECT (event_id) ON outbox_held TO outbox_housekeeper, outbox_monitor;
@@ -63,6 +67,28 @@ ALTER TABLE outbox_held_slots OWNER TO outbox_owner;
 COMMENT ON TABLE outbox_held_slots IS 'Private: the slots whose connectors have used on.violation=park.';
 COMMENT ON COLUMN outbox_held_slots.is_served IS 'Whether the connector that wrote the latest heartbeat releases held events.';
 COMMENT ON COLUMN outbox_held_slots.session_place IS 'last_place when relay_session began.';
+
+CREATE TABLE outbox_spills (
+  slot_name text NOT NULL,
+  relay_session uuid,
+  is_served boolean NOT NULL DEFAULT true,
+  obstacle text,
+  checked_at timestamp with time zone,
+  last_place bigint NOT NULL DEFAULT '-4611686018427387904'::bigint,
+  last_lsn bigint NOT NULL DEFAULT 0,
+  last_transaction bigint NOT NULL DEFAULT 0,
+  last_micros bigint NOT NULL DEFAULT 0,
+  CONSTRAINT outbox_spills_pkey PRIMARY KEY (slot_name)
+);
+ALTER TABLE outbox_spills OWNER TO outbox_owner;
+COMMENT ON TABLE outbox_spills IS 'Private: the slots whose connectors can send spilled events.';
+COMMENT ON COLUMN outbox_spills.relay_session IS 'The only session that may read them. A spill resets it, because that session''s stream lacks or repeats them.';
+COMMENT ON COLUMN outbox_spills.is_served IS 'Whether the connector that wrote the latest heartbeat sends spilled events.';
+COMMENT ON COLUMN outbox_spills.obstacle IS 'Why the connector wants none.';
+COMMENT ON COLUMN outbox_spills.checked_at IS 'When outboxctl spill last looked at the slot.';
+COMMENT ON COLUMN outbox_spills.last_lsn IS 'Where the last spilled transaction ends. After a crash, the slot can still have it. Only last_transaction and last_micros prove that.';
+GRANT SELECT (checked_at) ON outbox_spills TO outbox_housekeeper, outbox_monitor, outbox_poller, outbox_relay;
+GRANT SELECT (slot_name) ON outbox_spills TO outbox_housekeeper, outbox_monitor, outbox_poller, outbox_relay;
 
 CREATE OR REPLACE FUNCTION public.outbox_cdc_held_aggregates(slot text, least_hash bigint, max_rows integer)
  RETURNS SETOF bigint
@@ -251,6 +277,166 @@ ALTER ROUTINE outbox_cdc_hold(text,uuid,jsonb) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_cdc_hold(text,uuid,jsonb) IS 'Private: appends events to outbox_held, and returns the place before the first.';
 GRANT EXECUTE ON ROUTINE outbox_cdc_hold(text,uuid,jsonb) TO outbox_relay;
 
+CREATE OR REPLACE FUNCTION public.outbox_cdc_spill(slot text, outboxes bigint[], ids text[], lsns bigint[], transactions bigint[], micros bigint[], relation_numbers integer[], relations bytea[], changes bytea[])
+ RETURNS void
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET jit TO 'off'
+AS $function$
+DECLARE
+  place_before bigint;
+  -- As in outbox_cdc_hold.
+  default_outbox CONSTANT oid := (SELECT min(outbox_table) FROM public.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching'));
+BEGIN
+  UPDATE public.outbox_spills SET last_place = last_place + cardinality(changes), relay_session = NULL WHERE slot_name = slot
+  RETURNING last_place - cardinality(changes) INTO STRICT place_before;
+  INSERT INTO public.outbox_held (
+    slot_name, place, outbox_table, event_id, lsn, committed_at, topic, state, attempts, column_names, column_types, column_texts,
+    bytes, transaction_id, relation, change)
+  SELECT slot, place_before + given.number, coalesce(nullif(given.outbox, 0)::oid, default_outbox), given.id::uuid, '0/0'::pg_lsn + given.lsn,
+         CASE given.micros WHEN 0 THEN now() ELSE timestamptz 'epoch' + given.micros * interval '1 microsecond' END, '', 'spilled', 0, '{}', '{}', '{}',
+         octet_length(given.change), given.transaction_id, relations[given.relation_number], given.change
+  FROM unnest(outboxes, ids, lsns, transactions, micros, relation_numbers, changes)
+    WITH ORDINALITY AS given (outbox, id, lsn, transaction_id, micros, relation_number, change, number);
+END
+$function$;
+ALTER ROUTINE outbox_cdc_spill(text,bigint[],text[],bigint[],bigint[],bigint[],integer[],bytea[],bytea[]) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_cdc_spill(text,bigint[],text[],bigint[],bigint[],bigint[],integer[],bytea[],bytea[]) IS 'Private: appends changes of a slot to outbox_held. The transaction must end with outbox_cdc_spill_confirm.';
+GRANT EXECUTE ON ROUTINE outbox_cdc_spill(text,bigint[],text[],bigint[],bigint[],bigint[],integer[],bytea[],bytea[]) TO outbox_relay;
+
+CREATE OR REPLACE FUNCTION public.outbox_cdc_spill_confirm(slot text, lsn pg_lsn, end_lsn bigint, transaction_id bigint, micros bigint)
+ RETURNS void
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+DECLARE
+  previous pg_lsn;
+BEGIN
+  UPDATE public.outbox_spills SET last_lsn = end_lsn, last_transaction = transaction_id, last_micros = micros WHERE slot_name = slot;
+  PERFORM public.outbox_note_slot_skip(slot);
+  SELECT relay_lsn INTO previous FROM public.outbox_slots WHERE slot_name = slot FOR UPDATE;
+  PERFORM public.outbox_cdc_confirm(slot, lsn);
+  -- What the connector has read stays true.
+  UPDATE public.outbox_reads AS reads SET relay_lsn = known.relay_lsn FROM public.outbox_slots AS known
+  WHERE reads.slot_name = slot AND known.slot_name = slot AND reads.relay_lsn = previous;
+END
+$function$;
+ALTER ROUTINE outbox_cdc_spill_confirm(text,pg_lsn,bigint,bigint,bigint) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_cdc_spill_confirm(text,pg_lsn,bigint,bigint,bigint) IS 'Private: outbox_cdc_confirm for a spill, with the last transaction that has been spilled.';
+GRANT EXECUTE ON ROUTINE outbox_cdc_spill_confirm(text,pg_lsn,bigint,bigint,bigint) TO outbox_relay;
+
+CREATE OR REPLACE FUNCTION public.outbox_cdc_spill_reader(slot text, session uuid, refusal text, OUT has_rows boolean, OUT end_lsn bigint, OUT transaction_id bigint, OUT micros bigint)
+ RETURNS record
+ LANGUAGE sql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+  INSERT INTO public.outbox_spills AS known (slot_name, relay_session, obstacle)
+  SELECT slot, session, refusal
+  WHERE session IS NOT NULL OR NOT EXISTS (SELECT FROM public.outbox_spills WHERE slot_name = slot AND obstacle IS NOT DISTINCT FROM refusal)
+  ON CONFLICT (slot_name) DO UPDATE SET relay_session = coalesce(session, known.relay_session), is_served = true, obstacle = refusal;
+  SELECT session IS NOT NULL AND (SELECT min(place) FROM public.outbox_held WHERE slot_name = slot AND place < 0) IS NOT NULL,
+         CASE WHEN last_lsn <= pg_current_wal_insert_lsn() - '0/0' THEN last_lsn END, last_transaction, last_micros
+  FROM public.outbox_spills WHERE slot_name = slot
+$function$;
+ALTER ROUTINE outbox_cdc_spill_reader(text,uuid,text) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_cdc_spill_reader(text,uuid,text) IS 'Private: declares whether OutboxCdcSource wants spilled events. A session becomes their only reader, and learns the last spilled transaction.';
+GRANT EXECUTE ON ROUTINE outbox_cdc_spill_reader(text,uuid,text) TO outbox_relay;
+
+CREATE OR REPLACE FUNCTION public.outbox_cdc_spill_state(slot text, is_check boolean, OUT first_place bigint, OUT end_lsn bigint, OUT transaction_id bigint, OUT micros bigint)
+ RETURNS record
+ LANGUAGE sql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+  UPDATE public.outbox_spills SET checked_at = now()
+  WHERE slot_name = (SELECT slot_name FROM public.outbox_spills WHERE slot_name = slot AND is_check FOR UPDATE SKIP LOCKED);
+  SELECT (SELECT min(place) FROM public.outbox_held WHERE slot_name = slot AND place < 0),
+         CASE WHEN last_lsn <= pg_current_wal_insert_lsn() - '0/0' THEN last_lsn END, last_transaction, last_micros
+  FROM public.outbox_spills WHERE slot_name = slot
+$function$;
+ALTER ROUTINE outbox_cdc_spill_state(text,boolean) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_cdc_spill_state(text,boolean) IS 'Private: the first spilled event of a slot, and the last spilled transaction.';
+GRANT EXECUTE ON ROUTINE outbox_cdc_spill_state(text,boolean) TO outbox_relay;
+
+CREATE OR REPLACE FUNCTION public.outbox_cdc_spilled_delete(slot text, after bigint, INOUT upto bigint, OUT events bigint)
+ RETURNS record
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+DECLARE
+  following record;
+BEGIN
+  -- An offset numbers the changes that share an LSN, so they are deleted together.
+  SELECT transaction_id, lsn INTO following FROM public.outbox_held WHERE slot_name = slot AND place > upto AND place < 0 ORDER BY place LIMIT 1;
+  IF FOUND THEN
+    upto := coalesce((
+      SELECT place FROM public.outbox_held
+      WHERE slot_name = slot AND place > after AND place <= upto AND (transaction_id, lsn) <> (following.transaction_id, following.lsn)
+      ORDER BY place DESC LIMIT 1), after);
+  END IF;
+  WITH deleted AS (DELETE FROM public.outbox_held WHERE slot_name = slot AND place > after AND place <= upto AND place < 0 RETURNING outbox_table)
+  SELECT count(*) INTO events FROM deleted WHERE outbox_table <> $name$public.outbox_heartbeat$name$::regclass;
+END
+$function$;
+ALTER ROUTINE outbox_cdc_spilled_delete(text,bigint,bigint) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_cdc_spilled_delete(text,bigint,bigint) IS 'Private: deletes the first spilled changes of a slot, which the relay has delivered or held. Returns the place up to which it did.';
+GRANT EXECUTE ON ROUTINE outbox_cdc_spilled_delete(text,bigint,bigint) TO outbox_relay;
+
+CREATE OR REPLACE FUNCTION public.outbox_cdc_spilled_page(slot text, session uuid, after bigint, max_rows integer, max_bytes bigint)
+ RETURNS TABLE(place bigint, lsn bigint, transaction_id bigint, micros bigint, relation bytea, change bytea)
+ LANGUAGE plpgsql
+ STABLE SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+#variable_conflict use_column
+BEGIN
+  IF NOT EXISTS (SELECT FROM public.outbox_spills WHERE slot_name = slot AND relay_session = session) THEN
+    RAISE EXCEPTION USING ERRCODE = 'object_in_use', MESSAGE = format('A spill or another session has taken over slot "%s".', slot);
+  END IF;
+  RETURN QUERY
+  SELECT place, (lsn - '0/0')::bigint, transaction_id, (extract(epoch FROM committed_at) * 1000000)::bigint, relation,
+         CASE WHEN outbox_table <> $name$public.outbox_heartbeat$name$::regclass THEN change END
+  FROM (
+    SELECT *, sum(bytes) OVER (ORDER BY place ROWS UNBOUNDED PRECEDING) - bytes AS bytes_before
+    FROM public.outbox_held WHERE slot_name = slot AND place > after AND place < 0 ORDER BY place LIMIT max_rows) AS page
+  WHERE bytes_before < max_bytes ORDER BY place;
+END
+$function$;
+ALTER ROUTINE outbox_cdc_spilled_page(text,uuid,bigint,integer,bigint) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_cdc_spilled_page(text,uuid,bigint,integer,bigint) IS 'Private: the next spilled changes of a slot. Heartbeats come without their change.';
+GRANT EXECUTE ON ROUTINE outbox_cdc_spilled_page(text,uuid,bigint,integer,bigint) TO outbox_relay;
+
+CREATE OR REPLACE FUNCTION public.outbox_cdc_spilled_place(slot text, of_transaction bigint, micros bigint)
+ RETURNS bigint
+ LANGUAGE sql
+ STABLE SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+  SELECT min(place)
+  FROM (SELECT outbox_table FROM public.outbox_registry UNION SELECT $name$public.outbox_heartbeat$name$::regclass) AS tables (name),
+  LATERAL (
+    SELECT place FROM public.outbox_held
+    WHERE outbox_table = name AND state = 'spilled' AND committed_at = timestamptz 'epoch' + micros * interval '1 microsecond'
+      AND transaction_id = of_transaction AND slot_name || '' = slot OFFSET 0) AS found
+$function$;
+ALTER ROUTINE outbox_cdc_spilled_place(text,bigint,bigint) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_cdc_spilled_place(text,bigint,bigint) IS 'Private: where the spilled changes of the transaction with this ID and commit time begin, or NULL.';
+GRANT EXECUTE ON ROUTINE outbox_cdc_spilled_place(text,bigint,bigint) TO outbox_relay;
+
 CREATE OR REPLACE FUNCTION public.outbox_cdc_standby_behind(slot text, lsn pg_lsn)
  RETURNS name
  LANGUAGE sql
@@ -329,7 +515,15 @@ AS $function$
   FROM (
     SELECT slot_name FROM public.outbox_held_slots
     WHERE NOT is_served OR slot_name NOT IN (SELECT slot_name FROM public.outbox_shards WHERE relay IN ('cdc', 'switching')) OFFSET 0) AS known,
-  LATERAL (SELECT FROM public.outbox_held WHERE slot_name = known.slot_name AND outbox_table = outbox LIMIT 1) AS held
+  LATERAL (SELECT FROM public.outbox_held WHERE slot_name = known.slot_name AND place > 0 AND outbox_table = outbox LIMIT 1) AS held
+  UNION ALL
+  SELECT 'held_stranded', format(
+    'Events of %s were spilled from slot "%s", but no connector sends them, and later events can pass them. Run OutboxCdcSource 0.5.0 or later on that slot until they are delivered (docs/operations/undeliverable-events.md).',
+    outbox, known.slot_name)
+  FROM (
+    SELECT slot_name FROM public.outbox_spills
+    WHERE NOT is_served OR slot_name NOT IN (SELECT slot_name FROM public.outbox_shards WHERE relay IN ('cdc', 'switching')) OFFSET 0) AS known,
+  LATERAL (SELECT FROM public.outbox_held WHERE slot_name = known.slot_name AND place < 0 AND outbox_table = outbox LIMIT 1) AS held
   UNION ALL
   SELECT waiting.state, format(waiting.text || ' If the topic is a mistake, correct or discard them by ID; the oldest is %s.', outbox, held.topic, held.event_id)
   FROM (VALUES
@@ -349,20 +543,21 @@ CREATE OR REPLACE FUNCTION public.outbox_resolve_held(outbox regclass, event_ids
  SET search_path TO 'pg_catalog', 'pg_temp'
 AS $function$
 DECLARE
+  stopped CONSTANT text[] := '{parked, topic_denied, topic_missing}';
   resolved uuid[];
 BEGIN
   -- First, as in outbox_cdc_hold. The relay reads all its held events again when it sees the new number.
   UPDATE public.outbox_held_slots SET operator_changes = operator_changes + 1
-  WHERE slot_name IN (SELECT slot_name FROM public.outbox_held WHERE outbox_table = outbox AND state <> 'queued');
+  WHERE slot_name IN (SELECT slot_name FROM public.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped));
   -- An event that waits for its topic is resolved only by its ID.
   IF discard THEN
     WITH discarded AS (
-      DELETE FROM public.outbox_held WHERE outbox_table = outbox AND state <> 'queued' AND event_id = ANY (event_ids) RETURNING event_id)
+      DELETE FROM public.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped) AND event_id = ANY (event_ids) RETURNING event_id)
     SELECT ARRAY(TABLE discarded) INTO resolved;
   ELSE
     WITH released AS (
       UPDATE public.outbox_held SET state = 'queued', reason = NULL, attempts = 0, is_refused = false, holds_topic = false
-      WHERE outbox_table = outbox AND (state = 'parked' AND event_ids IS NULL OR state <> 'queued' AND event_id = ANY (event_ids))
+      WHERE outbox_table = outbox AND (state = 'parked' AND event_ids IS NULL OR state = ANY (stopped) AND event_id = ANY (event_ids))
       RETURNING event_id)
     SELECT ARRAY(TABLE released) INTO resolved;
   END IF;
@@ -372,3 +567,26 @@ $function$;
 ALTER ROUTINE outbox_resolve_held(regclass,uuid[],boolean) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_resolve_held(regclass,uuid[],boolean) IS 'Private: part of outbox_release and outbox_discard.';
 GRANT EXECUTE ON ROUTINE outbox_resolve_held(regclass,uuid[],boolean) TO outbox_housekeeper;
+
+CREATE OR REPLACE FUNCTION public.outbox_spill_obstacle(slot text)
+ RETURNS text
+ LANGUAGE sql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+  SELECT CASE
+    WHEN served.publication IS NULL OR spills.is_served IS NOT TRUE
+      THEN 'its connector does not send spilled events: only OutboxCdcSource 0.5.0 or later does, once it has run on the slot'
+    WHEN public.outbox_slot_check(heartbeat, slot, served.publication, NULL::text) NOT IN ('publication_incomplete', 'slot_unproven')
+      THEN public.outbox_shard_obstacle(heartbeat, slot, served.publication, NULL::text) || ' (outboxctl recover repairs that)'
+    WHEN known.relay_lsn IS NULL OR public.outbox_slot_skip(slot) IS NOT NULL
+      THEN 'something else has moved or recreated the slot since OutboxCdcSource last ran'
+    ELSE spills.obstacle END
+  FROM (SELECT min(publication_name), $name$public.outbox_heartbeat$name$::regclass
+        FROM public.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching')) AS served (publication, heartbeat)
+  LEFT JOIN public.outbox_spills AS spills ON spills.slot_name = slot
+  LEFT JOIN public.outbox_slots AS known ON known.slot_name = slot
+$function$;
+ALTER ROUTINE outbox_spill_obstacle(text) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_spill_obstacle(text) IS 'Returns why outboxctl spill would refuse a slot, or NULL.';
+GRANT EXECUTE ON ROUTINE outbox_spill_obstacle(text) TO outbox_housekeeper, outbox_monitor, outbox_poller, outbox_relay;

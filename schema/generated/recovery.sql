@@ -479,7 +479,7 @@ BEGIN
 
   obstacle := outbox_relay_obstacle(outbox, slot, publication, shards);
   IF obstacle IS NULL AND keep_rows THEN
-    -- Rows above the baseline are on their way by themselves. Holds up outbox_mark_published, too.
+    -- The slot delivers the rows above the baseline. This lock also blocks outbox_mark_published.
     IF outbox_baseline(outbox, slot, publication, shards) IS NULL THEN
       PERFORM outbox_start_marks(outbox, slot, publication, shards);
     END IF;

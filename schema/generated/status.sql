@@ -65,7 +65,7 @@ COMMENT ON COLUMN outbox_status.fallback_rows IS 'Events that stayed in the tabl
 COMMENT ON COLUMN outbox_status.problem IS 'What needs an operator now, and what to do. NULL if nothing does.';
 COMMENT ON COLUMN outbox_status.possible_gap IS 'The latest reason why events may have been lost, with the period if its start is known. outbox_clear_gap resets it.';
 COMMENT ON COLUMN outbox_status.slots IS 'The slot of each shard, in shard order.';
-COMMENT ON COLUMN outbox_status.relay_delay IS 'max_event_age without fallback rows and parked events. Events that wait behind a parked one or for their topic count. NULL if unknown.';
+COMMENT ON COLUMN outbox_status.relay_delay IS 'max_event_age without fallback rows and parked events. Spilled events count, as do those that wait behind a parked one or for their topic. NULL if unknown.';
 COMMENT ON COLUMN outbox_status.heartbeat_age IS 'The age of the newest heartbeat, delivered or not, of the shard where that is oldest. NULL if a shard has none, or under polling.';
 COMMENT ON COLUMN outbox_status.fallback_age IS 'The age of the oldest fallback row.';
 COMMENT ON COLUMN outbox_status.parked_events IS 'Events that the relay has parked. parked_event_id and parked_reason describe the oldest.';
@@ -326,7 +326,7 @@ BEGIN
            max(oldest.event_id::text) FILTER (WHERE kind = 'parked') AS event_id, max(oldest.reason) FILTER (WHERE kind = 'parked') AS reason,
            (SELECT count(*) FROM public.outbox_held WHERE outbox_table = entry.outbox_table AND state = 'parked') AS parked
     INTO held
-    FROM unnest('{parked, queued, topic_denied, topic_missing}'::text[]) AS kind,
+    FROM unnest('{parked, queued, topic_denied, topic_missing, spilled}'::text[]) AS kind,
     LATERAL (
       SELECT committed_at, event_id, reason FROM public.outbox_held WHERE outbox_table = entry.outbox_table AND state = kind
       ORDER BY committed_at LIMIT 1) AS oldest;

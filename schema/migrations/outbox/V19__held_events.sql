@@ -1,4 +1,5 @@
 -- OutboxCdcSource stores the events that it cannot send, so that all others continue and the slot advances.
+-- outboxctl spill stores those of a stalled slot in the same table.
 --
 -- It does not block writers. Run it in one transaction, in the schema of V1. Then run admin/1_roles.sql again.
 --
@@ -13,9 +14,9 @@ CREATE TABLE outbox_held (
   event_id uuid NOT NULL,
   lsn pg_lsn,
   committed_at timestamptz NOT NULL,
-  aggregate_hash bigint NOT NULL,
+  aggregate_hash bigint,
   topic text NOT NULL,
-  state text NOT NULL CHECK (state IN ('parked', 'queued', 'topic_denied', 'topic_missing')),
+  state text NOT NULL CHECK (state IN ('parked', 'queued', 'topic_denied', 'topic_missing', 'spilled')),
   reason text,
   attempts integer NOT NULL,
   first_at timestamptz NOT NULL DEFAULT now(),
@@ -26,25 +27,30 @@ CREATE TABLE outbox_held (
   column_types text[] NOT NULL,
   column_texts text[] NOT NULL,
   bytes bigint NOT NULL,
+  transaction_id bigint,
+  relation bytea,
+  change bytea,
   PRIMARY KEY (slot_name, place)
 );
-CREATE INDEX outbox_held_aggregate ON outbox_held (aggregate_hash, slot_name, place);
+CREATE INDEX outbox_held_aggregate ON outbox_held (aggregate_hash, slot_name, place) WHERE aggregate_hash IS NOT NULL;
 CREATE INDEX outbox_held_fallback ON outbox_held (aggregate_hash, place) WHERE lsn IS NULL;
 CREATE INDEX outbox_held_event ON outbox_held (event_id);
 CREATE INDEX outbox_held_state ON outbox_held (outbox_table, state, committed_at);
 
 COMMENT ON TABLE outbox_held IS
   'Private: the events that a slot has passed and Kafka has not acknowledged. OutboxCdcSource maintains the rows; operators call outbox_release, outbox_correct or outbox_discard.';
-COMMENT ON COLUMN outbox_held.place IS 'Rises in the order of the slot.';
+COMMENT ON COLUMN outbox_held.place IS 'Rises in the order of the slot. Spilled events have their own, negative sequence.';
 COMMENT ON COLUMN outbox_held.event_id IS 'A substitute for a message that holds no event.';
 COMMENT ON COLUMN outbox_held.lsn IS 'Recognizes the event when the slot repeats it. NULL for a fallback row.';
-COMMENT ON COLUMN outbox_held.aggregate_hash IS 'Of the original aggregate type and ID. Events with the same hash leave in the order of place.';
+COMMENT ON COLUMN outbox_held.aggregate_hash IS 'Of the original aggregate type and ID. Events with the same hash leave in the order of place. NULL for a spilled event.';
 COMMENT ON COLUMN outbox_held.state IS
-  'parked waits for an operator; topic_denied and topic_missing wait for the topic; queued waits for an earlier event, or for the relay.';
+  'parked waits for an operator; topic_denied and topic_missing wait for the topic; queued waits for an earlier event, or for the relay; spilled has not been read by the relay.';
 COMMENT ON COLUMN outbox_held.reason IS 'For a parked event, the violated rule or the class of the error. It contains no event data.';
 COMMENT ON COLUMN outbox_held.is_refused IS 'Kafka refused it although the relay had predicted otherwise, which cost a task restart.';
 COMMENT ON COLUMN outbox_held.holds_topic IS 'It was the second such event of its topic within ten minutes, so the topic waits while it is parked.';
 COMMENT ON COLUMN outbox_held.column_texts IS 'The published columns. A message that holds no event has prefix and content instead.';
+COMMENT ON COLUMN outbox_held.change IS
+  'For a spilled event, the Insert or Message of pgoutput, protocol version 1, in UTF-8 and UTC. An insert has its Relation message in relation. Heartbeats are spilled too, because an offset can name one.';
 
 CREATE TABLE outbox_held_slots (
   slot_name text PRIMARY KEY,
@@ -58,6 +64,26 @@ CREATE TABLE outbox_held_slots (
 COMMENT ON TABLE outbox_held_slots IS 'Private: the slots whose connectors have used on.violation=park.';
 COMMENT ON COLUMN outbox_held_slots.session_place IS 'last_place when relay_session began.';
 COMMENT ON COLUMN outbox_held_slots.is_served IS 'Whether the connector that wrote the latest heartbeat releases held events.';
+
+CREATE TABLE outbox_spills (
+  slot_name text PRIMARY KEY,
+  relay_session uuid,
+  is_served boolean NOT NULL DEFAULT true,
+  obstacle text,
+  checked_at timestamptz,
+  last_place bigint NOT NULL DEFAULT -4611686018427387904,
+  last_lsn bigint NOT NULL DEFAULT 0,
+  last_transaction bigint NOT NULL DEFAULT 0,
+  last_micros bigint NOT NULL DEFAULT 0
+);
+
+COMMENT ON TABLE outbox_spills IS 'Private: the slots whose connectors can send spilled events.';
+COMMENT ON COLUMN outbox_spills.relay_session IS 'The only session that may read them. A spill resets it, because that session''s stream lacks or repeats them.';
+COMMENT ON COLUMN outbox_spills.is_served IS 'Whether the connector that wrote the latest heartbeat sends spilled events.';
+COMMENT ON COLUMN outbox_spills.obstacle IS 'Why the connector wants none.';
+COMMENT ON COLUMN outbox_spills.checked_at IS 'When outboxctl spill last looked at the slot.';
+COMMENT ON COLUMN outbox_spills.last_lsn IS
+  'Where the last spilled transaction ends. After a crash, the slot can still have it. Only last_transaction and last_micros prove that.';
 
 CREATE TABLE outbox_quarantined (
   table_name text NOT NULL,
@@ -261,6 +287,171 @@ $function$;
 COMMENT ON FUNCTION outbox_cdc_standby_behind IS
   'Private: the physical slot of a standby that may synchronize this slot and has not received an LSN, or NULL.';
 
+CREATE FUNCTION outbox_cdc_spill_reader(slot text, session uuid, refusal text,
+  OUT has_rows boolean, OUT end_lsn bigint, OUT transaction_id bigint, OUT micros bigint)
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+  INSERT INTO outbox_home.outbox_spills AS known (slot_name, relay_session, obstacle)
+  SELECT slot, session, refusal
+  WHERE session IS NOT NULL OR NOT EXISTS (SELECT FROM outbox_home.outbox_spills WHERE slot_name = slot AND obstacle IS NOT DISTINCT FROM refusal)
+  ON CONFLICT (slot_name) DO UPDATE SET relay_session = coalesce(session, known.relay_session), is_served = true, obstacle = refusal;
+  SELECT session IS NOT NULL AND (SELECT min(place) FROM outbox_home.outbox_held WHERE slot_name = slot AND place < 0) IS NOT NULL,
+         CASE WHEN last_lsn <= pg_current_wal_insert_lsn() - '0/0' THEN last_lsn END, last_transaction, last_micros
+  FROM outbox_home.outbox_spills WHERE slot_name = slot
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_spill_reader IS
+  'Private: declares whether OutboxCdcSource wants spilled events. A session becomes their only reader, and learns the last spilled transaction.';
+
+CREATE FUNCTION outbox_spill_obstacle(slot text) RETURNS text
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT CASE
+    WHEN served.publication IS NULL OR spills.is_served IS NOT TRUE
+      THEN 'its connector does not send spilled events: only OutboxCdcSource 0.5.0 or later does, once it has run on the slot'
+    WHEN outbox_home.outbox_slot_check(heartbeat, slot, served.publication, NULL::text) NOT IN ('publication_incomplete', 'slot_unproven')
+      THEN outbox_home.outbox_shard_obstacle(heartbeat, slot, served.publication, NULL::text) || ' (outboxctl recover repairs that)'
+    WHEN known.relay_lsn IS NULL OR outbox_home.outbox_slot_skip(slot) IS NOT NULL
+      THEN 'something else has moved or recreated the slot since OutboxCdcSource last ran'
+    ELSE spills.obstacle END
+  FROM (SELECT min(publication_name), $name$outbox_home.outbox_heartbeat$name$::regclass
+        FROM outbox_home.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching')) AS served (publication, heartbeat)
+  LEFT JOIN outbox_home.outbox_spills AS spills ON spills.slot_name = slot
+  LEFT JOIN outbox_home.outbox_slots AS known ON known.slot_name = slot
+$function$;
+
+COMMENT ON FUNCTION outbox_spill_obstacle IS 'Returns why outboxctl spill would refuse a slot, or NULL.';
+
+CREATE FUNCTION outbox_cdc_spill_state(slot text, is_check boolean,
+  OUT first_place bigint, OUT end_lsn bigint, OUT transaction_id bigint, OUT micros bigint)
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+  UPDATE outbox_home.outbox_spills SET checked_at = now()
+  WHERE slot_name = (SELECT slot_name FROM outbox_home.outbox_spills WHERE slot_name = slot AND is_check FOR UPDATE SKIP LOCKED);
+  SELECT (SELECT min(place) FROM outbox_home.outbox_held WHERE slot_name = slot AND place < 0),
+         CASE WHEN last_lsn <= pg_current_wal_insert_lsn() - '0/0' THEN last_lsn END, last_transaction, last_micros
+  FROM outbox_home.outbox_spills WHERE slot_name = slot
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_spill_state IS 'Private: the first spilled event of a slot, and the last spilled transaction.';
+
+CREATE FUNCTION outbox_cdc_spill(slot text, outboxes bigint[], ids text[], lsns bigint[], transactions bigint[], micros bigint[],
+  relation_numbers integer[], relations bytea[], changes bytea[]) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET jit = off
+AS $function$
+DECLARE
+  place_before bigint;
+  -- As in outbox_cdc_hold.
+  default_outbox CONSTANT oid := (SELECT min(outbox_table) FROM outbox_home.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching'));
+BEGIN
+  UPDATE outbox_home.outbox_spills SET last_place = last_place + cardinality(changes), relay_session = NULL WHERE slot_name = slot
+  RETURNING last_place - cardinality(changes) INTO STRICT place_before;
+  INSERT INTO outbox_home.outbox_held (
+    slot_name, place, outbox_table, event_id, lsn, committed_at, topic, state, attempts, column_names, column_types, column_texts,
+    bytes, transaction_id, relation, change)
+  SELECT slot, place_before + given.number, coalesce(nullif(given.outbox, 0)::oid, default_outbox), given.id::uuid, '0/0'::pg_lsn + given.lsn,
+         CASE given.micros WHEN 0 THEN now() ELSE timestamptz 'epoch' + given.micros * interval '1 microsecond' END, '', 'spilled', 0, '{}', '{}', '{}',
+         octet_length(given.change), given.transaction_id, relations[given.relation_number], given.change
+  FROM unnest(outboxes, ids, lsns, transactions, micros, relation_numbers, changes)
+    WITH ORDINALITY AS given (outbox, id, lsn, transaction_id, micros, relation_number, change, number);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_spill IS 'Private: appends changes of a slot to outbox_held. The transaction must end with outbox_cdc_spill_confirm.';
+
+CREATE FUNCTION outbox_cdc_spill_confirm(slot text, lsn pg_lsn, end_lsn bigint, transaction_id bigint, micros bigint) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  previous pg_lsn;
+BEGIN
+  UPDATE outbox_home.outbox_spills SET last_lsn = end_lsn, last_transaction = transaction_id, last_micros = micros WHERE slot_name = slot;
+  PERFORM outbox_home.outbox_note_slot_skip(slot);
+  SELECT relay_lsn INTO previous FROM outbox_home.outbox_slots WHERE slot_name = slot FOR UPDATE;
+  PERFORM outbox_home.outbox_cdc_confirm(slot, lsn);
+  -- What the connector has read stays true.
+  UPDATE outbox_home.outbox_reads AS reads SET relay_lsn = known.relay_lsn FROM outbox_home.outbox_slots AS known
+  WHERE reads.slot_name = slot AND known.slot_name = slot AND reads.relay_lsn = previous;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_spill_confirm IS 'Private: outbox_cdc_confirm for a spill, with the last transaction that has been spilled.';
+
+CREATE FUNCTION outbox_cdc_spilled_page(slot text, session uuid, after bigint, max_rows integer, max_bytes bigint)
+RETURNS TABLE (place bigint, lsn bigint, transaction_id bigint, micros bigint, relation bytea, change bytea)
+LANGUAGE plpgsql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+#variable_conflict use_column
+BEGIN
+  IF NOT EXISTS (SELECT FROM outbox_home.outbox_spills WHERE slot_name = slot AND relay_session = session) THEN
+    RAISE EXCEPTION USING ERRCODE = 'object_in_use', MESSAGE = format('A spill or another session has taken over slot "%s".', slot);
+  END IF;
+  RETURN QUERY
+  SELECT place, (lsn - '0/0')::bigint, transaction_id, (extract(epoch FROM committed_at) * 1000000)::bigint, relation,
+         CASE WHEN outbox_table <> $name$outbox_home.outbox_heartbeat$name$::regclass THEN change END
+  FROM (
+    SELECT *, sum(bytes) OVER (ORDER BY place ROWS UNBOUNDED PRECEDING) - bytes AS bytes_before
+    FROM outbox_home.outbox_held WHERE slot_name = slot AND place > after AND place < 0 ORDER BY place LIMIT max_rows) AS page
+  WHERE bytes_before < max_bytes ORDER BY place;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_spilled_page IS 'Private: the next spilled changes of a slot. Heartbeats come without their change.';
+
+CREATE FUNCTION outbox_cdc_spilled_place(slot text, of_transaction bigint, micros bigint) RETURNS bigint
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+  SELECT min(place)
+  FROM (SELECT outbox_table FROM outbox_home.outbox_registry UNION SELECT $name$outbox_home.outbox_heartbeat$name$::regclass) AS tables (name),
+  LATERAL (
+    SELECT place FROM outbox_home.outbox_held
+    WHERE outbox_table = name AND state = 'spilled' AND committed_at = timestamptz 'epoch' + micros * interval '1 microsecond'
+      AND transaction_id = of_transaction AND slot_name || '' = slot OFFSET 0) AS found
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_spilled_place IS 'Private: where the spilled changes of the transaction with this ID and commit time begin, or NULL.';
+
+CREATE FUNCTION outbox_cdc_spilled_delete(slot text, after bigint, INOUT upto bigint, OUT events bigint)
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  following record;
+BEGIN
+  -- An offset numbers the changes that share an LSN, so they are deleted together.
+  SELECT transaction_id, lsn INTO following FROM outbox_home.outbox_held WHERE slot_name = slot AND place > upto AND place < 0 ORDER BY place LIMIT 1;
+  IF FOUND THEN
+    upto := coalesce((
+      SELECT place FROM outbox_home.outbox_held
+      WHERE slot_name = slot AND place > after AND place <= upto AND (transaction_id, lsn) <> (following.transaction_id, following.lsn)
+      ORDER BY place DESC LIMIT 1), after);
+  END IF;
+  WITH deleted AS (DELETE FROM outbox_home.outbox_held WHERE slot_name = slot AND place > after AND place <= upto AND place < 0 RETURNING outbox_table)
+  SELECT count(*) INTO events FROM deleted WHERE outbox_table <> $name$outbox_home.outbox_heartbeat$name$::regclass;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_spilled_delete IS
+  'Private: deletes the first spilled changes of a slot, which the relay has delivered or held. Returns the place up to which it did.';
+
 CREATE FUNCTION outbox_cdc_keep_quarantined(table_name text, event_id uuid, event jsonb, if_registered boolean) RETURNS boolean
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -300,20 +491,21 @@ LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
+  stopped CONSTANT text[] := '{parked, topic_denied, topic_missing}';
   resolved uuid[];
 BEGIN
   -- First, as in outbox_cdc_hold. The relay reads all its held events again when it sees the new number.
   UPDATE outbox_home.outbox_held_slots SET operator_changes = operator_changes + 1
-  WHERE slot_name IN (SELECT slot_name FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state <> 'queued');
+  WHERE slot_name IN (SELECT slot_name FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped));
   -- An event that waits for its topic is resolved only by its ID.
   IF discard THEN
     WITH discarded AS (
-      DELETE FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state <> 'queued' AND event_id = ANY (event_ids) RETURNING event_id)
+      DELETE FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped) AND event_id = ANY (event_ids) RETURNING event_id)
     SELECT ARRAY(TABLE discarded) INTO resolved;
   ELSE
     WITH released AS (
       UPDATE outbox_home.outbox_held SET state = 'queued', reason = NULL, attempts = 0, is_refused = false, holds_topic = false
-      WHERE outbox_table = outbox AND (state = 'parked' AND event_ids IS NULL OR state <> 'queued' AND event_id = ANY (event_ids))
+      WHERE outbox_table = outbox AND (state = 'parked' AND event_ids IS NULL OR state = ANY (stopped) AND event_id = ANY (event_ids))
       RETURNING event_id)
     SELECT ARRAY(TABLE released) INTO resolved;
   END IF;
@@ -404,7 +596,15 @@ AS $function$
   FROM (
     SELECT slot_name FROM outbox_home.outbox_held_slots
     WHERE NOT is_served OR slot_name NOT IN (SELECT slot_name FROM outbox_home.outbox_shards WHERE relay IN ('cdc', 'switching')) OFFSET 0) AS known,
-  LATERAL (SELECT FROM outbox_home.outbox_held WHERE slot_name = known.slot_name AND outbox_table = outbox LIMIT 1) AS held
+  LATERAL (SELECT FROM outbox_home.outbox_held WHERE slot_name = known.slot_name AND place > 0 AND outbox_table = outbox LIMIT 1) AS held
+  UNION ALL
+  SELECT 'held_stranded', format(
+    'Events of %s were spilled from slot "%s", but no connector sends them, and later events can pass them. Run OutboxCdcSource 0.5.0 or later on that slot until they are delivered (docs/operations/undeliverable-events.md).',
+    outbox, known.slot_name)
+  FROM (
+    SELECT slot_name FROM outbox_home.outbox_spills
+    WHERE NOT is_served OR slot_name NOT IN (SELECT slot_name FROM outbox_home.outbox_shards WHERE relay IN ('cdc', 'switching')) OFFSET 0) AS known,
+  LATERAL (SELECT FROM outbox_home.outbox_held WHERE slot_name = known.slot_name AND place < 0 AND outbox_table = outbox LIMIT 1) AS held
   UNION ALL
   SELECT waiting.state, format(waiting.text || ' If the topic is a mistake, correct or discard them by ID; the oldest is %s.', outbox, held.topic, held.event_id)
   FROM (VALUES
@@ -508,7 +708,9 @@ BEGIN
       MESSAGE = format('outbox_beat: slot "%s" does not exist in database %I.', slot, current_database()),
       HINT = 'Pass the value of the connector''s slot.name.';
   END IF;
-  -- Only a connector that releases held events has this setting.
+  -- The setting is true for a connector that releases held events, and false for one that sends only spilled ones.
+  UPDATE outbox_home.outbox_spills SET is_served = NOT is_served
+  WHERE slot_name = slot AND is_served <> (coalesce(current_setting('outbox.parks', true), '') <> '');
   UPDATE outbox_home.outbox_held_slots SET is_served = NOT is_served
   WHERE slot_name = slot AND is_served <> (current_setting('outbox.parks', true) IS NOT DISTINCT FROM 'true');
   DELETE FROM outbox_home.outbox_heartbeat WHERE slot_name = slot AND beat_at < read_until;
@@ -544,7 +746,7 @@ BEGIN
      marked AS (
        UPDATE %2$s AS event SET published_at = now() FROM unflagged
        WHERE (event.id, event.position) = (unflagged.id, unflagged.position) AND unflagged.retained AND event.published_at IS NULL
-         AND NOT EXISTS (SELECT FROM %3$s AS held WHERE (held.event_id, held.outbox_table) = (event.id, $1)))
+         AND NOT EXISTS (SELECT FROM %3$s AS held WHERE (held.event_id, held.outbox_table) = (event.id, $1) AND held.place + 0 > 0))
      DELETE FROM %2$s AS event USING unflagged
      WHERE (event.id, event.position) = (unflagged.id, unflagged.position) AND NOT unflagged.retained',
     $name$outbox_home.outbox_fallback$name$, outbox, $name$outbox_home.outbox_held$name$)
@@ -680,7 +882,7 @@ BEGIN
 
   obstacle := outbox_relay_obstacle(outbox, slot, publication, shards);
   IF obstacle IS NULL AND keep_rows THEN
-    -- Rows above the baseline are on their way by themselves. Holds up outbox_mark_published, too.
+    -- The slot delivers the rows above the baseline. This lock also blocks outbox_mark_published.
     IF outbox_baseline(outbox, slot, publication, shards) IS NULL THEN
       PERFORM outbox_start_marks(outbox, slot, publication, shards);
     END IF;
@@ -892,7 +1094,7 @@ BEGIN
            max(oldest.event_id::text) FILTER (WHERE kind = 'parked') AS event_id, max(oldest.reason) FILTER (WHERE kind = 'parked') AS reason,
            (SELECT count(*) FROM outbox_home.outbox_held WHERE outbox_table = entry.outbox_table AND state = 'parked') AS parked
     INTO held
-    FROM unnest('{parked, queued, topic_denied, topic_missing}'::text[]) AS kind,
+    FROM unnest('{parked, queued, topic_denied, topic_missing, spilled}'::text[]) AS kind,
     LATERAL (
       SELECT committed_at, event_id, reason FROM outbox_home.outbox_held WHERE outbox_table = entry.outbox_table AND state = kind
       ORDER BY committed_at LIMIT 1) AS oldest;
@@ -939,14 +1141,16 @@ COMMENT ON COLUMN outbox_status.parked_events IS 'Events that the relay has park
 COMMENT ON COLUMN outbox_status.max_event_age IS
   'An upper bound on the age of undelivered events. Under CDC, the age of the newest heartbeat that the slowest shard has delivered, or of the oldest fallback row or held event; up to two heartbeat intervals when idle. Under polling, the age of the first unpublished row. NULL if the relay is unknown, writes no heartbeats and has no fallback rows.';
 COMMENT ON COLUMN outbox_status.relay_delay IS
-  'max_event_age without fallback rows and parked events. Events that wait behind a parked one or for their topic count. NULL if unknown.';
+  'max_event_age without fallback rows and parked events. Spilled events count, as do those that wait behind a parked one or for their topic. NULL if unknown.';
 COMMENT ON COLUMN outbox_status.problem_code IS
   'The kind of problem, for programs; NULL if there is none. Later versions may add codes. One of not_owned, adoption_unfinished, adoption_trigger_missing, adoption_table_replaced, adoption_table_changed, adoption_updates_held, adoption_nothing_waiting, relay_switching, polled_with_slot, slot_retired, slot_missing, slot_temporary, slot_plugin, slot_invalidated, slot_incomplete, slot_in_repair, slot_undecodable, slot_unproven, publication_missing, publication_name, publication_filter, publication_incomplete, publication_unread, heartbeat_unpublished, probe_lost, rows_missed, held_stranded, topic_denied and topic_missing.';
 
 SELECT outbox_secure_objects(ARRAY[
   'outbox_held', 'outbox_held_slots', 'outbox_quarantined', 'outbox_cdc_held_begin', 'outbox_cdc_held_changes', 'outbox_cdc_held_aggregates',
   'outbox_cdc_held_among', 'outbox_cdc_hold', 'outbox_cdc_held_page', 'outbox_cdc_held_outcomes', 'outbox_cdc_standby_behind',
-  'outbox_cdc_keep_quarantined', 'outbox_explicit_topics', 'outbox_resolve_held', 'outbox_correct', 'outbox_held_problem']::text[]);
+  'outbox_cdc_keep_quarantined', 'outbox_explicit_topics', 'outbox_resolve_held', 'outbox_correct', 'outbox_held_problem',
+  'outbox_spills', 'outbox_spill_obstacle', 'outbox_cdc_spill_reader', 'outbox_cdc_spill_state', 'outbox_cdc_spill',
+  'outbox_cdc_spill_confirm', 'outbox_cdc_spilled_page', 'outbox_cdc_spilled_place', 'outbox_cdc_spilled_delete']::text[]);
 
 -- Relays and housekeepers can use the new objects before admin/1_roles.sql has run again.
 DO $block$
@@ -958,7 +1162,10 @@ BEGIN
     FROM (VALUES
       ('outbox_cdc_delivered', 'GRANT EXECUTE ON FUNCTION
          outbox_cdc_held_begin, outbox_cdc_held_changes, outbox_cdc_held_aggregates, outbox_cdc_held_among, outbox_cdc_hold, outbox_cdc_held_page,
-         outbox_cdc_held_outcomes, outbox_cdc_standby_behind, outbox_cdc_keep_quarantined, outbox_explicit_topics TO %s'),
+         outbox_cdc_held_outcomes, outbox_cdc_standby_behind, outbox_cdc_keep_quarantined, outbox_explicit_topics,
+         outbox_cdc_spill_reader, outbox_cdc_spill_state, outbox_cdc_spill, outbox_cdc_spill_confirm,
+         outbox_cdc_spilled_page, outbox_cdc_spilled_place, outbox_cdc_spilled_delete TO %s'),
+      ('outbox_read_status', 'GRANT EXECUTE ON FUNCTION outbox_spill_obstacle TO %1$s; GRANT SELECT (slot_name, checked_at) ON outbox_spills TO %1$s'),
       ('outbox_polling_register', 'GRANT EXECUTE ON FUNCTION outbox_explicit_topics TO %s'),
       ('outbox_release', 'GRANT EXECUTE ON FUNCTION outbox_resolve_held TO %s'),
       ('outbox_mark_rows', 'GRANT SELECT (outbox_table, event_id, committed_at, topic, state, reason, attempts, first_at, last_at, holds_topic) ON outbox_held TO %s')
