@@ -92,7 +92,7 @@ public final class OutboxCdcSource extends SourceConnector {
 
       Metrics, in the worker's group `plugins` with the tags `connector` and `task`: \
       `sessions-opened-total`, `fallback-rows-total`, `events-held-total`, \
-      `events-released-total`, `events-parked-total` and `possible-gaps-total`.
+      `events-released-total`, `events-unspilled-total`, `events-parked-total` and `possible-gaps-total`.
       """;
 
   /** Connect restarts a task, also a failed one, when its configuration changes. */

@@ -134,6 +134,9 @@ public final class CdcTask extends SourceTask {
         records.forEach(formats::note);
       }
       gate.add(records);
+      if (!records.isEmpty()) {
+        progress.sent = (Position) records.get(records.size() - 1).sourceOffset();
+      }
     }
     List<SourceRecord> released = gate.release();
     linger.polled(released.size());

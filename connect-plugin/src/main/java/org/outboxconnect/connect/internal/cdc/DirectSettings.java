@@ -1,5 +1,7 @@
 package org.outboxconnect.connect.internal.cdc;
 
+import java.sql.SQLException;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -31,6 +33,23 @@ final class DirectSettings {
   private static final Set<String> OFF =
       Set.of("extended.headers.enabled", "provide.transaction.metadata");
 
+  private static final List<String> COLUMN_KEYS =
+      List.of(
+          "table.fields.additional.placement",
+          "table.field.event.timestamp",
+          "table.field.event.key",
+          "table.field.event.payload");
+
+  private static final String TYPES =
+      """
+      SELECT attname, atttypid FROM pg_publication_tables
+      JOIN pg_namespace AS home ON nspname = schemaname
+      JOIN pg_class AS class ON (relnamespace, relname) = (home.oid, tablename)
+      JOIN pg_attribute ON attrelid = class.oid
+      WHERE pubname = ?::name AND attname = ANY (?::name[])
+        AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = class.oid AND attname = 'aggregate_type')
+      """;
+
   private DirectSettings() {}
 
   /** The settings that only Debezium's reader honours, given the keys that Debezium declares. */
@@ -46,24 +65,56 @@ final class DirectSettings {
 
   /** Throws if EventRouter would put a column into records whose value differs from Debezium's. */
   static void requireConvertible(CdcConfig config, String table, Map<String, ColumnType> columns) {
-    Plugin router = new ConnectorModel(config.given()).transform(Plugin.ROUTER).orElse(null);
-    if (router == null || !columns.containsKey("aggregate_type")) {
+    if (!columns.containsKey("aggregate_type")) {
       return;
     }
-    for (String key :
-        List.of(
-            "table.fields.additional.placement",
-            "table.field.event.timestamp",
-            "table.field.event.key",
-            "table.field.event.payload")) {
-      for (String placement : ConnectorModel.split(router.setting(key, ""))) {
-        String column = placement.split(":", -1)[0];
-        if (columns.get(column) == ColumnType.OTHER) {
-          throw new ConnectException(
-              "The direct reader cannot convert the type of column [%s] in [%s], which %s names. No event is lost. [Hint: set reader=debezium]"
-                  .formatted(column, table, router.key(key)));
+    routedColumns(config)
+        .forEach(
+            (column, key) -> {
+              if (columns.get(column) == ColumnType.OTHER) {
+                throw new ConnectException(
+                    "The direct reader cannot convert the type of column [%s] in [%s], which %s names. No event is lost. [Hint: set reader=debezium]"
+                        .formatted(column, table, key));
+              }
+            });
+  }
+
+  /** Why spilled changes, which the direct reader's decoder reads, would differ; or empty. */
+  static String spillObstacle(CdcConfig config, CdcConnection database) throws SQLException {
+    if (!config.given().getOrDefault("converters", "").isBlank()) {
+      return "its connector has Debezium's custom converters, which spilled events would bypass";
+    }
+    Set<String> own = routedColumns(config).keySet();
+    own.removeAll(Column.OF_AN_OUTBOX.keySet());
+    List<Map.Entry<String, Integer>> types =
+        own.isEmpty()
+            ? List.of()
+            : database.query(
+                TYPES,
+                row -> Map.entry(row.getString(1), (int) row.getLong(2)),
+                config.publication(),
+                own.toArray(String[]::new));
+    return types.stream()
+        .filter(column -> ColumnType.withOid(column.getValue()) == ColumnType.OTHER)
+        .findFirst()
+        .map(
+            column ->
+                "its connector sends column \"%s\", whose type only Debezium converts"
+                    .formatted(column.getKey()))
+        .orElse("");
+  }
+
+  /** The columns that EventRouter puts into records, with the key that names each. */
+  private static Map<String, String> routedColumns(CdcConfig config) {
+    Map<String, String> columns = new LinkedHashMap<>();
+    Plugin router = new ConnectorModel(config.given()).transform(Plugin.ROUTER).orElse(null);
+    if (router != null) {
+      for (String key : COLUMN_KEYS) {
+        for (String placement : ConnectorModel.split(router.setting(key, ""))) {
+          columns.putIfAbsent(placement.split(":", -1)[0], router.key(key));
         }
       }
     }
+    return columns;
   }
 }

@@ -52,6 +52,11 @@ final class PgOutput {
     return null;
   }
 
+  /** Stands for the message that begins a transaction. */
+  void begin(Position.Transaction next) {
+    transaction = next;
+  }
+
   private void begin(ByteBuffer message) {
     message.getLong(); // where the commit record starts
     long micros = message.getLong() + Slot.POSTGRES_EPOCH_MICROS;

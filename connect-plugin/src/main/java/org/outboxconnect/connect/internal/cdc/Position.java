@@ -94,6 +94,11 @@ final class Position extends AbstractMap<String, Object> {
         null);
   }
 
+  /** The position after a transaction, whose commit record ends at {@code endLsn}. */
+  static Position endOf(long transactionId, long commitMicros, long endLsn) {
+    return of(Map.of(TRANSACTION, transactionId, MICROS, commitMicros, COMMIT_LSN, endLsn));
+  }
+
   /** The position of the stream's next change, which has this offset from Debezium. */
   Position next(Map<String, ?> offset, Origin reader) {
     return next(offset, transactionOf(offset), number(offset, LSN), offset.get(TYPE), reader);

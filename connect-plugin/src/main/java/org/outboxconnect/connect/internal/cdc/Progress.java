@@ -29,12 +29,18 @@ final class Progress {
           "events-held-total", "Events that were stored because they could not be sent");
   final LongAdder released =
       counters.counter("events-released-total", "Held events that were published and deleted");
+  final LongAdder unspilled =
+      counters.counter("events-unspilled-total", "Spilled events that were read and deleted");
   private final LongAdder parked =
       counters.counter("events-parked-total", "Times that a held event was parked");
   private final LongAdder gapCount =
       counters.counter("possible-gaps-total", "Possible gaps that outbox_status has shown");
 
   private final Set<String> stays = new HashSet<>();
+
+  /** Of the last record that the gate got, which is acknowledged when a session begins. */
+  Position sent = Position.NONE;
+
   private List<String> warnings = List.of();
   private List<String> gaps = List.of();
 

@@ -35,6 +35,7 @@ final class Session implements AutoCloseable {
   private final CdcConfig config;
   private final SourceTaskContext context;
   private final Progress progress;
+  private final SendGate gate;
   private final CdcConnection database;
   private final Probes probes;
   private final Slot slot;
@@ -48,6 +49,7 @@ final class Session implements AutoCloseable {
   private volatile boolean mayConfirm;
   private @Nullable Merge merge;
   private @Nullable Holding holding;
+  private @Nullable SpilledStream spilled;
   private long startLsn;
 
   Session(CdcConfig config, SourceTaskContext context, Progress progress, SendGate gate)
@@ -55,6 +57,7 @@ final class Session implements AutoCloseable {
     this.config = config;
     this.context = context;
     this.progress = progress;
+    this.gate = gate;
     this.database = CdcConnection.open(config);
     this.probes = new Probes(database, config);
     this.slot = new Slot(database, probes, config);
@@ -71,14 +74,26 @@ final class Session implements AutoCloseable {
    * @param parking null unless the task parks events
    */
   void start(Reader reader, Holding.@Nullable Parts parking) throws SQLException {
-    checkAndRegister();
+    Findings checked = checkAndRegister();
     probes.beginRound();
-    Position delivered = slot.resume(storedOffset());
+    slot.idlePosition(); // or this would end the session that is reading it
+    SpillTable spills = SpillTable.declare(database, config, checked, id).orElse(null);
+    Position delivered =
+        spills == null
+            ? slot.resume(storedOffset())
+            : spills.resume(slot, config, storedOffset(), progress.sent);
     startLsn = slot.idlePosition();
     holding = parking == null ? null : new Holding(database, config, id, parking);
     Position.Origin origin = new Position.Origin(Position.source(config), id, startLsn);
     ChangeStream started = reader.start(database, origin);
     stream.set(started);
+    if (spills != null) {
+      // Without a session, so that the offsets of spilled changes are never confirmed.
+      PgOutput decoder =
+          new PgOutput(config, database, new Position.Origin(origin.source(), "", 0));
+      spilled = new SpilledStream(started, spills, decoder, gate, progress);
+      started = spilled;
+    }
     watch.start(database, this::closeStream);
     merge =
         new Merge(
@@ -150,6 +165,7 @@ final class Session implements AutoCloseable {
       slot.observe(); // the server has given up on a connection that is silent here
     }
     progress.report(checked);
+    SpillTable.declare(database, config, checked, null);
     probes.beginRound();
     heartbeats.write(checked.heartbeatHomes, acknowledged);
   }
@@ -226,6 +242,9 @@ final class Session implements AutoCloseable {
       deleteAcknowledged();
       if (holding != null) {
         holding.deleteAcknowledged();
+      }
+      if (spilled != null) {
+        spilled.deleteAcknowledged();
       }
     } catch (SQLException e) {
       LOG.warn("Cannot delete published rows. They will be sent again: {}", e.toString());

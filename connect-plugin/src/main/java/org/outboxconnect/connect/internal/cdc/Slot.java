@@ -68,14 +68,7 @@ final class Slot {
             e.getMessage());
         return stored; // it covers only a transaction with its ID and commit time
       }
-      recordConfirmation(stored.commitLsn());
-      database.whileDecoding(
-          () ->
-              database.query(
-                  "SELECT pg_replication_slot_advance(?::name, ?::pg_lsn)",
-                  row -> row.getString(1),
-                  config.slot(),
-                  CdcConnection.lsnText(stored.commitLsn())));
+      advanceTo(stored);
     } else if (stored.isFromDebezium()
         && stored.commitLsn() > 0
         && stored.commitLsn() < confirmed) {
@@ -88,6 +81,29 @@ final class Slot {
                   CdcConnection.lsnText(stored.commitLsn())));
     }
     return stored;
+  }
+
+  void advanceTo(Position position) throws SQLException {
+    recordConfirmation(position.commitLsn());
+    database.whileDecoding(
+        () ->
+            database.query(
+                "SELECT pg_replication_slot_advance(?::name, ?::pg_lsn)",
+                row -> row.getString(1),
+                config.slot(),
+                CdcConnection.lsnText(position.commitLsn())));
+  }
+
+  /** Whether the slot has the transaction of a position; false if a limit prevents the proof. */
+  boolean provablyHas(Position position) throws SQLException {
+    try {
+      return database.whileDecoding(() -> contains(position));
+    } catch (SQLException e) {
+      if (String.valueOf(e.getSQLState()).matches(OVER_A_LIMIT)) {
+        return false;
+      }
+      throw e;
+    }
   }
 
   /** The offset's transaction either ends at its commit LSN or is the next one after it. */
