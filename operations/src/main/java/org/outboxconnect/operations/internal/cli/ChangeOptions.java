@@ -24,6 +24,11 @@ public final class ChangeOptions {
   /** Creates the options. */
   public ChangeOptions() {}
 
+  /** Whether nothing may be changed. */
+  public boolean isDryRun() {
+    return dryRun;
+  }
+
   /**
    * Shows the plan, asks, and runs its steps in order.
    *

@@ -11,6 +11,7 @@ import org.outboxconnect.schema.internal.admin.PostgresClient;
 import org.postgresql.PGConnection;
 import org.postgresql.core.BaseConnection;
 import org.postgresql.ds.PGSimpleDataSource;
+import org.postgresql.jdbc.PreferQueryMode;
 import org.postgresql.util.HostSpec;
 
 /** The PostgreSQL database of {@code --url}. Not thread-safe. */
@@ -48,6 +49,10 @@ public final class PostgresDatabase extends PostgresClient {
     super(source, schema, Duration.ZERO);
     this.source = source;
     this.url = url;
+    configure(source);
+  }
+
+  private void configure(PGSimpleDataSource source) {
     source.setApplicationName("outboxctl");
     source.setTcpKeepAlive(true);
     source.setLoginTimeout(20);
@@ -57,6 +62,23 @@ public final class PostgresDatabase extends PostgresClient {
     source.setUrl(url.jdbcUrl());
     source.setUser(url.user());
     source.setPassword(url.password().isEmpty() ? null : url.password());
+  }
+
+  /** Opens a connection that can stream a logical replication slot. */
+  public Connection connectForReplication() throws SQLException {
+    PGSimpleDataSource replication = new PGSimpleDataSource();
+    configure(replication);
+    replication.setReplication("database");
+    replication.setSocketTimeout(0); // the driver would misread a message that one interrupts
+    replication.setPreferQueryMode(PreferQueryMode.SIMPLE);
+    replication.setAssumeMinServerVersion("9.4");
+    return replication.getConnection();
+  }
+
+  /** Whether the shared connection has its own session. A pooler invents a process ID. */
+  public boolean isUnpooled() throws SQLException {
+    return holds(
+        "SELECT pg_backend_pid() = ?", connection().unwrap(PGConnection.class).getBackendPID());
   }
 
   /** The address and the login. */

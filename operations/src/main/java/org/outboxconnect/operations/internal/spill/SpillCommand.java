@@ -1,0 +1,193 @@
+package org.outboxconnect.operations.internal.spill;
+
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.operations.internal.cli.ChangeOptions;
+import org.outboxconnect.operations.internal.cli.CommandException;
+import org.outboxconnect.operations.internal.cli.Context;
+import org.outboxconnect.operations.internal.cli.ExitCode;
+import org.outboxconnect.operations.internal.cli.Failures;
+import org.outboxconnect.operations.internal.cli.Plan;
+import org.outboxconnect.operations.internal.cli.Subcommand;
+import org.outboxconnect.operations.internal.cli.Times;
+import org.outboxconnect.operations.internal.server.Outbox;
+import org.outboxconnect.operations.internal.server.OutboxOption;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The command {@code spill}. */
+@Command(
+    name = "spill",
+    description = {
+      "Move the events of a stalled replication slot into a table, and release its WAL.",
+      "Writers continue. The connector sends those events first when it returns. It is safe to"
+          + " interrupt and to repeat. It needs REPLICATION and the outbox's relay role."
+    })
+public final class SpillCommand extends Subcommand {
+
+  private record Result(
+      String slot, String outcome, long events, long releasedBytes, long retainedBytes) {}
+
+  @Option(
+      names = "--above",
+      paramLabel = "SIZE",
+      description =
+          "Act only on a slot that retains more WAL, such as 10GB. auto is a quarter of"
+              + " max_slot_wal_keep_size.")
+  private @Nullable String above;
+
+  @Option(
+      names = "--wait",
+      paramLabel = "DURATION",
+      description =
+          "How long a slot in use has to stand still before it is taken from its connector. It must"
+              + " exceed the worker's offset.flush.interval.ms. Default: 75s.")
+  private String wait = "75s";
+
+  @Mixin private OutboxOption selected = new OutboxOption();
+  @Mixin private ChangeOptions change = new ChangeOptions();
+
+  private final List<Result> results = new ArrayList<>();
+  private ExitCode exitCode = ExitCode.OK;
+
+  @Override
+  protected ExitCode run(Context context) throws Exception {
+    Duration patience = Times.duration("--wait", wait);
+    PostgresDatabase database = context.database();
+    database.requirePrimary();
+    Map<String, String> publications = new LinkedHashMap<>();
+    for (Outbox outbox : selected.all(database)) {
+      if (outbox.needsSlot() || (outbox.usesSlot() && !outbox.isPolled())) {
+        outbox.slots().forEach(slot -> publications.put(slot, outbox.publicationOf(slot)));
+      }
+    }
+    Plan plan = new Plan(context);
+    if (publications.isEmpty()) {
+      plan.note("No selected outbox uses a replication slot.");
+    } else {
+      requirePrivileges(context);
+      long threshold = threshold(database);
+      List<StalledSlot> slots = new ArrayList<>();
+      for (Map.Entry<String, String> names : publications.entrySet()) {
+        slots.add(new StalledSlot(database, names.getKey(), names.getValue(), !change.isDryRun()));
+      }
+      for (StalledSlot slot : slots) {
+        plan(plan, slot, threshold, patience);
+      }
+    }
+    change.apply(plan);
+    context.output().table("slots", results);
+    return exitCode;
+  }
+
+  private static void requirePrivileges(Context context) throws SQLException {
+    PostgresDatabase database = context.database();
+    String function = "to_regproc('outbox_cdc_spill')";
+    if (!database.holds("SELECT %s IS NOT NULL".formatted(function))) {
+      throw CommandException.refused(
+          "The outbox schema is older than V19, so it cannot store spilled events",
+          "run outboxctl install; for a slot that is stalled now, see docs/operations/slot-recovery.md");
+    } else if (!database.holds(
+        "SELECT has_function_privilege(%s, 'EXECUTE')".formatted(function))) {
+      throw CommandException.refused(
+          "Role [%s] may not store spilled events".formatted(database.url().user()),
+          "use the connector's login, or one with REPLICATION, %s and pg_signal_backend"
+              .formatted(context.role("relay")));
+    } else if (!database.isUnpooled()) {
+      throw CommandException.refused(
+          "--url names a connection pooler, which cannot carry a replication connection",
+          "name the server itself, as the connector does");
+    }
+  }
+
+  /** Negative if every slot is spilled. */
+  private long threshold(PostgresDatabase database) throws SQLException {
+    if (above == null) {
+      return -1;
+    } else if (above.strip().matches("(?i)\\d{1,12}(\\.\\d{1,6})? ?(bytes|[kmg]b)?|\\d{1,6} ?tb")) {
+      return database.number("SELECT pg_size_bytes(?)", above.strip());
+    } else if (!above.strip().equalsIgnoreCase("auto")) {
+      throw CommandException.usage(
+          "--above [%s] is not a size".formatted(above),
+          "use a number with the unit kB, MB, GB or TB, such as 10GB, or auto");
+    }
+    long limit = StalledSlot.limit(database);
+    if (limit < 0) {
+      throw CommandException.usage(
+          "--above auto needs max_slot_wal_keep_size, which is unlimited on this server",
+          "set it, or give --above a size that the disk can spare, such as 10GB");
+    }
+    return limit / 4;
+  }
+
+  private void plan(Plan plan, StalledSlot slot, long threshold, Duration patience)
+      throws SQLException {
+    Context context = plan.context();
+    long retained = slot.retained();
+    String obstacle = slot.obstacle();
+    if (obstacle != null) {
+      refuse(context, slot, StalledSlot.refusal(slot.name, obstacle));
+    } else if (retained <= threshold) {
+      plan.note(
+          "Slot %s retains %s of WAL, which is not above %s."
+              .formatted(slot.name, slot.size(retained), slot.size(threshold)));
+      results.add(new Result(slot.name, "below_threshold", 0, 0, retained));
+    } else {
+      plan.step(
+          "Move the events of slot %s, which retains %s of WAL, to outbox_held, unless its connector is catching up"
+              .formatted(slot.name, slot.size(retained)),
+          () -> {
+            try {
+              spill(context, slot, patience);
+            } catch (CommandException | SQLException failure) { // the other slots still need it
+              refuse(context, slot, Failures.explain(failure, context));
+            }
+          });
+    }
+  }
+
+  private void refuse(Context context, StalledSlot slot, CommandException refusal) {
+    context.output().error(refusal.toLine());
+    results.add(new Result(slot.name, "refused", 0, 0, slot.lastRetained()));
+    exitCode = refusal.exitCode();
+  }
+
+  private void spill(Context context, StalledSlot slot, Duration patience)
+      throws SQLException, InterruptedException {
+    if (!slot.lock()) {
+      context.output().message("Another spill is working on slot %s.".formatted(slot.name));
+      results.add(new Result(slot.name, "busy", 0, 0, slot.retained()));
+      return;
+    }
+    try {
+      if (slot.isCatchingUp(patience, above == null, context.output()::message)) {
+        context
+            .output()
+            .message("Slot %s is left alone: its connector is catching up.".formatted(slot.name));
+        results.add(new Result(slot.name, "catching_up", 0, 0, slot.retained()));
+        return;
+      }
+      long restart = slot.restartLsn();
+      String[] open = WalHolders.openTransactions(context.database());
+      long events = new Transfer(context, slot).run();
+      slot.releaseWal();
+      long released = slot.restartLsn() - restart;
+      context
+          .output()
+          .message(
+              "Moved %d event(s) of slot %s and released %s of WAL, which the next checkpoint removes."
+                  .formatted(events, slot.name, slot.size(released)));
+      WalHolders.of(context.database(), slot.name, open).forEach(context.output()::message);
+      results.add(new Result(slot.name, "spilled", events, released, slot.retained()));
+    } finally {
+      slot.unlock();
+    }
+  }
+}

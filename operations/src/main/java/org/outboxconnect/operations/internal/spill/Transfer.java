@@ -1,0 +1,152 @@
+package org.outboxconnect.operations.internal.spill;
+
+import java.nio.ByteBuffer;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.outboxconnect.contract.internal.postgresql.SessionSettings;
+import org.outboxconnect.internal.standby.SynchronousStandbys;
+import org.outboxconnect.operations.internal.cli.CommandException;
+import org.outboxconnect.operations.internal.cli.Context;
+import org.outboxconnect.operations.internal.cli.Progress;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import org.postgresql.replication.LogSequenceNumber;
+import org.postgresql.replication.PGReplicationStream;
+
+/**
+ * Reads a slot once, up to where the WAL ended at the start. Each chunk of whole transactions is
+ * committed, and has reached the standbys, before the slot moves past it.
+ */
+final class Transfer {
+
+  /** A chunk ends after this much is stored, or after sixteen times as much WAL. */
+  private static final long CHUNK_BYTES = 16 << 20;
+
+  private static final Duration MAX_WAIT = Duration.ofMinutes(5);
+
+  /** These determine the text of values, and are those of the connector's direct reader. */
+  private static final SessionSettings SESSION =
+      SessionSettings.BASE.with("bytea_output", "hex").with("TimeZone", "UTC");
+
+  private final Context context;
+  private final PostgresDatabase database;
+  private final StalledSlot slot;
+  private long deadline;
+  private long events;
+
+  Transfer(Context context, StalledSlot slot) {
+    this.context = context;
+    this.database = context.database();
+    this.slot = slot;
+  }
+
+  /** Returns the number of events that it has moved. */
+  long run() throws SQLException, InterruptedException {
+    ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+    try (Connection store = database.dataSource().getConnection();
+        Connection replication = database.connectForReplication()) {
+      SESSION.apply(replication);
+      // This stream may count as a standby, and would then wait for itself.
+      boolean isLocal =
+          new SynchronousStandbys(String.valueOf(database.text("SHOW synchronous_standby_names")))
+              .matchesConnector();
+      SessionSettings.BASE.with("synchronous_commit", isLocal ? "local" : "on").apply(store);
+      store.setAutoCommit(false);
+      slot.logRunningTransactions();
+      PGReplicationStream stream = slot.take(replication);
+      // The reply says how far the server has read. It also keeps the connection open.
+      var unused =
+          timer.scheduleWithFixedDelay(() -> sendStatus(stream), 0, 200, TimeUnit.MILLISECONDS);
+      String obstacle = slot.obstacle();
+      if (obstacle != null) {
+        throw StalledSlot.refusal(slot.name, obstacle);
+      }
+      transfer(stream, new Chunk(store, slot.name, slot.publication));
+      return events;
+    } finally {
+      timer.shutdownNow();
+    }
+  }
+
+  private static void sendStatus(PGReplicationStream stream) {
+    try {
+      stream.forceUpdateStatus();
+    } catch (SQLException ignored) {
+      // The next read reports the cause.
+    }
+  }
+
+  private void transfer(PGReplicationStream stream, Chunk chunk)
+      throws SQLException, InterruptedException {
+    // A commit flushes the running-transactions records, and earlier asynchronous commits.
+    database.execute(
+        "SELECT set_config('synchronous_commit', 'local', true), outbox_cdc_spill_state(?, true)",
+        slot.name);
+    long end = database.number("SELECT pg_current_wal_flush_lsn() - '0/0'");
+    long confirmed = slot.confirmedLsn();
+    long reached = confirmed;
+    long received = 0;
+    startWaiting();
+    try (Progress progress = context.output().progress("MB of WAL", (end - confirmed) >> 20)) {
+      while (confirmed < end) {
+        ByteBuffer message = stream.readPending();
+        long lsn = stream.getLastReceiveLSN().asLong();
+        if (message != null) {
+          chunk.read(message, lsn);
+          startWaiting();
+        } else if (lsn == received) {
+          pause("the server has sent nothing", "check the standbys in synchronized_standby_slots");
+        } else {
+          startWaiting();
+        }
+        received = lsn;
+        // Between transactions, everything that committed before this LSN has been received.
+        reached = chunk.isInTransaction() ? reached : Math.max(reached, lsn);
+        boolean isFull = chunk.bytes() >= CHUNK_BYTES || reached - confirmed >= 16 * CHUNK_BYTES;
+        if (!chunk.isInTransaction() && chunk.mayEndAt(reached) && (isFull || reached >= end)) {
+          events += chunk.commit(reached);
+          confirm(stream, reached);
+          progress.advance((Math.min(reached, end) - confirmed) >> 20);
+          confirmed = reached;
+        }
+      }
+    }
+    while (slot.confirmedLsn() < confirmed) {
+      while (stream.readPending() != null) {} // or the server cannot finish a large transaction
+      pause("the server has not moved the slot", "run this command again");
+    }
+  }
+
+  private void confirm(PGReplicationStream stream, long lsn)
+      throws SQLException, InterruptedException {
+    String stored = database.text("SELECT pg_current_wal_flush_lsn()");
+    String query = "SELECT outbox_cdc_standby_behind(?, ?::pg_lsn)";
+    startWaiting();
+    for (String standby; (standby = database.text(query, slot.name, stored)) != null; ) {
+      pause(
+          "the standby of slot [%s] has not received the stored events".formatted(standby),
+          "a failover would lose them, so check that standby");
+    }
+    stream.setFlushedLSN(LogSequenceNumber.valueOf(lsn));
+    stream.setAppliedLSN(LogSequenceNumber.valueOf(lsn));
+    stream.forceUpdateStatus();
+    startWaiting();
+  }
+
+  private void startWaiting() {
+    deadline = System.nanoTime() + MAX_WAIT.toNanos();
+  }
+
+  private void pause(String problem, String hint) throws InterruptedException {
+    if (System.nanoTime() - deadline > 0) {
+      throw CommandException.refused(
+          "Slot [%s] was not spilled to its end, because for %d minutes %s. No event is lost"
+              .formatted(slot.name, MAX_WAIT.toMinutes(), problem),
+          hint);
+    }
+    Thread.sleep(2);
+  }
+}
