@@ -1857,7 +1857,8 @@ BEGIN
         $name$public.outbox_adoption_held$name$, adoption.source_table, adoption.columns ->> 'id', adoption.id, adoption.send_updates,
         CASE WHEN adoption.waiting IS NULL THEN 'true' ELSE public.outbox_template_waiting(adoption) END),
       'Correct the mapping or the row. A deleted row is in the table outbox_adoption_held.', 'new.outbox_is_update');
-    DELETE FROM public.outbox_adoption_held WHERE adoption_id = adoption.id;
+    -- An update stays held until send_updates says what it means.
+    DELETE FROM public.outbox_adoption_held WHERE adoption_id = adoption.id AND (NOT is_update OR adoption.send_updates IS NOT NULL);
   END IF;
   RETURN queued;
 END
@@ -2121,6 +2122,7 @@ DECLARE
   is_listing CONSTANT boolean := %2$L;
   is_partitioned CONSTANT boolean := %3$L;
   sends_updates CONSTANT boolean := %4$L;
+  is_marking_backlog CONSTANT boolean := %13$L;
   is_version boolean := false;
   event record;
   old_event record;
@@ -2195,6 +2197,10 @@ BEGIN
     END IF;
   ELSIF sends_updates AND event.is_waiting THEN
     is_version := true;
+  -- The row is about to be marked, and the previous relay would have sent it as it is now.
+  ELSIF sends_updates IS NULL AND is_marking_backlog AND event.is_waiting AND earlier[3] = 'true' AND event.payload IS NOT NULL
+        AND earlier[2] <> concat_ws(' ', event.aggregate_type, event.aggregate_id, event.event_type, event.payload) THEN
+    is_version := true;
   ELSE
     IF is_listing THEN
       UPDATE public.outbox_adoption_rows SET fingerprint = event.fingerprint
@@ -2238,7 +2244,8 @@ $body$,
     ELSE $sql$INSERT INTO public.outbox_adoption_queue (adoption_id, event_id, aggregate_type, aggregate_id, event_type, payload, headers)
   VALUES (adoption_key, event.id, event.aggregate_type, event.aggregate_id, event.event_type, event.payload::jsonb,
           public.outbox_merge_headers(event.stored_headers, event.added_headers))
-  ON CONFLICT (adoption_id, event_id) DO NOTHING;$sql$ END)
+  ON CONFLICT (adoption_id, event_id) DO NOTHING;$sql$ END,
+    adoption.tracking = 'marker' AND adoption.backlog = 'table' AND adoption.state <> 'done')
   FROM (SELECT format('%s, %s AS is_waiting, %s AS fingerprint%s', public.outbox_template_mapping(adoption), public.outbox_template_waiting(adoption),
     CASE adoption.tracking WHEN 'list' THEN public.outbox_template_fingerprint(adoption) ELSE 'NULL::bigint[]' END,
     -- Every type has a text form, so a payload that has become binary needs this to fail.

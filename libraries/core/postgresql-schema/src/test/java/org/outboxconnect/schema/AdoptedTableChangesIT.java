@@ -2,6 +2,7 @@ package org.outboxconnect.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 import static org.outboxconnect.schema.AdoptionFixture.MARKER;
 import static org.outboxconnect.schema.AdoptionFixture.PENDING;
 import static org.outboxconnect.schema.AdoptionFixture.SERIAL;
@@ -13,7 +14,9 @@ import static org.outboxconnect.schema.AdoptionFixture.table;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
@@ -232,6 +235,30 @@ class AdoptedTableChangesIT {
 
     assertThat(app.texts("SELECT string_agg(payload::text, ' ' ORDER BY position) FROM outbox"))
         .containsExactly(expected);
+    assertThat(app.problem()).isEmpty();
+  }
+
+  @Test
+  void should_send_the_update_of_a_waiting_row_that_the_adoption_has_already_read()
+      throws Exception {
+    app.run(table(UUID, MARKER), insert(1));
+    try (Connection writer = app.database.connect()) {
+      Sql.run(writer, "BEGIN", "SELECT FROM app.events FOR UPDATE"); // the row cannot be marked
+      CompletableFuture<?> adoption =
+          Background.run(
+              () -> {
+                app.run(call("send_unpublished => true"));
+                return null;
+              });
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(
+              () -> Sql.texts(writer, "SELECT state FROM outbox_adoptions").contains("draining"));
+      Sql.run(writer, "UPDATE app.events SET payload = '2'", "COMMIT");
+      adoption.get();
+    }
+
+    assertThat(app.forwarded()).containsExactly(1, 2);
     assertThat(app.problem()).isEmpty();
   }
 
