@@ -68,7 +68,12 @@ final class Report {
   }
 
   private void printEndOfLog(Path log) throws IOException {
-    List<String> lines = new String(Files.readAllBytes(log), UTF_8).lines().toList();
+    // The frames of the JDK and of JUnit would push the causes of a failure out of view.
+    List<String> lines =
+        new String(Files.readAllBytes(log), UTF_8)
+            .lines()
+            .filter(line -> !line.matches("\\s+at (java\\.base/|org\\.junit\\.).*"))
+            .toList();
     int end = lines.size();
     for (int line = end - 1; line >= 0; line--) {
       if (lines.get(line).contains(Worker.CASE + "failed")) {
