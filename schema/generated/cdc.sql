@@ -131,8 +131,11 @@ BEGIN
       HINT = 'Pass the value of the connector''s slot.name.';
   END IF;
   -- The setting is true for a connector that releases held events, and false for one that sends only spilled ones.
+  -- An operator's call must not end spilling while the connector is away.
   UPDATE public.outbox_spills SET is_served = NOT is_served
-  WHERE slot_name = slot AND is_served <> (coalesce(current_setting('outbox.parks', true), '') <> '');
+  WHERE slot_name = slot AND is_served <> (coalesce(current_setting('outbox.parks', true), '') <> '') AND (
+    NOT is_served OR acknowledged IS NOT NULL OR current_setting('application_name') ~ '^(outbox-cdc|Debezium)'
+    OR public.outbox_slot_skip(slot) IS NOT NULL);
   UPDATE public.outbox_held_slots SET is_served = NOT is_served
   WHERE slot_name = slot AND is_served <> (current_setting('outbox.parks', true) IS NOT DISTINCT FROM 'true');
   DELETE FROM public.outbox_heartbeat WHERE slot_name = slot AND beat_at < read_until;

@@ -78,6 +78,9 @@ CREATE TABLE outbox_spills (
   last_lsn bigint NOT NULL DEFAULT 0,
   last_transaction bigint NOT NULL DEFAULT 0,
   last_micros bigint NOT NULL DEFAULT 0,
+  offset_micros bigint,
+  system_identifier bigint,
+  inherited_place bigint NOT NULL DEFAULT '-4611686018427387904'::bigint,
   CONSTRAINT outbox_spills_pkey PRIMARY KEY (slot_name)
 );
 ALTER TABLE outbox_spills OWNER TO outbox_owner;
@@ -87,6 +90,8 @@ COMMENT ON COLUMN outbox_spills.is_served IS 'Whether the connector that wrote t
 COMMENT ON COLUMN outbox_spills.obstacle IS 'Why the connector wants none.';
 COMMENT ON COLUMN outbox_spills.checked_at IS 'When outboxctl spill last looked at the slot.';
 COMMENT ON COLUMN outbox_spills.last_lsn IS 'Where the last spilled transaction ends. After a crash, the slot can still have it. Only last_transaction and last_micros prove that.';
+COMMENT ON COLUMN outbox_spills.offset_micros IS 'The commit time in the offset that was stored when spilled events were read. That offset must not move the slot.';
+COMMENT ON COLUMN outbox_spills.inherited_place IS 'The LSNs up to this place belong to another cluster, and say nothing about the order of fallback rows.';
 GRANT SELECT (checked_at) ON outbox_spills TO outbox_housekeeper, outbox_monitor, outbox_poller, outbox_relay;
 GRANT SELECT (slot_name) ON outbox_spills TO outbox_housekeeper, outbox_monitor, outbox_poller, outbox_relay;
 
@@ -305,7 +310,7 @@ ALTER ROUTINE outbox_cdc_spill(text,bigint[],text[],bigint[],bigint[],bigint[],i
 COMMENT ON ROUTINE outbox_cdc_spill(text,bigint[],text[],bigint[],bigint[],bigint[],integer[],bytea[],bytea[]) IS 'Private: appends changes of a slot to outbox_held. The transaction must end with outbox_cdc_spill_confirm.';
 GRANT EXECUTE ON ROUTINE outbox_cdc_spill(text,bigint[],text[],bigint[],bigint[],bigint[],integer[],bytea[],bytea[]) TO outbox_relay;
 
-CREATE OR REPLACE FUNCTION public.outbox_cdc_spill_confirm(slot text, lsn pg_lsn, end_lsn bigint, transaction_id bigint, micros bigint)
+CREATE OR REPLACE FUNCTION public.outbox_cdc_spill_confirm(slot text, sender integer, lsn pg_lsn, end_lsn bigint, transaction_id bigint, micros bigint)
  RETURNS void
  LANGUAGE plpgsql
  SECURITY DEFINER
@@ -315,6 +320,11 @@ DECLARE
   previous pg_lsn;
 BEGIN
   UPDATE public.outbox_spills SET last_lsn = end_lsn, last_transaction = transaction_id, last_micros = micros WHERE slot_name = slot;
+  -- With that row locked: a connector that has the slot again would not notice the new changes.
+  IF NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot AND active_pid = sender) THEN
+    RAISE EXCEPTION USING ERRCODE = 'object_in_use', MESSAGE = format('The spill has lost its connection to slot "%s". No event is lost.', slot),
+      HINT = 'Run it again.';
+  END IF;
   PERFORM public.outbox_note_slot_skip(slot);
   SELECT relay_lsn INTO previous FROM public.outbox_slots WHERE slot_name = slot FOR UPDATE;
   PERFORM public.outbox_cdc_confirm(slot, lsn);
@@ -323,11 +333,11 @@ BEGIN
   WHERE reads.slot_name = slot AND known.slot_name = slot AND reads.relay_lsn = previous;
 END
 $function$;
-ALTER ROUTINE outbox_cdc_spill_confirm(text,pg_lsn,bigint,bigint,bigint) OWNER TO outbox_owner;
-COMMENT ON ROUTINE outbox_cdc_spill_confirm(text,pg_lsn,bigint,bigint,bigint) IS 'Private: outbox_cdc_confirm for a spill, with the last transaction that has been spilled.';
-GRANT EXECUTE ON ROUTINE outbox_cdc_spill_confirm(text,pg_lsn,bigint,bigint,bigint) TO outbox_relay;
+ALTER ROUTINE outbox_cdc_spill_confirm(text,integer,pg_lsn,bigint,bigint,bigint) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_cdc_spill_confirm(text,integer,pg_lsn,bigint,bigint,bigint) IS 'Private: outbox_cdc_confirm for a spill, with the last transaction that has been spilled.';
+GRANT EXECUTE ON ROUTINE outbox_cdc_spill_confirm(text,integer,pg_lsn,bigint,bigint,bigint) TO outbox_relay;
 
-CREATE OR REPLACE FUNCTION public.outbox_cdc_spill_reader(slot text, session uuid, refusal text, OUT has_rows boolean, OUT end_lsn bigint, OUT transaction_id bigint, OUT micros bigint)
+CREATE OR REPLACE FUNCTION public.outbox_cdc_spill_reader(slot text, session uuid, refusal text, stored_micros bigint, OUT is_offset_stale boolean, OUT inherited_until bigint, OUT end_lsn bigint, OUT transaction_id bigint, OUT micros bigint)
  RETURNS record
  LANGUAGE sql
  SECURITY DEFINER
@@ -339,13 +349,18 @@ AS $function$
   SELECT slot, session, refusal
   WHERE session IS NOT NULL OR NOT EXISTS (SELECT FROM public.outbox_spills WHERE slot_name = slot AND obstacle IS NOT DISTINCT FROM refusal)
   ON CONFLICT (slot_name) DO UPDATE SET relay_session = coalesce(session, known.relay_session), is_served = true, obstacle = refusal;
-  SELECT session IS NOT NULL AND (SELECT min(place) FROM public.outbox_held WHERE slot_name = slot AND place < 0) IS NOT NULL,
+  UPDATE public.outbox_spills AS known
+  SET offset_micros = CASE WHEN (SELECT min(place) FROM public.outbox_held WHERE slot_name = slot) < 0 THEN stored_micros ELSE offset_micros END,
+      inherited_place = CASE WHEN known.system_identifier <> server.system_identifier THEN last_place ELSE inherited_place END,
+      system_identifier = server.system_identifier
+  FROM pg_control_system() AS server WHERE slot_name = slot AND session IS NOT NULL;
+  SELECT offset_micros = stored_micros, inherited_place,
          CASE WHEN last_lsn <= pg_current_wal_insert_lsn() - '0/0' THEN last_lsn END, last_transaction, last_micros
   FROM public.outbox_spills WHERE slot_name = slot
 $function$;
-ALTER ROUTINE outbox_cdc_spill_reader(text,uuid,text) OWNER TO outbox_owner;
-COMMENT ON ROUTINE outbox_cdc_spill_reader(text,uuid,text) IS 'Private: declares whether OutboxCdcSource wants spilled events. A session becomes their only reader, and learns the last spilled transaction.';
-GRANT EXECUTE ON ROUTINE outbox_cdc_spill_reader(text,uuid,text) TO outbox_relay;
+ALTER ROUTINE outbox_cdc_spill_reader(text,uuid,text,bigint) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_cdc_spill_reader(text,uuid,text,bigint) IS 'Private: declares whether OutboxCdcSource wants spilled events. A session becomes their only reader, and learns the last spilled transaction.';
+GRANT EXECUTE ON ROUTINE outbox_cdc_spill_reader(text,uuid,text,bigint) TO outbox_relay;
 
 CREATE OR REPLACE FUNCTION public.outbox_cdc_spill_state(slot text, is_check boolean, OUT first_place bigint, OUT end_lsn bigint, OUT transaction_id bigint, OUT micros bigint)
  RETURNS record
@@ -577,13 +592,14 @@ AS $function$
   SELECT CASE
     WHEN served.publication IS NULL OR spills.is_served IS NOT TRUE
       THEN 'its connector does not send spilled events: only OutboxCdcSource 0.5.0 or later does, once it has run on the slot'
+    WHEN served.is_switching THEN 'one of its outboxes is switching between relays, and the polling relay sends no spilled events'
     WHEN public.outbox_slot_check(heartbeat, slot, served.publication, NULL::text) NOT IN ('publication_incomplete', 'slot_unproven')
       THEN public.outbox_shard_obstacle(heartbeat, slot, served.publication, NULL::text) || ' (outboxctl recover repairs that)'
     WHEN known.relay_lsn IS NULL OR public.outbox_slot_skip(slot) IS NOT NULL
       THEN 'something else has moved or recreated the slot since OutboxCdcSource last ran'
     ELSE spills.obstacle END
-  FROM (SELECT min(publication_name), $name$public.outbox_heartbeat$name$::regclass
-        FROM public.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching')) AS served (publication, heartbeat)
+  FROM (SELECT min(publication_name), bool_or(relay = 'switching'), $name$public.outbox_heartbeat$name$::regclass
+        FROM public.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching')) AS served (publication, is_switching, heartbeat)
   LEFT JOIN public.outbox_spills AS spills ON spills.slot_name = slot
   LEFT JOIN public.outbox_slots AS known ON known.slot_name = slot
 $function$;

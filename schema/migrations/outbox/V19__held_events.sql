@@ -74,7 +74,10 @@ CREATE TABLE outbox_spills (
   last_place bigint NOT NULL DEFAULT -4611686018427387904,
   last_lsn bigint NOT NULL DEFAULT 0,
   last_transaction bigint NOT NULL DEFAULT 0,
-  last_micros bigint NOT NULL DEFAULT 0
+  last_micros bigint NOT NULL DEFAULT 0,
+  offset_micros bigint,
+  system_identifier bigint,
+  inherited_place bigint NOT NULL DEFAULT -4611686018427387904
 );
 
 COMMENT ON TABLE outbox_spills IS 'Private: the slots whose connectors can send spilled events.';
@@ -84,6 +87,8 @@ COMMENT ON COLUMN outbox_spills.obstacle IS 'Why the connector wants none.';
 COMMENT ON COLUMN outbox_spills.checked_at IS 'When outboxctl spill last looked at the slot.';
 COMMENT ON COLUMN outbox_spills.last_lsn IS
   'Where the last spilled transaction ends. After a crash, the slot can still have it. Only last_transaction and last_micros prove that.';
+COMMENT ON COLUMN outbox_spills.offset_micros IS 'The commit time in the offset that was stored when spilled events were read. That offset must not move the slot.';
+COMMENT ON COLUMN outbox_spills.inherited_place IS 'The LSNs up to this place belong to another cluster, and say nothing about the order of fallback rows.';
 
 CREATE TABLE outbox_quarantined (
   table_name text NOT NULL,
@@ -287,8 +292,8 @@ $function$;
 COMMENT ON FUNCTION outbox_cdc_standby_behind IS
   'Private: the physical slot of a standby that may synchronize this slot and has not received an LSN, or NULL.';
 
-CREATE FUNCTION outbox_cdc_spill_reader(slot text, session uuid, refusal text,
-  OUT has_rows boolean, OUT end_lsn bigint, OUT transaction_id bigint, OUT micros bigint)
+CREATE FUNCTION outbox_cdc_spill_reader(slot text, session uuid, refusal text, stored_micros bigint,
+  OUT is_offset_stale boolean, OUT inherited_until bigint, OUT end_lsn bigint, OUT transaction_id bigint, OUT micros bigint)
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off
@@ -298,7 +303,12 @@ AS $function$
   SELECT slot, session, refusal
   WHERE session IS NOT NULL OR NOT EXISTS (SELECT FROM outbox_home.outbox_spills WHERE slot_name = slot AND obstacle IS NOT DISTINCT FROM refusal)
   ON CONFLICT (slot_name) DO UPDATE SET relay_session = coalesce(session, known.relay_session), is_served = true, obstacle = refusal;
-  SELECT session IS NOT NULL AND (SELECT min(place) FROM outbox_home.outbox_held WHERE slot_name = slot AND place < 0) IS NOT NULL,
+  UPDATE outbox_home.outbox_spills AS known
+  SET offset_micros = CASE WHEN (SELECT min(place) FROM outbox_home.outbox_held WHERE slot_name = slot) < 0 THEN stored_micros ELSE offset_micros END,
+      inherited_place = CASE WHEN known.system_identifier <> server.system_identifier THEN last_place ELSE inherited_place END,
+      system_identifier = server.system_identifier
+  FROM pg_control_system() AS server WHERE slot_name = slot AND session IS NOT NULL;
+  SELECT offset_micros = stored_micros, inherited_place,
          CASE WHEN last_lsn <= pg_current_wal_insert_lsn() - '0/0' THEN last_lsn END, last_transaction, last_micros
   FROM outbox_home.outbox_spills WHERE slot_name = slot
 $function$;
@@ -313,13 +323,14 @@ AS $function$
   SELECT CASE
     WHEN served.publication IS NULL OR spills.is_served IS NOT TRUE
       THEN 'its connector does not send spilled events: only OutboxCdcSource 0.5.0 or later does, once it has run on the slot'
+    WHEN served.is_switching THEN 'one of its outboxes is switching between relays, and the polling relay sends no spilled events'
     WHEN outbox_home.outbox_slot_check(heartbeat, slot, served.publication, NULL::text) NOT IN ('publication_incomplete', 'slot_unproven')
       THEN outbox_home.outbox_shard_obstacle(heartbeat, slot, served.publication, NULL::text) || ' (outboxctl recover repairs that)'
     WHEN known.relay_lsn IS NULL OR outbox_home.outbox_slot_skip(slot) IS NOT NULL
       THEN 'something else has moved or recreated the slot since OutboxCdcSource last ran'
     ELSE spills.obstacle END
-  FROM (SELECT min(publication_name), $name$outbox_home.outbox_heartbeat$name$::regclass
-        FROM outbox_home.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching')) AS served (publication, heartbeat)
+  FROM (SELECT min(publication_name), bool_or(relay = 'switching'), $name$outbox_home.outbox_heartbeat$name$::regclass
+        FROM outbox_home.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching')) AS served (publication, is_switching, heartbeat)
   LEFT JOIN outbox_home.outbox_spills AS spills ON spills.slot_name = slot
   LEFT JOIN outbox_home.outbox_slots AS known ON known.slot_name = slot
 $function$;
@@ -368,7 +379,7 @@ $function$;
 
 COMMENT ON FUNCTION outbox_cdc_spill IS 'Private: appends changes of a slot to outbox_held. The transaction must end with outbox_cdc_spill_confirm.';
 
-CREATE FUNCTION outbox_cdc_spill_confirm(slot text, lsn pg_lsn, end_lsn bigint, transaction_id bigint, micros bigint) RETURNS void
+CREATE FUNCTION outbox_cdc_spill_confirm(slot text, sender integer, lsn pg_lsn, end_lsn bigint, transaction_id bigint, micros bigint) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
@@ -376,6 +387,11 @@ DECLARE
   previous pg_lsn;
 BEGIN
   UPDATE outbox_home.outbox_spills SET last_lsn = end_lsn, last_transaction = transaction_id, last_micros = micros WHERE slot_name = slot;
+  -- With that row locked: a connector that has the slot again would not notice the new changes.
+  IF NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot AND active_pid = sender) THEN
+    RAISE EXCEPTION USING ERRCODE = 'object_in_use', MESSAGE = format('The spill has lost its connection to slot "%s". No event is lost.', slot),
+      HINT = 'Run it again.';
+  END IF;
   PERFORM outbox_home.outbox_note_slot_skip(slot);
   SELECT relay_lsn INTO previous FROM outbox_home.outbox_slots WHERE slot_name = slot FOR UPDATE;
   PERFORM outbox_home.outbox_cdc_confirm(slot, lsn);
@@ -709,8 +725,11 @@ BEGIN
       HINT = 'Pass the value of the connector''s slot.name.';
   END IF;
   -- The setting is true for a connector that releases held events, and false for one that sends only spilled ones.
+  -- An operator's call must not end spilling while the connector is away.
   UPDATE outbox_home.outbox_spills SET is_served = NOT is_served
-  WHERE slot_name = slot AND is_served <> (coalesce(current_setting('outbox.parks', true), '') <> '');
+  WHERE slot_name = slot AND is_served <> (coalesce(current_setting('outbox.parks', true), '') <> '') AND (
+    NOT is_served OR acknowledged IS NOT NULL OR current_setting('application_name') ~ '^(outbox-cdc|Debezium)'
+    OR outbox_home.outbox_slot_skip(slot) IS NOT NULL);
   UPDATE outbox_home.outbox_held_slots SET is_served = NOT is_served
   WHERE slot_name = slot AND is_served <> (current_setting('outbox.parks', true) IS NOT DISTINCT FROM 'true');
   DELETE FROM outbox_home.outbox_heartbeat WHERE slot_name = slot AND beat_at < read_until;

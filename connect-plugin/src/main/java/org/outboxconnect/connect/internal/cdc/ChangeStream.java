@@ -13,6 +13,11 @@ interface ChangeStream extends AutoCloseable {
    */
   List<SourceRecord> poll() throws SQLException, InterruptedException;
 
+  /** Whether the changes of the last poll precede all of this cluster's, whatever their LSNs. */
+  default boolean isInherited() {
+    return false;
+  }
+
   /** Throws if the stream may have omitted a change of an outbox before this moment. */
   default void verify(Slot.Moment moment) throws SQLException {}
 

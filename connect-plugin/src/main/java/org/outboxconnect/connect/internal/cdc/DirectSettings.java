@@ -73,16 +73,24 @@ final class DirectSettings {
             (column, key) -> {
               if (columns.get(column) == ColumnType.OTHER) {
                 throw new ConnectException(
-                    "The direct reader cannot convert the type of column [%s] in [%s], which %s names. No event is lost. [Hint: set reader=debezium]"
-                        .formatted(column, table, key));
+                    "The direct reader cannot convert the type of column [%s] in [%s], which %s names. No event is lost. [Hint: %s]"
+                        .formatted(
+                            column,
+                            table,
+                            key,
+                            config.isDirect()
+                                ? "set reader=debezium"
+                                : "it reads the spilled events, so omit that column until they are sent"));
               }
             });
   }
 
   /** Why spilled changes, which the direct reader's decoder reads, would differ; or empty. */
   static String spillObstacle(CdcConfig config, CdcConnection database) throws SQLException {
-    if (!config.given().getOrDefault("converters", "").isBlank()) {
-      return "its connector has Debezium's custom converters, which spilled events would bypass";
+    for (String key : List.of("converters", "post.processors")) {
+      if (!config.given().getOrDefault(key, "").isBlank()) {
+        return "its connector has Debezium's %s, which spilled events would bypass".formatted(key);
+      }
     }
     Set<String> own = routedColumns(config).keySet();
     own.removeAll(Column.OF_AN_OUTBOX.keySet());

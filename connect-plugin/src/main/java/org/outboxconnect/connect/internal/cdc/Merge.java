@@ -76,7 +76,9 @@ final class Merge {
     if (filter.isNew(change)) {
       database.findHomes(); // its outbox may have a registry of its own
     }
-    if (fallback.areDueBefore(positionOf(change))) {
+    if (stream.isInherited()) {
+      return false;
+    } else if (fallback.areDueBefore(positionOf(change))) {
       return true;
     }
     stream.verify(fallback.queriedAt());

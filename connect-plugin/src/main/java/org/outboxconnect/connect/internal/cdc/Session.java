@@ -77,11 +77,10 @@ final class Session implements AutoCloseable {
     Findings checked = checkAndRegister();
     probes.beginRound();
     slot.idlePosition(); // or this would end the session that is reading it
-    SpillTable spills = SpillTable.declare(database, config, checked, id).orElse(null);
+    Position stored = storedOffset();
+    SpillTable spills = SpillTable.declare(database, config, checked, id, stored).orElse(null);
     Position delivered =
-        spills == null
-            ? slot.resume(storedOffset())
-            : spills.resume(slot, config, storedOffset(), progress.sent);
+        spills == null ? slot.resume(stored) : spills.resume(slot, config, stored, progress.sent);
     startLsn = slot.idlePosition();
     holding = parking == null ? null : new Holding(database, config, id, parking);
     Position.Origin origin = new Position.Origin(Position.source(config), id, startLsn);
@@ -165,7 +164,7 @@ final class Session implements AutoCloseable {
       slot.observe(); // the server has given up on a connection that is silent here
     }
     progress.report(checked);
-    SpillTable.declare(database, config, checked, null);
+    SpillTable.declare(database, config, checked, null, Position.NONE);
     probes.beginRound();
     heartbeats.write(checked.heartbeatHomes, acknowledged);
   }

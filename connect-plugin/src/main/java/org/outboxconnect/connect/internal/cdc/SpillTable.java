@@ -30,7 +30,11 @@ final class SpillTable {
       byte @Nullable [] relation,
       byte @Nullable [] change) {}
 
-  private record State(String home, boolean hasRows, Position lastSpilled) {}
+  /**
+   * @param isOffsetStale whether a session has found spilled changes beside the stored offset
+   */
+  private record State(
+      String home, boolean isOffsetStale, long inheritedUntil, Position lastSpilled) {}
 
   private final CdcConnection database;
   private final String slot;
@@ -52,7 +56,11 @@ final class SpillTable {
    * @return empty if the schema is older than V19
    */
   static Optional<SpillTable> declare(
-      CdcConnection database, CdcConfig config, Findings findings, @Nullable String session)
+      CdcConnection database,
+      CdcConfig config,
+      Findings findings,
+      @Nullable String session,
+      Position stored)
       throws SQLException {
     String obstacle =
         findings.activeHomes.size() > 1
@@ -63,17 +71,19 @@ final class SpillTable {
       if (findings.activeHomes.contains(home)) {
         State state =
             database.one(
-                "SELECT * FROM %s.outbox_cdc_spill_reader(?::text, nullif(?, '')::uuid, nullif(?, ''))"
+                "SELECT * FROM %s.outbox_cdc_spill_reader(?::text, nullif(?, '')::uuid, nullif(?, ''), ?)"
                     .formatted(home),
                 row ->
                     new State(
                         home,
                         row.getBoolean(1),
-                        Position.endOf(row.getLong(3), row.getLong(4), row.getLong(2))),
+                        row.getLong(2),
+                        Position.endOf(row.getLong(4), row.getLong(5), row.getLong(3))),
                 config.slot(),
                 session == null ? "" : session,
-                obstacle);
-        chosen = chosen == null || state.hasRows ? state : chosen;
+                obstacle,
+                stored.commitMicros());
+        chosen = chosen == null || state.isOffsetStale ? state : chosen;
       }
     }
     return Optional.ofNullable(chosen)
@@ -94,18 +104,19 @@ final class SpillTable {
         && hasReachedStandbys()) {
       source.advanceTo(lastSpilled);
     }
-    if (!state.hasRows || !stored.isFrom(config)) {
-      boolean isOvertaken = stored.isFromDebezium() && stored.commitLsn() < lastSpilled.commitLsn();
-      return deleteBefore(sent) ? sent : isOvertaken ? Position.NONE : source.resume(stored);
+    if (!state.isOffsetStale) {
+      return source.resume(stored);
     } else if (deleteBefore(sent)) {
       return sent;
-    } else if (deleteBefore(stored)) {
-      return stored;
-    } else if (stored.commitLsn() > 0 && source.provablyHas(stored)) {
-      database.whileDecoding(() -> delete(-1));
-      return source.resume(stored);
     }
-    return Position.NONE;
+    // An offset in the slot does not prove that the spilled changes were sent. And once they are
+    // repeated, all that follow them must be, or held events would change places.
+    return stored.isFrom(config) && deleteBefore(stored) ? stored : Position.NONE;
+  }
+
+  /** Whether a change was spilled before the database moved to this cluster. */
+  boolean isInherited(Row row) {
+    return row.place <= state.inheritedUntil;
   }
 
   /** If not, the slot keeps its position, which only causes duplicates. */
@@ -124,7 +135,7 @@ final class SpillTable {
   /** Returns false unless the transaction of this position is among the spilled ones. */
   private boolean deleteBefore(Position delivered) throws SQLException {
     long place =
-        !state.hasRows || delivered.transactionId() == 0
+        delivered.transactionId() == 0
             ? 0
             : database.one(
                 "SELECT " + state.home + ".outbox_cdc_spilled_place(?::text, ?, ?)",

@@ -39,6 +39,7 @@ final class SpilledStream implements ChangeStream {
   private List<SourceRecord> firstOfSlot = List.of();
   private long cursor = Long.MIN_VALUE;
   private boolean isPageOpen;
+  private boolean isInherited;
   private boolean isDrained;
 
   SpilledStream(
@@ -63,6 +64,8 @@ final class SpilledStream implements ChangeStream {
     }
     deleteAcknowledged();
     List<SpillTable.Row> page = table.page(cursor);
+    isInherited = !page.isEmpty() && table.isInherited(page.get(0));
+    page = isInherited ? page.stream().filter(table::isInherited).toList() : page;
     isPageOpen = !page.isEmpty();
     if (isPageOpen) {
       cursor = page.get(page.size() - 1).place();
@@ -107,6 +110,11 @@ final class SpilledStream implements ChangeStream {
     if (acknowledged != null) {
       progress.unspilled.add(table.delete(acknowledged.lastPlace));
     }
+  }
+
+  @Override
+  public boolean isInherited() {
+    return isInherited;
   }
 
   @Override

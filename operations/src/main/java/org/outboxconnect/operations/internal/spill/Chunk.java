@@ -142,12 +142,13 @@ final class Chunk {
   }
 
   /** Commits what precedes an LSN, and returns the number of events. */
-  long commit(long lsn) throws SQLException {
+  long commit(long lsn, int senderPid) throws SQLException {
     flush();
     Queries.run(
         store,
-        "SELECT outbox_cdc_spill_confirm(?, ?::pg_lsn, ?, ?, ?)",
+        "SELECT outbox_cdc_spill_confirm(?, ?, ?::pg_lsn, ?, ?, ?)",
         slot,
+        senderPid,
         LogSequenceNumber.valueOf(lsn).asString(),
         lastSpilled.endLsn,
         lastSpilled.id,

@@ -13,6 +13,7 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Progress;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import org.postgresql.PGConnection;
 import org.postgresql.replication.LogSequenceNumber;
 import org.postgresql.replication.PGReplicationStream;
 
@@ -34,6 +35,7 @@ final class Transfer {
   private final Context context;
   private final PostgresDatabase database;
   private final StalledSlot slot;
+  private int senderPid;
   private long deadline;
   private long events;
 
@@ -49,6 +51,7 @@ final class Transfer {
     try (Connection store = database.dataSource().getConnection();
         Connection replication = database.connectForReplication()) {
       SESSION.apply(replication);
+      senderPid = replication.unwrap(PGConnection.class).getBackendPID();
       // This stream may count as a standby, and would then wait for itself.
       boolean isLocal =
           new SynchronousStandbys(String.valueOf(database.text("SHOW synchronous_standby_names")))
@@ -97,8 +100,8 @@ final class Transfer {
         if (message != null) {
           chunk.read(message, lsn);
           startWaiting();
-        } else if (lsn == received) {
-          pause("the server has sent nothing", "check the standbys in synchronized_standby_slots");
+        } else if (lsn == received && !(isOverdue() && isDecoding())) {
+          pause("the server has only waited", "check the standbys in synchronized_standby_slots");
         } else {
           startWaiting();
         }
@@ -107,7 +110,7 @@ final class Transfer {
         reached = chunk.isInTransaction() ? reached : Math.max(reached, lsn);
         boolean isFull = chunk.bytes() >= CHUNK_BYTES || reached - confirmed >= 16 * CHUNK_BYTES;
         if (!chunk.isInTransaction() && chunk.mayEndAt(reached) && (isFull || reached >= end)) {
-          events += chunk.commit(reached);
+          events += chunk.commit(reached, senderPid);
           confirm(stream, reached);
           progress.advance((Math.min(reached, end) - confirmed) >> 20);
           confirmed = reached;
@@ -140,8 +143,19 @@ final class Transfer {
     deadline = System.nanoTime() + MAX_WAIT.toNanos();
   }
 
+  private boolean isOverdue() {
+    return System.nanoTime() - deadline > 0;
+  }
+
+  /** The server sends nothing while it decodes a large transaction without events. */
+  private boolean isDecoding() throws SQLException {
+    return database.holds(
+        "SELECT wait_event IS NULL OR wait_event_type IN ('IO', 'LWLock') FROM pg_stat_activity WHERE pid = ?",
+        senderPid);
+  }
+
   private void pause(String problem, String hint) throws InterruptedException {
-    if (System.nanoTime() - deadline > 0) {
+    if (isOverdue()) {
       throw CommandException.refused(
           "Slot [%s] was not spilled to its end, because for %d minutes %s. No event is lost"
               .formatted(slot.name, MAX_WAIT.toMinutes(), problem),
