@@ -209,6 +209,7 @@ done
 for key in image.repository database.{host,name} {install,cleanup,monitor}.secret; do
   rejected "$key is required" --set "$key="
 done
+rejected above --set spill.above=10G
 rejected hots --set database.hots=db
 rejected passwordReference --set connector.passwordReference=hunter2
 rejected 'cannot set slot.name' --set 'connector.config.slot\.name=other'
@@ -261,7 +262,7 @@ quietly promtool check rules "$work/outbox-alerts.rules.yml"
 equal rules "$(cat "$root"/deploy/prometheus/*.rules.yml | grep -cE '^ +- (alert|record):')" \
   "$(jq '[.groups[].rules[]] | length' "$work/outbox-alerts.rules.yml")"
 helm template tls "$CHART" -f "$work/values.json" --set 'database.caSecret=ca,image.pullSecrets={pull}' \
-  --set cleanup.filesSecret=kafka,monitor.filesSecret=hooks,networkPolicy.operatorNamespace=strimzi >"$work/tls.yaml" 2>/dev/null
+  --set spill.secret=spill,cleanup.filesSecret=kafka,monitor.filesSecret=hooks,networkPolicy.operatorNamespace=strimzi >"$work/tls.yaml" 2>/dev/null
 quietly kubectl create --dry-run=server -f "$work/tls.yaml"
 
 step 'An upgrade that would strand events stops before the connector changes'
@@ -282,6 +283,14 @@ done
 equal 'rows after cleanup' 2 "$(sql "SELECT aggregate_id FROM $table")"
 run_monitor shop-orders 'slot="shop_orders"'
 run_monitor billing 'schema="Odd \"one\""'
+
+step "Spill logs in as the connector, and refuses a slot that no connector has read"
+equal 'spill jobs' cronjob.batch/shop-orders-spill "$(kubectl get cronjobs -o name | grep spill)"
+load_pod cronjob/shop-orders-spill
+if "${pod[@]}" >"$work/spill.log" 2>&1; then fail 'auto works without a limit'; fi
+quietly grep max_slot_wal_keep_size "$work/spill.log"
+if "${pod[@]/--above=auto/--above=1kB}" >"$work/spill.log" 2>&1; then fail 'the slot was spilled'; fi
+quietly grep OutboxCdcSource "$work/spill.log"
 
 step 'Uninstall keeps the connector and the slot, and a new installation takes them over'
 quietly helm uninstall shop-orders

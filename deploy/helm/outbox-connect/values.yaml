@@ -109,6 +109,25 @@ cleanup:
     requests: {cpu: 100m, memory: 256Mi}
     limits: {memory: 512Mi}
 
+# CDC only. The CronJob that runs "outboxctl spill", which moves the events of a stalled slot into a table and
+# releases its WAL. See docs/operations/slot-recovery.md.
+spill:
+  enabled: true
+  # How much WAL the slot may retain, such as 10GB. auto is a quarter of max_slot_wal_keep_size. If that is
+  # unlimited, as PostgreSQL's default is, every run fails until you set it or give a size here.
+  above: auto
+  schedule: "* * * * *"
+  # A Secret with the username and password of a member of pg_signal_backend and the outbox's relay role that has
+  # REPLICATION. Default: connector.user, with connector.passwordSecret and passwordKey.
+  secret: ""
+  # Further options, such as --wait=30s.
+  extraArgs: []
+  # A run that hangs would otherwise block all later runs. The next run continues where a killed one stopped.
+  activeDeadlineSeconds: 1800
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+    limits: {memory: 512Mi}
+
 # The replication slot monitor. Its Service has no authentication. Its WAL history does not outlive the pod.
 monitor:
   enabled: true

@@ -133,7 +133,7 @@ spec:
         {{- if $values.database.caSecret }}
         - {name: PGSSLROOTCERT, value: /etc/outbox/tls/ca.crt}
         {{- end }}
-        {{- if eq .component "relay" }}
+        {{- if and (has .component (list "relay" "spill")) (not $own.secret) }}
         - {name: PGUSER, value: {{ include "outbox.literal" (include "outbox.user" .root) }}}
         - {name: PGPASSWORD, valueFrom: {secretKeyRef: {name: {{ toJson $values.connector.passwordSecret }}, key: {{ toJson $values.connector.passwordKey }}}}}
         {{- else }}
