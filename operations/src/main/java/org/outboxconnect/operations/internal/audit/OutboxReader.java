@@ -108,7 +108,7 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
     }
   }
 
-  /** Passes the ID of each event that the CDC relay holds now, and whether it is parked. */
+  /** Passes the ID of each event that is held or spilled now, and whether it is parked. */
   void readHeld(BiConsumer<UUID, Boolean> sink) throws SQLException {
     if (database.holds("SELECT pg_relation_size(to_regclass('outbox_held')) > 0")) {
       database

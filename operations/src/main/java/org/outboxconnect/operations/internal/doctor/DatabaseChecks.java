@@ -33,6 +33,12 @@ final class DatabaseChecks {
       WHERE format('%I.%I', schemaname, tablename) = ? AND pubname <> ? AND NOT puballtables ORDER BY 1
       """;
 
+  private static final String UNPROTECTED =
+      """
+      SELECT slot, obstacle FROM unnest(?::text[]) AS slot, outbox_spill_obstacle(slot) AS obstacle
+      WHERE obstacle IS NOT NULL OR NOT EXISTS (SELECT FROM outbox_spills WHERE slot_name = slot AND checked_at > now() - interval '1 hour')
+      """;
+
   private static final String WAITING = "Events are not delivered";
 
   private final PostgresDatabase database;
@@ -91,6 +97,9 @@ final class DatabaseChecks {
     if (!slots.isEmpty()) {
       ServerRisks.of(database, slots).forEach(report::add);
     }
+    if (database.qualify("outbox_spills") != null) {
+      report.ifPermitted("The schedule of outboxctl spill", () -> spills(outboxes));
+    }
     new GrantChecks(database, report).run(outboxes);
     new AdoptionChecks(database, report).run();
     return outboxes;
@@ -133,6 +142,33 @@ final class DatabaseChecks {
     return outbox.original(database) != null
         ? Registration.remedyForCopy(database)
         : usual + (mayBeNew ? ", or `outboxctl install` if it never had a slot" : "");
+  }
+
+  /** A broken slot has its own finding. */
+  private void spills(List<Outbox> outboxes) throws SQLException {
+    String[] slots =
+        outboxes.stream()
+            .filter(each -> each.needsSlot() && !report.hasError(each.table()))
+            .flatMap(each -> each.slots().stream())
+            .toArray(String[]::new);
+    String limit = database.text("SELECT nullif(current_setting('max_slot_wal_keep_size'), '-1')");
+    String risk =
+        limit == null
+            ? "its WAL can fill the disk"
+            : "more than %s of WAL invalidates it, which loses events".formatted(limit);
+    String unscheduled =
+        "No spill has checked slot %s in the last hour. If its connector stalls, %s. [Hint: run `outboxctl spill --above %s --yes` every minute (docs/operations/slot-recovery.md#when-a-slot-fills-the-disk)]";
+    String refused =
+        "Slot %s cannot be spilled, because %s. If its connector stalls, %s. [Hint: remove that cause, or be ready to retire the slot (docs/operations/slot-recovery.md#when-spilling-is-refused)]";
+    database
+        .query(
+            UNPROTECTED,
+            row ->
+                row.getString(2) == null
+                    ? unscheduled.formatted(row.getString(1), risk, limit == null ? "10GB" : "auto")
+                    : refused.formatted(row.getString(1), row.getString(2), risk),
+            (Object) slots)
+        .forEach(text -> report.advise("spill-schedule", text));
   }
 
   private void slots(Outbox state) throws SQLException {

@@ -3,6 +3,7 @@ package org.outboxconnect.operations.internal.doctor;
 import java.sql.SQLException;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -53,6 +54,7 @@ final class Report {
   private final Set<Diagnosis> findings = new LinkedHashSet<>();
   private final Set<String> unchecked = new LinkedHashSet<>();
   private final Set<String> failed = new LinkedHashSet<>();
+  private final Map<String, String> ruleOfAdvice = new LinkedHashMap<>();
   private ExitCode failure = ExitCode.OK;
 
   Report(Context context) {
@@ -99,6 +101,11 @@ final class Report {
             ? "Events can be lost, corrupted, reordered or blocked"
             : "Delivery is at risk under some conditions";
     add(isError, finding.rule(), subject, finding.message(), impact, finding.hint());
+  }
+
+  /** Advice is not a finding: it goes to standard error, and does not change the exit code. */
+  void advise(String rule, String text) {
+    ruleOfAdvice.put(text, rule);
   }
 
   boolean hasError(String subject) {
@@ -158,6 +165,8 @@ final class Report {
                         && Collections.disjoint(ignored, found.aliases()))
             .sorted(Comparator.comparing(Diagnosis::severity))
             .toList();
+    ruleOfAdvice.values().removeAll(ignored);
+    ruleOfAdvice.keySet().forEach(output::warning);
     output.field("findings", shown);
     output.field("unchecked", Stream.concat(failed.stream(), unchecked.stream()).toList());
     if (!output.isJson()) {

@@ -66,7 +66,9 @@ final class Undelivered {
 
   /** Counts held events and rows, except those that the last {@link #count} left to the slots. */
   long rows() throws SQLException {
-    long rows = database.number("SELECT count(*) FROM outbox_held");
+    long rows =
+        database.number( // heartbeats are spilled too
+            "SELECT count(*) FROM outbox_held WHERE outbox_table <> 'outbox_heartbeat'::regclass");
     for (Outbox outbox : outboxes) {
       rows +=
           database.number(

@@ -36,7 +36,14 @@ class DoctorIT {
     shop.append(1, 3, 1);
     shop.records(shop.topic(), 3);
     consume(shop.topic());
+    Ctl.Result unscheduled = shop.ctl().run("doctor").exits(0);
+    assertThat(unscheduled.out()).isEqualToIgnoringNewLines("No findings.");
+    assertThat(unscheduled.err()).contains("No spill has checked slot", "spill --above 10GB --yes");
+    shop.ctl().run("spill", "--above", "10GB", "--yes").exits(0);
     assertThat(shop.ctl().run("doctor").exits(0).text()).isEqualToIgnoringNewLines("No findings.");
+    shop.run("UPDATE outbox_spills SET checked_at = now() - interval '61 minutes'");
+    assertThat(shop.ctl().run("doctor").exits(0).err()).contains("No spill has checked slot");
+    assertThat(shop.ctl().run("doctor", "--ignore", "spill-schedule").exits(0).err()).isEmpty();
 
     shop.run(
         "ALTER PUBLICATION %s DROP TABLE outbox"
@@ -138,6 +145,7 @@ class DoctorIT {
     JsonNode result = monitor.run("doctor", "-o", "json").exits(1).json();
     assertThat(result.findValuesAsText("rule")).containsExactly("slot-inactive", "no-connector");
     assertThat(result.get("unchecked").toString()).contains("outbox_owner", "--bootstrap-server");
+    assertThat(result.get("warnings").toString()).contains("cannot be spilled", "OutboxCdcSource");
 
     Ctl wrongPassword = monitor.with("OUTBOXCTL_URL", shop.url(shop.name(), "wrong"));
     assertThat(wrongPassword.run("doctor").exits(3).out())

@@ -38,7 +38,7 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
         column_texts[array_position(column_names, 'event_type')], column_texts[array_position(column_names, 'headers')],
         column_texts[coalesce(array_position(column_names, 'payload'), array_position(column_names, 'content'))]
       ) AS event (aggregate_type, aggregate_id, event_type, headers, payload)
-      WHERE event_id = ?::uuid AND outbox_table = ?::regclass ORDER BY state <> 'parked', place LIMIT 1
+      WHERE event_id = ?::uuid AND outbox_table = ?::regclass AND state <> 'spilled' ORDER BY state <> 'parked', place LIMIT 1
       """;
 
   /** Without casts, because the texts of an invalid event need not be JSON. */
@@ -82,7 +82,7 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
             long oid = database.number("SELECT ?::regclass::oid", outbox);
             sources.add(
                 HELD_AND_PARKED.formatted(
-                    ids == null ? "state = 'parked'" : "state <> 'queued'", oid));
+                    ids == null ? "state = 'parked'" : "state NOT IN ('queued', 'spilled')", oid));
           }
           String sql = SELECTED.formatted(String.join(" UNION ALL ", sources));
           return sources.isEmpty()
