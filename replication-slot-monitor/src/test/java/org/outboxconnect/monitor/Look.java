@@ -16,6 +16,7 @@ import org.outboxconnect.monitor.sample.OutboxStatistics;
 import org.outboxconnect.monitor.sample.Publication;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
+import org.outboxconnect.monitor.sample.RelayStatus;
 import org.outboxconnect.monitor.sample.ServerIdentity;
 import org.outboxconnect.monitor.sample.ServerPosition;
 import org.outboxconnect.monitor.sample.ServerSample;
@@ -69,6 +70,7 @@ public final class Look {
   public WaitingRows waiting = WaitingRows.NONE;
   public Publication publication = new Publication("outbox", true, true, true);
   public ConnectSample connector;
+  public RelayStatus relay;
   public Duration checkpointAge = Duration.ofMinutes(1);
   public Archiver archiver;
   public Long walDirectoryBytes;
@@ -209,6 +211,7 @@ public final class Look {
         new OutboxWatch("public", "outbox", mode, SLOT, "outbox"),
         Reading.known(publication),
         Reading.known(new OutboxStatistics(0, 0, inserted, inserted)),
-        Reading.known(waiting));
+        Reading.known(waiting),
+        relay);
   }
 }

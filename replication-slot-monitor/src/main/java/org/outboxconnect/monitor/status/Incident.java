@@ -6,6 +6,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
+import org.outboxconnect.monitor.verdict.Commands;
 import org.outboxconnect.monitor.verdict.Diagnosis;
 import org.outboxconnect.monitor.verdict.Severity;
 
@@ -35,9 +37,23 @@ public record Incident(Finding cause, List<Finding> effects) {
     return incidents;
   }
 
-  /** The finding with the actions of its cause, so that the alerts of one incident agree. */
+  /**
+   * The finding with the actions of its cause, so that the alerts of one incident agree. A spill
+   * helps whatever has stalled the slot, so its offer stays.
+   */
   static Finding advised(Finding finding, List<Finding> all, MonitorStatus status) {
-    return with(finding, finding.severity(), causeOf(finding, all, status).actions());
+    Finding cause = causeOf(finding, all, status);
+    Stream<String> spills =
+        all.stream()
+            .flatMap(
+                other ->
+                    other.actions().stream()
+                        .filter(action -> action.startsWith(Commands.SPILL))
+                        .filter(action -> causeOf(other, all, status).equals(cause)));
+    return with(
+        finding,
+        finding.severity(),
+        Stream.concat(cause.actions().stream(), spills).distinct().toList());
   }
 
   private static Finding with(Finding finding, Severity severity, List<String> actions) {

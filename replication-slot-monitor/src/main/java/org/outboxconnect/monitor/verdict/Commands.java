@@ -22,6 +22,10 @@ public record Commands(String database, @Nullable ConnectSample connector) {
   /** Knows no address. */
   public static final Commands UNKNOWN = new Commands("", null);
 
+  /** How the action that offers {@code outboxctl spill} begins. */
+  public static final String SPILL =
+      "To release the slot's WAL meanwhile without losing events, run ";
+
   /** The same for another connector. */
   public Commands of(@Nullable ConnectSample other) {
     return new Commands(database, other);
@@ -80,6 +84,10 @@ public record Commands(String database, @Nullable ConnectSample connector) {
                     schema(outbox),
                     unsharded == null ? "" : " --name " + shellWord(unsharded),
                     shellWord(worker)));
+  }
+
+  String spill(RelayStatus outbox) {
+    return SPILL + of(null).outboxctl("spill", outbox);
   }
 
   String recover(@Nullable RelayStatus outbox) {

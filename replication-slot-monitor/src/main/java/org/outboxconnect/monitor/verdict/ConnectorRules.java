@@ -118,7 +118,8 @@ public final class ConnectorRules {
     if (now.history().looks() >= 2
         && !ahead.isZero()
         && reached(ahead, now.limits().gapFor())
-        && now.connector().isPresent()) {
+        && now.connector().isPresent()
+        && !now.mayBeSpilled()) {
       draft
           .seconds("ahead", ahead)
           .because(

@@ -20,6 +20,10 @@ final class Judge {
           Verdict.FROZEN_CONSUMER,
           Verdict.NO_CONSUMER);
 
+  /** Verdicts in which the connector retains the WAL, so that a spill releases it. */
+  private static final Set<Verdict> STALLED =
+      Set.of(Verdict.LAGGING, Verdict.COMMIT_BLOCKED, Verdict.FROZEN_CONSUMER, Verdict.NO_CONSUMER);
+
   /** Each of these applies independently of the others. */
   private static final List<Function<Situation, Optional<Judgement>>> FAULTS =
       List.of(
@@ -55,7 +59,7 @@ final class Judge {
   static List<Judgement> judge(Situation now) {
     Stream<Judgement> faults = FAULTS.stream().flatMap(rule -> rule.apply(now).stream());
     return Stream.concat(faults, movement(now).stream())
-        .map(judgement -> weighed(judgement, now))
+        .map(judgement -> withSpill(weighed(judgement, now), now))
         .sorted(Comparator.comparing(Judgement::severity).reversed())
         .toList();
   }
@@ -71,6 +75,14 @@ final class Judge {
     return BY_TIME.contains(judgement.verdict())
         ? judgement.raisedTo(severityByTime(now))
         : judgement;
+  }
+
+  private static Judgement withSpill(Judgement judgement, Situation now) {
+    return now.cdcOutbox()
+        .filter(outbox -> STALLED.contains(judgement.verdict()))
+        .filter(outbox -> severityByTime(now) != Severity.OK)
+        .map(outbox -> judgement.offering(now.commands().spill(outbox)))
+        .orElse(judgement);
   }
 
   private static Severity severityByTime(Situation now) {

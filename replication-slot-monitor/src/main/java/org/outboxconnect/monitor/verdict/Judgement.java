@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param severity how much it matters
  * @param evidence the numbers that it rests on
  * @param cause the likely cause, as a sentence
- * @param actions what to do first, in order; three from {@link Severity#WARNING} on
+ * @param actions what to do first, in order; at least three from {@link Severity#WARNING} on
  * @param kind selects the alert and the runbook; null if the slot is healthy
  */
 public record Judgement(
@@ -42,7 +43,7 @@ public record Judgement(
     requireNonNull(cause, "cause");
     evidence = List.copyOf(evidence);
     actions = List.copyOf(actions);
-    if (severity.compareTo(Severity.WARNING) >= 0 && actions.size() != ACTIONS) {
+    if (severity.compareTo(Severity.WARNING) >= 0 && actions.size() < ACTIONS) {
       throw new IllegalArgumentException(
           "Expected %d actions for verdict %s, found %d"
               .formatted(ACTIONS, verdict, actions.size()));
@@ -76,6 +77,11 @@ public record Judgement(
 
   Judgement raisedTo(Severity floor) {
     return new Judgement(verdict, severity.atLeast(floor), evidence, cause, actions, kind);
+  }
+
+  Judgement offering(String action) {
+    List<String> all = Stream.concat(actions.stream(), Stream.of(action)).toList();
+    return new Judgement(verdict, severity, evidence, cause, all, kind);
   }
 
   /** Builds a judgement. Unknown numbers are omitted. */

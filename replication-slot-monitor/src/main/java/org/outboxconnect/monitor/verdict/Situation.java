@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.forecast.Forecast;
 import org.outboxconnect.monitor.forecast.Headroom;
@@ -13,6 +14,7 @@ import org.outboxconnect.monitor.history.SlotPoint;
 import org.outboxconnect.monitor.history.Unpublished;
 import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.OutboxSample;
+import org.outboxconnect.monitor.sample.RelayStatus;
 import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.WalSender;
@@ -108,6 +110,19 @@ record Situation(
 
   String recover() {
     return commands.recover(outboxes().isEmpty() ? null : outboxes().get(0).status());
+  }
+
+  /** The status of an outbox that OutboxCdcSource relays, which alone sends spilled events. */
+  Optional<RelayStatus> cdcOutbox() {
+    return outboxes().stream()
+        .flatMap(outbox -> Stream.ofNullable(outbox.status()))
+        .filter(RelayStatus::isCdc)
+        .findFirst();
+  }
+
+  /** A spill moves the slot past Connect's offset. The status reports any other move as a gap. */
+  boolean mayBeSpilled() {
+    return cdcOutbox().filter(status -> status.possibleGap() == null).isPresent();
   }
 
   boolean hasHeartbeats() {

@@ -34,7 +34,7 @@ final class SlotRules {
         .doing(
             "Replace the slot with " + now.recover(),
             ConnectorRules.WRITE_AGAIN,
-            "Find out why the slot was not read, and raise max_slot_wal_keep_size if the disk allows");
+            "Find out why the slot was not read, and schedule outboxctl spill or raise max_slot_wal_keep_size");
   }
 
   static Optional<Judgement> publication(Situation now) {

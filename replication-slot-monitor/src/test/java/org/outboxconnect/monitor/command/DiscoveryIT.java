@@ -134,6 +134,23 @@ class DiscoveryIT {
   }
 
   @Test
+  @Tag("ci")
+  void should_count_a_spilled_event_from_its_commit_when_the_slot_has_no_lag() throws Exception {
+    sql(
+        "SELECT outbox_set_relay('cdc')",
+        """
+        INSERT INTO outbox_held (slot_name, place, outbox_table, event_id, lsn, committed_at, topic, state, attempts, column_names, column_types, column_texts, bytes)
+        VALUES ('outbox', -1, 'outbox', gen_random_uuid(), '0/1', now() - interval '8 minutes', '', 'spilled', 0, '{}', '{}', '{}', 0)
+        """);
+    beat();
+
+    MonitorStatus status = poll();
+    assertThat(kinds(status))
+        .containsExactlyInAnyOrder(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD, FindingKind.NO_CONSUMER);
+    assertThat(check(status).state()).isEqualTo(CheckState.CRITICAL);
+  }
+
+  @Test
   void should_name_a_parked_event_and_still_notice_a_stall() throws Exception {
     park();
 

@@ -17,7 +17,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.monitor.page.StatusPage;
 import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.Reading;
+import org.outboxconnect.monitor.verdict.Commands;
 import org.outboxconnect.monitor.verdict.ConnectorRules;
+import org.outboxconnect.monitor.verdict.Severity;
+import org.outboxconnect.monitor.verdict.Verdict;
 import org.outboxconnect.monitor.verdict.Diagnosis;
 import org.outboxconnect.monitor.verdict.FindingKind;
 
@@ -79,6 +82,25 @@ class FindingsTest {
         .extracting(Finding::kind)
         .contains(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD, FindingKind.CONNECTOR_STOPPED);
     assertThat(StatusPage.render(status).split("card finding ", -1)).hasSize(3);
+  }
+
+  @Test
+  void should_offer_the_spill_on_the_card_of_the_cause_when_its_slot_is_at_risk() {
+    String spill = Commands.SPILL + "`outboxctl spill`";
+    SlotBuilder slot =
+        aSlot("a").saying(Verdict.NO_CONSUMER, Severity.CRITICAL, "Stalled", "1", "2", "3", spill);
+    MonitorStatus status =
+        Statuses.with(
+            Statuses.of(aServer("orders-db").with(slot, aSlot("b").missing())),
+            List.of(
+                new ConnectorStatus(
+                    "main", "billing", "orders-db", "a", Reading.known(billing("STOPPED", "")), 0)),
+            List.of());
+
+    assertThat(Incident.of(status))
+        .filteredOn(incident -> incident.cause().actions().contains(spill))
+        .extracting(incident -> incident.cause().kind())
+        .containsExactly(FindingKind.CONNECTOR_STOPPED);
   }
 
   @Test

@@ -1,0 +1,78 @@
+package org.outboxconnect.monitor.verdict;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.outboxconnect.monitor.Look.MB;
+import static org.outboxconnect.monitor.Scene.says;
+
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Test;
+import org.outboxconnect.monitor.Scene;
+import org.outboxconnect.monitor.sample.ConnectSample;
+import org.outboxconnect.monitor.sample.Lsn;
+import org.outboxconnect.monitor.sample.RelayStatus;
+import org.outboxconnect.monitor.sample.WaitingRows;
+
+/** A slot that needs a spill, and one that spills keep moving while nothing is delivered. */
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class SpillVerdictsTest {
+
+  private static final Duration LONG = Duration.ofMinutes(20);
+
+  private final Scene scene = Scene.healthy();
+
+  @Test
+  void should_offer_a_spill_only_when_the_slot_is_at_risk_and_its_connector_can_send_it() {
+    scene.look.relay = late("cdc", null);
+    assertThat(scene.next(Scene.NOBODY).judgement().actions()).hasSize(3);
+
+    scene.look.cap(1_024 * MB);
+    assertThat(scene.run(LONG, Scene.NOBODY).judgement().actions())
+        .last()
+        .isEqualTo(Commands.SPILL + "`outboxctl spill --outbox public.outbox`");
+
+    scene.look.relay = late("unknown", null);
+    assertThat(scene.next(Scene.NOBODY).judgement().actions()).hasSize(3);
+  }
+
+  @Test
+  void should_not_take_a_moving_slot_for_delivery_when_spilled_events_wait() {
+    scene.look.relay = late("cdc", null);
+
+    assertThat(scene.run(LONG, look -> look.write(MB).consume()).judgement().verdict())
+        .isEqualTo(Verdict.LAGGING);
+    assertThat(scene.run(LONG, look -> look.write(MB).consume().leave()))
+        .matches(says(Verdict.NO_CONSUMER, Severity.CRITICAL));
+  }
+
+  @Test
+  void should_report_a_slot_ahead_of_connect_only_when_something_else_has_moved_it() {
+    scene.look.connector =
+        new ConnectSample("outbox", "PAUSED", List.of(), new Lsn(scene.look.confirmed));
+
+    scene.look.relay = late("cdc", null);
+    assertThat(scene.run(LONG, look -> look.write(MB).consume()).judgement(Verdict.GAP)).isEmpty();
+    scene.look.relay = late("cdc", "it was recreated or advanced");
+    assertThat(scene.next(look -> look.write(MB).consume()).judgement(Verdict.GAP)).isPresent();
+  }
+
+  private static RelayStatus late(String relay, String possibleGap) {
+    return new RelayStatus(
+        "public",
+        "public.outbox",
+        relay,
+        List.of("outbox"),
+        false,
+        LONG,
+        LONG,
+        LONG,
+        WaitingRows.NONE,
+        new RelayStatus.Parked(0, "", ""),
+        new RelayStatus.Errors(0, "", null),
+        0,
+        null,
+        possibleGap);
+  }
+}
