@@ -19,10 +19,10 @@ import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.verdict.Commands;
 import org.outboxconnect.monitor.verdict.ConnectorRules;
-import org.outboxconnect.monitor.verdict.Severity;
-import org.outboxconnect.monitor.verdict.Verdict;
 import org.outboxconnect.monitor.verdict.Diagnosis;
 import org.outboxconnect.monitor.verdict.FindingKind;
+import org.outboxconnect.monitor.verdict.Severity;
+import org.outboxconnect.monitor.verdict.Verdict;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class FindingsTest {

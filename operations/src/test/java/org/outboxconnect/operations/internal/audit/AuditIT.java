@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
+import org.outboxconnect.stack.process.Wait;
 
 /** Most tests write the records themselves, to stage what a healthy relay would never send. */
 @Tag("ci")
@@ -158,6 +160,32 @@ class AuditIT {
 
     assertThat(totals(shop.ctl().run("audit", "-o", "json").exits(1)))
         .isEqualTo(Map.of("missing", 1, "parked", 1, "quarantined", 1));
+  }
+
+  @Test
+  void should_not_miss_a_spilled_event_that_the_slot_has_passed() throws Exception {
+    row(1, "a", "NULL");
+    row(2, "b", "NULL");
+    shop.run(
+        """
+        INSERT INTO outbox_held (slot_name, place, outbox_table, event_id, lsn, committed_at, topic, state, attempts, column_names, column_types, column_texts, bytes)
+        VALUES ('outbox', -1, 'outbox', '%s', '0/1', now(), '', 'spilled', 0, '{}', '{}', '{}', 0)
+        """
+            .formatted(id(2)));
+
+    CompletableFuture<Ctl.Result> audit =
+        CompletableFuture.supplyAsync(() -> audit("--wait", "5m"));
+    Wait.require(
+        "the audit",
+        Installation.DEADLINE,
+        () -> {
+          shop.run(
+              "SELECT pg_logical_emit_message(true, 'flush', '')",
+              "SELECT pg_replication_slot_advance('outbox', pg_current_wal_flush_lsn())");
+          return audit.isDone();
+        });
+
+    assertThat(totals(audit.get().exits(1))).isEqualTo(Map.of("missing", 1, "in_flight", 1));
   }
 
   private Ctl.Result audit(String... options) {

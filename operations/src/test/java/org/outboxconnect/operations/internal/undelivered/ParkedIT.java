@@ -131,9 +131,10 @@ class ParkedIT {
             .formatted(id));
 
     assertThat(owner().run("parked", "list").exits(0).out()).doesNotContain(id);
-    owner().run("parked", "discard", id, "-y").exits(1);
+    assertThat(owner().run("parked", "discard", id, "-y").err()).contains("is not parked");
     assertThat(memberOf("monitor").run("status").exits(1).out()).contains("behind");
-    assertThat(owner().run("uninstall", "-y").exits(1).err()).contains("1 event(s) are undelivered");
+    assertThat(owner().run("uninstall", "-y").exits(1).err())
+        .contains("1 event(s) are undelivered");
 
     db.run("DELETE FROM outbox_held WHERE outbox_table = 'outbox'::regclass");
     owner().run("uninstall", "-y").exits(0);
