@@ -19,10 +19,16 @@ final class Linger {
   /** About one request of the default maximum size. */
   static final int RECORDS = 1_500;
 
+  /** After such a poll, a slow machine needs longer than the usual wait for the next one. */
+  private static final int LARGE_POLL = 256;
+
+  private static final int WAITS_AFTER_LARGE_POLL = 5;
+
   private final long maxWaitNanos;
   private @Nullable Thread taskThread;
   private long unreported;
   private long backlog;
+  private int lastPoll;
 
   Linger(Duration maxWait) {
     this.maxWaitNanos = maxWait.toNanos();
@@ -32,6 +38,7 @@ final class Linger {
   synchronized void polled(int records) {
     taskThread = Thread.currentThread();
     unreported += records;
+    lastPoll = records;
     backlog = records < BUSY_POLL ? 0 : backlog + records;
     notifyAll();
   }
@@ -42,7 +49,8 @@ final class Linger {
     if (!shouldWait() || Thread.currentThread().equals(taskThread)) {
       return;
     }
-    long deadline = System.nanoTime() + maxWaitNanos;
+    long deadline =
+        System.nanoTime() + maxWaitNanos * (lastPoll >= LARGE_POLL ? WAITS_AFTER_LARGE_POLL : 1);
     try {
       while (shouldWait() && System.nanoTime() - deadline < 0) {
         TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());

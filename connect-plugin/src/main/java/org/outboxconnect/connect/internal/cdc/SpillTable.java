@@ -23,6 +23,7 @@ final class SpillTable {
    * @param relation null for a logical decoding message
    * @param change null for a heartbeat
    */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
   record Row(
       long place,
       long lsn,

@@ -13,6 +13,7 @@ import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.delivery.TopicWatch;
+import org.outboxconnect.contract.internal.TopicNaming;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.records.internal.guard.RowRules;
 import org.outboxconnect.records.internal.guard.Rule;
@@ -142,7 +143,7 @@ final class Triage {
         rules.brokenBy(event.row, PayloadMarker.inRecord(headers), new RecordHeaders(headers));
     if (violation != null) {
       return Stay.parked(violation);
-    } else if (ChangeInspector.isTestEvent(event.change)) {
+    } else if (TopicNaming.TEST_TYPE.equals(event.row.textIfAny(AGGREGATE_TYPE))) {
       return null; // it is skipped and reported instead
     }
     String topic = topicOf(event);
