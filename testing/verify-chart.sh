@@ -234,7 +234,7 @@ step 'CDC: install before the KafkaConnect exists'
 deployed shop-orders
 same_connector shop-orders
 equal slots shop_orders "$(sql 'SELECT slot_name FROM pg_replication_slots')"
-equal writer t "$(sql "SELECT pg_has_role('$WRITER', 'outbox_writer', 'USAGE')")"
+equal writer t "$(sql "SELECT pg_has_role('$WRITER', outbox_role('writer'), 'USAGE')")"
 PGPASSWORD=connector quietly psql -X -h 127.0.0.1 -p "$pg_port" -U shop_orders_connector -d "$DATABASE" -c SELECT
 equal 'open ports' '[8083,8083,9404,9999]' "$(field networkpolicy/shop-orders-connect-rest '[.spec.ingress[].ports[].port]')"
 
@@ -271,8 +271,10 @@ quietly grep 'strand events' "$work/install.log"
 equal slot.name shop_orders "$(field kafkaconnector/shop-orders '.spec.config["slot.name"]')"
 
 step 'Cleanup and monitor'
-sql "CREATE ROLE cleanup LOGIN PASSWORD 'cleanup' IN ROLE outbox_housekeeper;
-  CREATE ROLE monitor LOGIN PASSWORD 'monitor' IN ROLE pg_monitor, outbox_monitor"
+sql "CREATE ROLE cleanup LOGIN PASSWORD 'cleanup'; CREATE ROLE monitor LOGIN PASSWORD 'monitor' IN ROLE pg_monitor"
+for schema in public '"Odd ""one"""'; do
+  sql "GRANT $(sql "SELECT $schema.outbox_role('housekeeper')") TO cleanup; GRANT $(sql "SELECT $schema.outbox_role('monitor')") TO monitor"
+done
 table='"Odd ""one""".outbox'
 sql "SELECT ${table}_append('order', n::text, 'OrderPlaced', '{}') FROM generate_series(1, 2) AS n;
   UPDATE $table SET published_at = now() - interval '8 days' WHERE aggregate_id = '1'" >/dev/null
