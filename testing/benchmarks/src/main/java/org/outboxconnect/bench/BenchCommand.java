@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.bench.embedded.EmbeddedBenchmark;
 import org.outboxconnect.bench.inbox.InboxBenchmark;
 import org.outboxconnect.bench.outboxctl.OutboxctlBenchmark;
+import org.outboxconnect.bench.outboxctl.SpillBenchmark;
 import org.outboxconnect.bench.page.BenchmarkPage;
 import org.outboxconnect.bench.pairing.Benchmark;
 import org.outboxconnect.bench.pairing.PairedRuns;
@@ -57,22 +58,17 @@ import picocli.CommandLine.Spec;
 final class BenchCommand implements Callable<Integer> {
 
   private static final List<String> BUILT =
-      List.of("pipeline", "writer", "smt", "inbox", "polling", "embedded", "outboxctl");
+      List.of("pipeline", "writer", "smt", "inbox", "polling", "embedded", "outboxctl", "spill");
   private static final int BACKLOG = 150_000;
   private static final Map<String, Integer> EVENTS =
-      Map.of(
-          "polling",
-          100_000,
-          "embedded",
-          20_000,
-          "writer",
-          20_000,
-          "smt",
-          50_000,
-          "inbox",
-          100_000,
-          "outboxctl",
-          2_000_000);
+      Map.ofEntries(
+          Map.entry("polling", 100_000),
+          Map.entry("embedded", 20_000),
+          Map.entry("writer", 20_000),
+          Map.entry("smt", 50_000),
+          Map.entry("inbox", 100_000),
+          Map.entry("outboxctl", 2_000_000),
+          Map.entry("spill", 200_000));
 
   /** Of JMH, with 20,000 records each. */
   private static final int ITERATIONS = 50;
@@ -104,7 +100,8 @@ final class BenchCommand implements Callable<Integer> {
             + " batch loop, Namastack, gruelbox and Spring Modulith: the higher, the better. Latency"
             + " at 200 events/s against the same libraries: the lower, the better. Also ten times the backlog with a heap of 128 MB.",
         "outboxctl: seconds for an audit with a heap of 256 MB, and events per second of a replay"
-            + " through each relay, by the packaged jar."
+            + " through each relay, by the packaged jar. Then it runs spill.",
+        "spill: seconds for outboxctl spill with a heap of 128 MB, against writing the events in calls of 100, and ten times as many: the lower, the better. Their drain against streaming: the higher, the better."
       })
   private String name = "";
 
@@ -125,7 +122,7 @@ final class BenchCommand implements Callable<Integer> {
       paramLabel = "N",
       description =
           "Events of a backlog, default 150000 (smt: 50000, inbox and polling: 100000, embedded: 20000, outboxctl:"
-              + " 2000000, of which up to 100000 are replayed); writer: of a series with"
+              + " 2000000, of which up to 100000 are replayed, and a tenth spilled; spill: 200000); writer: of a series with"
               + " ten in a call, default 20000, the other series make as many calls. JMH has its own"
               + " number.")
   private @Nullable Integer eventsOption;
@@ -133,7 +130,7 @@ final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--pairs",
       paramLabel = "N",
-      description = "Counted pairs; default 5 (outboxctl: 3).")
+      description = "Counted pairs; default 5 (outboxctl and spill: 3).")
   private @Nullable Integer pairsOption;
 
   @Option(
@@ -199,11 +196,22 @@ final class BenchCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
-    pairs = pairsOption != null ? pairsOption : name.equals("outboxctl") ? 3 : 5;
+    pairs =
+        pairsOption != null ? pairsOption : List.of("outboxctl", "spill").contains(name) ? 3 : 5;
     requireValidOptions();
     requireValidCombination();
     events = eventsOption == null ? EVENTS.getOrDefault(name, BACKLOG) : eventsOption;
     name = store == null ? name : name + "_" + store;
+    int exitCode = run();
+    if (name.equals("outboxctl")) {
+      name = "spill";
+      events = quick ? events : Math.max(2, events / 10);
+      exitCode = Math.max(exitCode, run());
+    }
+    return exitCode;
+  }
+
+  private int run() throws Exception {
     CommittedFigures committed =
         new CommittedFigures(root.resolve("testing/benchmarks/figures"), name);
     if (check && !updateDocs) {
@@ -292,6 +300,7 @@ final class BenchCommand implements Callable<Integer> {
       case "polling_mongodb" -> new MongoBenchmark(events);
       case "embedded" -> new EmbeddedBenchmark(root, events, progress);
       case "outboxctl" -> new OutboxctlBenchmark(root, events, progress);
+      case "spill" -> new SpillBenchmark(root, events, progress);
       case "smt" -> new SmtBenchmark(root, events, quick ? 3 : ITERATIONS, progress);
       default -> new PipelineBenchmark(root, events, quick, held, progress);
     };

@@ -22,7 +22,8 @@ class BenchCommandTest {
   void should_refuse_a_benchmark_that_does_not_exist() {
     assertThat(run("everything")).isEqualTo(2);
     assertThat(err.toString())
-        .contains("[everything]", "[pipeline, writer, smt, inbox, polling, embedded, outboxctl]");
+        .contains(
+            "[everything]", "[pipeline, writer, smt, inbox, polling, embedded, outboxctl, spill]");
   }
 
   @Test

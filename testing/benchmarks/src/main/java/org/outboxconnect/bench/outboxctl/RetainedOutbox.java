@@ -1,13 +1,11 @@
 package org.outboxconnect.bench.outboxctl;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -18,7 +16,6 @@ import org.outboxconnect.bench.relay.OursSide;
 import org.outboxconnect.bench.relay.PollingSide;
 import org.outboxconnect.bench.relay.RelaySide;
 import org.outboxconnect.stack.EmbeddedStack;
-import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 
 /** The outbox of one side, with a running connector and one topic. */
@@ -99,23 +96,6 @@ record RetainedOutbox(Path root, EmbeddedStack stack, RelaySide side, String nam
 
   /** Runs the packaged jar with a heap of 256 MB, and requires success and an expected output. */
   void outboxctl(String expected, String... arguments) throws IOException, InterruptedException {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-Xmx256m", "-jar", root + "/operations/target/outboxctl.jar"));
-    command.addAll(List.of(arguments));
-    command.addAll(List.of("--bootstrap-server", stack.broker().bootstrapServers()));
-    Path log = root.resolve("testing/benchmarks/target/outboxctl.log");
-    ProcessBuilder process =
-        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile());
-    process.environment().keySet().removeIf(key -> key.matches("PG.*|OUTBOXCTL_.*"));
-    process.environment().put("OUTBOXCTL_URL", url(stack.postgres()));
-    if (process.start().waitFor() != 0 || !Files.readString(log).contains(expected)) {
-      throw new IOException("outboxctl did not report [%s]; see %s".formatted(expected, log));
-    }
-  }
-
-  private String url(PostgresServer server) {
-    return "postgres://%s:%s@%s:%d/%s"
-        .formatted(server.user(), server.password(), server.host(), server.port(), side.database());
+    new PackagedJar(root, stack, side.database(), 256).run(expected, arguments);
   }
 }
