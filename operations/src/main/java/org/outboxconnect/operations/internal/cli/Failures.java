@@ -62,9 +62,12 @@ public final class Failures {
         message,
         switch (hint.isEmpty() ? state : "") {
           case "42501" ->
-              "status needs a member of %s, cleanup and parked, except show and corrections, one of %s, install a role with CREATEROLE and the ADMIN OPTION on existing outbox_* roles, and most others one of %s"
+              "status needs a member of %s, cleanup and parked, except show and corrections, one of %s, spill REPLICATION and one of %s, install a role with CREATEROLE and the ADMIN OPTION on existing outbox_* roles, and most others one of %s"
                   .formatted(
-                      context.role("monitor"), context.role("housekeeper"), context.role("owner"));
+                      context.role("monitor"),
+                      context.role("housekeeper"),
+                      context.role("relay"),
+                      context.role("owner"));
           case "25006" -> "connect to the primary";
           default -> hint;
         });
