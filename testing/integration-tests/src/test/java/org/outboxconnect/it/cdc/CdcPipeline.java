@@ -243,7 +243,9 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
     Wait.require(
         "the end of its walsender",
         GENEROUS,
-        () -> texts("SELECT 1 FROM pg_replication_slots WHERE active").isEmpty());
+        () ->
+            texts("SELECT 1 FROM pg_replication_slots WHERE active AND slot_type = 'logical'")
+                .isEmpty());
   }
 
   /** Deletes the connector with its offsets and the slot; the table is empty. */
@@ -255,7 +257,7 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
     }
     run(
         "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots",
-        "TRUNCATE outbox, outbox_marks, outbox_fallback, outbox_slots",
+        "TRUNCATE outbox, outbox_marks, outbox_fallback, outbox_slots, outbox_spills",
         "TRUNCATE outbox_held, outbox_held_slots, outbox_quarantined, outbox_relay_topics",
         "UPDATE outbox_registry SET publish_errors = 0, publish_error = NULL",
         "SELECT outbox_set_relay('unknown', false), outbox_clear_gap()");

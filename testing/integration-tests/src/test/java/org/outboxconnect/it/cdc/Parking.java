@@ -168,7 +168,7 @@ public final class Parking {
                 assertThat(ofKey.stream().map(Parking::number).distinct()).as(key).isSorted());
   }
 
-  private static int number(ConsumerRecord<byte[], byte[]> record) {
+  static int number(ConsumerRecord<byte[], byte[]> record) {
     String value = TopicReader.value(record);
     return Integer.parseInt(value.substring(1, value.indexOf(' ')));
   }

@@ -38,13 +38,13 @@ class ParkingIT {
       assertThat(records).extracting(TopicReader::key).containsExactly("streamed", "held", "held");
       assertThat(TopicReader.value(records.get(1))).isEqualTo("\"1 corrected\"");
       assertThat(TopicReader.header(records.get(2), "id")).isEqualTo(behind.id().toString());
-      assertThat(records.get(2).value()).isEqualTo(records.get(0).value());
-      assertThat(headersWithoutId(records.get(2))).isEqualTo(headersWithoutId(records.get(0)));
+      assertThat(TopicReader.content(records.get(2)))
+          .isEqualTo(TopicReader.content(records.get(0)));
       parking.awaitHeld(0);
     }
   }
 
-  private static OutboxEvent event(String aggregate) {
+  static OutboxEvent event(String aggregate) {
     return OutboxEvent.builder()
         .aggregateType("Order")
         .aggregateId(aggregate)
@@ -53,10 +53,5 @@ class ParkingIT {
         .header("traceparent", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
         .header("größe", "{a,\"b\"}")
         .build();
-  }
-
-  private static List<String> headersWithoutId(ConsumerRecord<byte[], byte[]> record) {
-    String id = TopicReader.header(record, "id");
-    return TopicReader.headers(record).stream().map(header -> header.replace(id, "")).toList();
   }
 }

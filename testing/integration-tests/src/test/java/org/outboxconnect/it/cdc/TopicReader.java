@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
@@ -128,6 +129,12 @@ public final class TopicReader implements AutoCloseable {
         .map(header -> header.key() + "=" + new String(header.value(), UTF_8))
         .sorted()
         .toList();
+  }
+
+  /** Headers and value byte by byte, without the event's ID. */
+  static String content(ConsumerRecord<byte[], byte[]> record) {
+    String value = record.value() == null ? "null" : HexFormat.of().formatHex(record.value());
+    return headers(record).toString().replace(header(record, "id"), "") + value;
   }
 
   /** The last header of this name, as text. */

@@ -14,6 +14,7 @@ sealed interface Fault
         RelayChange,
         Rewind,
         ServerFault,
+        Spilled,
         StandbyAway {
 
   /** The fault's name in a printed plan. */

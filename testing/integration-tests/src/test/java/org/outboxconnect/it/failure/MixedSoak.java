@@ -22,11 +22,12 @@ final class MixedSoak {
 
   private MixedSoak() {}
 
-  /** Every kind at least once: about 60 faults. Standbys copy slots from PostgreSQL 17 on. */
+  /** Every kind at least once: about 65 faults. Standbys copy slots from PostgreSQL 17 on. */
   private static List<Fault> round(int major) {
     List<Fault> round = new ArrayList<>(Rewind.all());
     round.removeIf(fault -> major < 17 && ((Rewind) fault).source().name().startsWith("STANDBY"));
     round.addAll(Parked.all(major));
+    round.addAll(Spilled.all(major));
     round.addAll(List.of(ServerFault.values()));
     round.addAll(List.of(OperatorFault.values()));
     round.remove(OperatorFault.TASK_RESTARTED);

@@ -161,12 +161,16 @@ record Parked(Cause cause, Crash crash, Phase phase) implements Fault {
           "SELECT FROM outbox_held WHERE event_id = (SELECT event_id FROM outbox_held ORDER BY place OFFSET %d LIMIT 1) FOR KEY SHARE"
               .formatted(HELD / 2));
       release(pipeline, admin);
-      await(
-          pipeline,
-          "EXISTS (SELECT FROM pg_stat_activity WHERE usename = '%s' AND wait_event = 'transactionid')"
-              .formatted(CdcPipeline.RELAY));
+      awaitBlockedRelay(pipeline);
       kill(pipeline);
     }
+  }
+
+  static void awaitBlockedRelay(CdcPipeline pipeline) {
+    await(
+        pipeline,
+        "EXISTS (SELECT FROM pg_stat_activity WHERE usename = '%s' AND wait_event = 'transactionid')"
+            .formatted(CdcPipeline.RELAY));
   }
 
   private void kill(CdcPipeline pipeline) {
@@ -182,18 +186,21 @@ record Parked(Cause cause, Crash crash, Phase phase) implements Fault {
     switch (crash) {
       case WORKER_KILLED -> pipeline.stack().connect().worker(0).start();
       case POSTGRES_KILLED -> server.start();
-      case FAILOVER -> {
-        standby.promote(); // first, because the inbox refuses a read-only connection
-        standby.stop();
-        server.restoreFiles(standby.copyFiles(true)); // keeps the address
-        server.start();
-        server.set("synchronous_standby_names", "");
-        server.set("synchronized_standby_slots", "");
-      }
+      case FAILOVER -> failOver(server, standby);
     }
   }
 
-  private static PostgresServer synchronousStandby(CdcPipeline pipeline) throws SQLException {
+  /** Puts the standby in the place of the killed server. */
+  static void failOver(PostgresServer server, PostgresServer standby) throws SQLException {
+    standby.promote(); // first, because the inbox refuses a read-only connection
+    standby.stop();
+    server.restoreFiles(standby.copyFiles(true)); // keeps the address
+    server.start();
+    server.set("synchronous_standby_names", "");
+    server.set("synchronized_standby_slots", "");
+  }
+
+  static PostgresServer synchronousStandby(CdcPipeline pipeline) throws SQLException {
     PostgresServer server = pipeline.stack().postgres();
     PostgresServer standby = server.startStandby();
     Wait.require(

@@ -1,0 +1,197 @@
+package org.outboxconnect.it.failure;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.outboxconnect.it.cdc.CdcPipeline.CONNECTOR;
+import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.client.OutboxMode;
+import org.outboxconnect.it.cdc.CdcPipeline;
+import org.outboxconnect.it.cdc.SpillCommand;
+import org.outboxconnect.it.cdc.TopicReader;
+import org.outboxconnect.stack.connect.ConnectorFile;
+import org.outboxconnect.stack.process.Wait;
+
+/**
+ * Spills keep a stalled slot below {@code max_slot_wal_keep_size}, and survive crashes. {@link
+ * MixedSoak} has the crashes too.
+ */
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class SpillFaultsIT {
+
+  private static final List<OutboxMode> MODES = List.of(OutboxMode.values());
+
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(Operator::stack);
+
+  @BeforeAll
+  static void prepare() throws SQLException {
+    Scenario.prepare(PIPELINE);
+    if (PIPELINE.stack().postgres().major() >= 16) {
+      PIPELINE.run("GRANT EXECUTE ON FUNCTION pg_log_standby_snapshot() TO " + CdcPipeline.RELAY);
+    }
+  }
+
+  @Test
+  @Tag("ci")
+  void should_lose_nothing_when_a_stall_outlasts_a_small_limit() throws Exception {
+    outlast("small", new WalFlood(PIPELINE, 64, 112));
+  }
+
+  @Test
+  @Tag("soak")
+  void should_lose_nothing_when_a_stall_outlasts_the_limit_eightfold() throws Exception {
+    outlast("large", new WalFlood(PIPELINE, 256, 2048));
+  }
+
+  @Test
+  @Tag("ci")
+  void should_lose_and_reorder_nothing_when_postgres_dies_during_a_spill() throws Exception {
+    strike("few", "direct", Plan.of(Plan.seedOr(11), MODES, Spilled.POSTGRES_KILLED_DURING));
+  }
+
+  @ParameterizedTest
+  @Tag("soak")
+  @ValueSource(strings = {"debezium", "direct"})
+  void should_lose_and_reorder_nothing_after_every_crash(String reader) throws Exception {
+    List<Fault> faults = Spilled.all(PIPELINE.stack().postgres().major());
+    strike("all", reader, Plan.shuffled(Plan.seedOr(11), MODES, faults, faults.size()));
+  }
+
+  private static void strike(String name, String reader, Plan plan) throws Exception {
+    PIPELINE.reconfigure(connector().with("reader", reader));
+    assertThat(Scenario.run(PIPELINE, name + "-" + reader, plan).rolledBack()).isPositive();
+    // Every promotion is reported, with or without a spill.
+    boolean promoted = plan.strikes().stream().anyMatch(each -> each.fault() == Spilled.FAILOVER);
+    assertThat(possibleGap()).matches(promoted ? "the server was promoted.*" : "");
+    PIPELINE.run("SELECT outbox_clear_gap()");
+  }
+
+  private static void outlast(String name, WalFlood flood) throws Exception {
+    PIPELINE.reconfigure(connector());
+    try (Scenario scenario = Scenario.start(PIPELINE, name, Plan.of(Plan.seedOr(11), MODES))) {
+      scenario.awaitArrival();
+      PIPELINE.stack().broker().kill();
+      spillDuring(flood, "Kafka down");
+      PIPELINE.stack().broker().start();
+      awaitRecovery(scenario);
+
+      PIPELINE.stack().connect().worker(0).kill();
+      spillDuring(flood, "worker killed");
+      PIPELINE.stack().connect().worker(0).start();
+      awaitRecovery(scenario);
+
+      failTask("Limited-" + name);
+      spillDuring(flood, "task failed");
+      repairTask("Limited-" + name);
+      awaitRecovery(scenario);
+
+      scenario.finish();
+      assertThat(possibleGap()).isEmpty();
+      requireLossWithoutSpills("Control-" + name, flood, scenario.operator());
+    }
+  }
+
+  private static void spillDuring(WalFlood flood, String stall) throws Exception {
+    AtomicLong events = new AtomicLong();
+    flood.run(
+        () -> {
+          JsonNode result = SpillCommand.run(PIPELINE, 0, "--above auto --wait 0s");
+          events.addAndGet(SpillCommand.events(result));
+        });
+    assertThat(flood.walStatus()).as(stall).isIn("reserved", "extended");
+    assertThat(events).as(stall).hasPositiveValue();
+    System.out.printf("[failure] %s: %s events were spilled%n", stall, events);
+  }
+
+  private static void awaitRecovery(Scenario scenario) throws Exception {
+    scenario.awaitArrival();
+    SpillCommand.awaitDrained(PIPELINE);
+  }
+
+  /** The topic refuses an event, which is then spilled with the others. */
+  private static void failTask(String type) throws SQLException {
+    PIPELINE.reconfigure(CdcPipeline.failing(connector()));
+    PIPELINE.stack().broker().createTopic(type + ".events", 1, Map.of("max.message.bytes", "2000"));
+    write(type, "large");
+    Wait.require("the task to fail", GENEROUS, () -> PIPELINE.rest().status(CONNECTOR).failed());
+  }
+
+  private static void repairTask(String type) throws Exception {
+    ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, type + ".events");
+    ConfigEntry limit = new ConfigEntry("max.message.bytes", "1000000");
+    try (Admin admin =
+        Admin.create(Map.of("bootstrap.servers", PIPELINE.stack().broker().bootstrapServers()))) {
+      AlterConfigOp lift = new AlterConfigOp(limit, AlterConfigOp.OpType.SET);
+      admin.incrementalAlterConfigs(Map.of(topic, List.of(lift))).all().get();
+      Wait.require(
+          "the broker to know the limit",
+          GENEROUS,
+          () ->
+              limit
+                  .value()
+                  .equals(
+                      admin
+                          .describeConfigs(List.of(topic))
+                          .all()
+                          .get()
+                          .get(topic)
+                          .get(limit.name())
+                          .value()));
+    }
+    PIPELINE.rest().restartTask(CONNECTOR, 0);
+    try (TopicReader reader = PIPELINE.reader(topic.name())) {
+      reader.awaitKey("large");
+    }
+  }
+
+  /** The control. */
+  private static void requireLossWithoutSpills(String type, WalFlood flood, Operator operator)
+      throws Exception {
+    PIPELINE.stack().broker().createTopic(type + ".events", 1);
+    PIPELINE.stopConnector();
+    write(type, "lost");
+    flood.run(() -> {});
+    assertThat(flood.walStatus()).isEqualTo("lost");
+    assertThat(SpillCommand.outcomes(SpillCommand.run(PIPELINE, 1, ""))).containsExactly("refused");
+
+    operator.repairSlot();
+    PIPELINE.rest().resume(CONNECTOR);
+    write(type, "later");
+    try (TopicReader reader = PIPELINE.reader(type + ".events")) {
+      assertThat(reader.awaitKey("later")).extracting(TopicReader::key).containsOnly("later");
+    }
+    Wait.require("a possible gap", GENEROUS, () -> !possibleGap().isEmpty());
+    operator.awaitConfirmation();
+    PIPELINE.run("SELECT outbox_clear_gap()");
+  }
+
+  private static void write(String type, String aggregate) throws SQLException {
+    PIPELINE.run(
+        "SELECT outbox_write('%s', '%s', 'Made', to_jsonb(repeat('x', 5000)))"
+            .formatted(type, aggregate));
+  }
+
+  private static String possibleGap() throws SQLException {
+    return PIPELINE.texts("SELECT concat(possible_gap) FROM outbox_status").get(0);
+  }
+
+  private static ConnectorFile connector() {
+    return Operator.connector(PIPELINE, "outbox-cdc-wal-message.json");
+  }
+}
