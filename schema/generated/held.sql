@@ -594,7 +594,7 @@ AS $function$
       THEN 'its connector does not send spilled events: only OutboxCdcSource 0.5.0 or later does, once it has run on the slot'
     WHEN served.is_switching THEN 'one of its outboxes is switching between relays, and the polling relay sends no spilled events'
     WHEN public.outbox_slot_check(heartbeat, slot, served.publication, NULL::text) NOT IN ('publication_incomplete', 'slot_unproven')
-      THEN public.outbox_shard_obstacle(heartbeat, slot, served.publication, NULL::text) || ' (outboxctl recover repairs that)'
+      THEN public.outbox_shard_obstacle(heartbeat, slot, served.publication, NULL::text)
     WHEN known.relay_lsn IS NULL OR public.outbox_slot_skip(slot) IS NOT NULL
       THEN 'something else has moved or recreated the slot since OutboxCdcSource last ran'
     ELSE spills.obstacle END

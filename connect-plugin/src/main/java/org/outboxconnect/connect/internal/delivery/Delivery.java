@@ -331,16 +331,18 @@ public final class Delivery implements AutoCloseable {
     Batch last = batch;
     SourceRecord unfinished = last == null ? null : last.unfinished();
     boolean wasCancelled = hadMetrics && Double.isNaN(errors); // Connect has closed the producer
-    if (oldest != null && errors > reports.refusals()) {
+    boolean hasErrors = errors > reports.refusals();
+    boolean isOutage = hasErrors && link != null && link.refused() == null;
+    if (oldest != null && hasErrors && !isOutage) {
       reports.error(
           "Kafka rejected a record, which failed the task. The oldest unacknowledged record is %s%s. The task's status in Kafka Connect has the cause."
               .formatted(
                   inspector.describe(oldest),
                   gate.alone() == null ? ", which need not be the rejected one" : ""));
-    } else if (oldest != null && stallWatch != null && stallWatch.isSlow()) {
+    } else if (oldest != null && (isOutage || (stallWatch != null && stallWatch.isSlow()))) {
       // A worker that loses its group coordinator stops its tasks before a stall would count.
       reports.error(
-          "The task stopped while Kafka was not acknowledging records. Check the brokers: a worker that cannot reach them stops its tasks.");
+          "The task stopped while Kafka was not acknowledging records. Check the brokers and the producer's credentials: a worker that cannot reach Kafka stops its tasks.");
     } else if (unfinished != null && !wasCancelled) {
       reports.error(
           "The task failed at event [%s], in OutboxGuard, another SMT, a converter or the producer. The task's status in Kafka Connect has the cause."

@@ -39,7 +39,7 @@ public final class SpillCommand extends Subcommand {
       names = "--above",
       paramLabel = "SIZE",
       description =
-          "Act only on a slot that retains more WAL, such as 10GB. auto is a quarter of"
+          "Act only on a slot that retains more WAL, such as 10GB; a plain number is bytes. auto is a quarter of"
               + " max_slot_wal_keep_size.")
   private @Nullable String above;
 
@@ -82,7 +82,9 @@ public final class SpillCommand extends Subcommand {
         plan(plan, slot, threshold, patience);
       }
     }
-    change.apply(plan);
+    if (!plan.isEmpty() || exitCode == ExitCode.OK) {
+      change.apply(plan);
+    }
     context.output().table("slots", results);
     return exitCode;
   }

@@ -52,7 +52,7 @@ final class StalledSlot {
   static CommandException refusal(String slot, String obstacle) {
     return CommandException.refused(
         "Slot [%s] was not spilled, because %s".formatted(slot, obstacle),
-        "correct that; or, to release its WAL now, stop its connector and retire the slot (docs/operations/slot-recovery.md)");
+        "correct that, or retire the slot if it works and you need its WAL released now; docs/operations/slot-recovery.md describes that, and how to recover a broken slot");
   }
 
   @Nullable String obstacle() throws SQLException {
