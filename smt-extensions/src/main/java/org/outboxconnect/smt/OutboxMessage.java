@@ -12,6 +12,7 @@ import org.apache.kafka.connect.connector.ConnectRecord;
 import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.transforms.Transformation;
 import org.outboxconnect.records.internal.guard.UnknownKeys;
+import org.outboxconnect.smt.internal.message.ConvertedMessage;
 import org.outboxconnect.smt.internal.message.MessageChanges;
 import org.outboxconnect.smt.internal.plugin.PluginCounters;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
@@ -115,7 +116,7 @@ public final class OutboxMessage<R extends ConnectRecord<R>>
     Optional<LogicalMessage> message = LogicalMessage.forOutbox(record);
     Optional<MessageRow> event = message.flatMap(LogicalMessage::row);
     if (event.isEmpty()) {
-      passed.increment();
+      (record instanceof ConvertedMessage ? converted : passed).increment();
       return record;
     }
     converted.increment();

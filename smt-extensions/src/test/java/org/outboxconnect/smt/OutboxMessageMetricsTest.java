@@ -11,6 +11,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.smt.internal.message.ConvertedMessage;
 
 /** What {@link OutboxMessage} counts, in Kafka's own metrics as a worker hands them out. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -48,5 +49,16 @@ class OutboxMessageMetricsTest {
     assertThat(metrics.counts())
         .containsEntry("messages-converted-total", 2L)
         .containsEntry("records-passed-total", 3L);
+  }
+
+  @Test
+  void should_count_a_message_that_the_task_has_converted() {
+    SourceRecord change =
+        new ConvertedMessage(new OutboxMessage<SourceRecord>().apply(aMessage().build()));
+
+    assertThat(smt.apply(change)).isSameAs(change);
+    assertThat(metrics.counts())
+        .containsOnly(
+            Map.entry("records-passed-total", 0L), Map.entry("messages-converted-total", 1L));
   }
 }

@@ -32,6 +32,12 @@ final class Chain {
     return smts.stream().anyMatch(smt -> smt.type().equals(MESSAGE));
   }
 
+  /** Whether another SMT, or a predicate, gets to see a message before it is converted. */
+  boolean needsRawMessages() {
+    return readsMessages()
+        && !(smts.get(0).type().equals(MESSAGE) && smts.get(0).setting("predicate", "").isEmpty());
+  }
+
   /** The source that OutboxHeaders will write; empty if it writes no CloudEvents headers. */
   String cloudEventsSource() {
     return smts.stream()

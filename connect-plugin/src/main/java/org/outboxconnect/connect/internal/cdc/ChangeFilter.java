@@ -14,8 +14,10 @@ import org.apache.kafka.connect.data.SchemaBuilder;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.smt.OutboxMessage;
+import org.outboxconnect.smt.internal.message.ConvertedMessage;
+import org.outboxconnect.smt.internal.message.MessageChanges;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
+import org.outboxconnect.smt.internal.wal.MessageRow;
 
 /** Decides what the SMT chain gets for each change. */
 final class ChangeFilter {
@@ -64,7 +66,8 @@ final class ChangeFilter {
   private final CdcConfig config;
   private final Lookalikes lookalikes;
   private final boolean chainReadsMessages;
-  private final OutboxMessage<SourceRecord> messageToRow = new OutboxMessage<>();
+  private final boolean chainNeedsRawMessages;
+  private final MessageChanges changes = new MessageChanges(CheckedStruct::new);
   private final IdentityHashMap<Schema, Verdict> verdicts = new IdentityHashMap<>();
   private final Map<String, MessageWindow> windows = new HashMap<>();
 
@@ -72,7 +75,9 @@ final class ChangeFilter {
     this.database = database;
     this.config = config;
     this.lookalikes = new Lookalikes(database, config);
-    this.chainReadsMessages = new Chain(config.given()).readsMessages();
+    Chain chain = new Chain(config.given());
+    this.chainReadsMessages = chain.readsMessages();
+    this.chainNeedsRawMessages = chain.needsRawMessages();
   }
 
   /** Whether this is the first record of a table, or the first after its definition changed. */
@@ -175,11 +180,12 @@ final class ChangeFilter {
     if (position.commitMicros() > window.untilMicros) {
       return null;
     }
-    if (chainReadsMessages) {
-      return record;
+    // Converted here, because the rules, the send gate and the SMT would each parse it.
+    Optional<MessageRow> event = chainNeedsRawMessages ? Optional.empty() : message.get().row();
+    if (event.isPresent()) {
+      return new ConvertedMessage(changes.changeOf(record, message.get(), event.get()));
     }
-    SourceRecord row = messageToRow.apply(record);
-    return row.equals(record) ? null : row; // unchanged if it holds no event
+    return chainReadsMessages ? record : null;
   }
 
   private double messagesUntil(String prefix) throws SQLException {

@@ -29,7 +29,7 @@ final class ChangeInspector implements EventInspector {
 
   private static final List<String> SENT_COLUMNS = List.of("aggregate_id", "event_type", "headers");
 
-  /** The SMT parses the whole message. Doing that here too would cost throughput. */
+  /** For a message that {@link ChangeFilter} has left to the SMT, which parses all of it. */
   private static final Pattern MESSAGE_START =
       Pattern.compile("\\{\"id\":\"([^\"]*)\",\"aggregate_type\":\"([^\"]*)\"");
 
@@ -145,7 +145,7 @@ final class ChangeInspector implements EventInspector {
   }
 
   static boolean isTestEvent(SourceRecord record) {
-    return TopicNaming.TEST_TYPE.equals(field(field(record.value(), "after"), "aggregate_type"));
+    return TopicNaming.TEST_TYPE.equals(text(record, "aggregate_type", 2));
   }
 
   @Override

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.smt.internal.message.ConvertedMessage;
 
 /** Which changes become events. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -228,6 +229,7 @@ class CapturedEventsIT {
 
       assertThat(task.await(2)).containsExactly(1, 2);
       assertThat(task.messages).isEqualTo(2);
+      assertThat(task.events).hasOnlyElementsOfType(ConvertedMessage.class);
       offset = task.storedOffset;
     }
     database.write("outbox_emit", 3, 4);
@@ -237,6 +239,22 @@ class CapturedEventsIT {
 
       assertThat(task.await(3)).containsExactly(3, 4, 5);
       assertThat(database.status("messages")).isEqualTo("f");
+    }
+  }
+
+  @Test
+  void should_not_convert_a_message_that_another_smt_sees_first() throws Exception {
+    Map<String, String> settings =
+        database.settings(
+            "transforms", "first,message,outbox",
+            "transforms.first.type", "org.apache.kafka.connect.transforms.InsertHeader",
+            "transforms.message.type", "org.outboxconnect.smt.OutboxMessage");
+    try (DrivenCdcTask task = new DrivenCdcTask(settings)) {
+      database.write("outbox_emit", 1, 1);
+
+      assertThat(task.await(1)).containsExactly(1);
+      assertThat(task.messages).isOne();
+      assertThat(task.events).doesNotHaveAnyElementsOfTypes(ConvertedMessage.class);
     }
   }
 

@@ -18,6 +18,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.source.SourceTaskContext;
 import org.apache.kafka.connect.storage.OffsetStorageReader;
 import org.outboxconnect.smt.OutboxMessage;
+import org.outboxconnect.smt.internal.message.ConvertedMessage;
 
 /** Runs the task as a worker does, on the test's thread, with the offset in a field. */
 final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, OffsetStorageReader {
@@ -103,7 +104,8 @@ final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, OffsetSto
       return;
     }
     SourceRecord change = new OutboxMessage<SourceRecord>().apply(record);
-    messages += change.topic().equals(record.topic()) ? 0 : 1;
+    messages +=
+        record instanceof ConvertedMessage || !change.topic().equals(record.topic()) ? 1 : 0;
     events.add(change);
     String payload =
         String.valueOf(

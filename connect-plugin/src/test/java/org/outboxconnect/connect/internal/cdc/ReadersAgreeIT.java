@@ -30,6 +30,7 @@ import org.outboxconnect.smt.IsOutboxInsert;
 import org.outboxconnect.smt.OutboxGuard;
 import org.outboxconnect.smt.OutboxHeaders;
 import org.outboxconnect.smt.OutboxMessage;
+import org.outboxconnect.smt.internal.message.ConvertedMessage;
 import org.outboxconnect.stack.process.Wait;
 import org.postgresql.PGConnection;
 
@@ -181,7 +182,11 @@ class ReadersAgreeIT {
     List<SourceRecord> changes = changes(database, "outbox", FastPath.KEY, String.valueOf(fast));
     List<Object> sources =
         changes.stream().map(change -> ChangeInspector.field(change.value(), "source")).toList();
-    assertThat(sources.stream().anyMatch(CheckedStruct.class::isInstance))
+    assertThat(
+            changes.stream()
+                .filter(change -> !(change instanceof ConvertedMessage))
+                .map(change -> ChangeInspector.field(change.value(), "source"))
+                .anyMatch(CheckedStruct.class::isInstance))
         .as("has copies")
         .isEqualTo(fast);
     return sources.stream()

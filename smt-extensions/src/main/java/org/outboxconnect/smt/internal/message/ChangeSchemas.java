@@ -65,9 +65,9 @@ record ChangeSchemas(String topic, Schema key, Schema row, Schema envelope) {
   }
 
   /** The change without what only the message knows: source, transaction and time. */
-  Struct insertOf(MessageRow event) {
+  Struct insertOf(MessageRow event, Struct emptyRow) {
     Struct after =
-        new Struct(row)
+        emptyRow
             .put("id", event.id())
             .put("aggregate_type", event.aggregateType())
             .put("aggregate_id", event.aggregateId())

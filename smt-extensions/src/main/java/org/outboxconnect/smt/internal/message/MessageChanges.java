@@ -1,5 +1,6 @@
 package org.outboxconnect.smt.internal.message;
 
+import java.util.function.Function;
 import org.apache.kafka.connect.connector.ConnectRecord;
 import org.apache.kafka.connect.data.Field;
 import org.apache.kafka.connect.data.Schema;
@@ -23,8 +24,17 @@ public final class MessageChanges {
 
   private final LastFew<Known> known = new LastFew<>(Known[]::new);
 
-  /** Makes changes without knowing any outbox yet. */
-  public MessageChanges() {}
+  private final Function<Schema, Struct> structs;
+
+  /** Makes changes of plain structs. */
+  public MessageChanges() {
+    this(Struct::new);
+  }
+
+  /** The function makes the structs that are put into a change, which validates each of them. */
+  public MessageChanges(Function<Schema, Struct> structs) {
+    this.structs = structs;
+  }
 
   /**
    * The change that stands for the message, as a new record with the same headers, offset and time.
@@ -36,7 +46,10 @@ public final class MessageChanges {
       R record, LogicalMessage message, MessageRow event) {
     MessageTable table = message.table().orElseThrow();
     ChangeSchemas schemas = schemasOf(message, table);
-    Struct change = schemas.insertOf(event).put("source", sourceOf(message, table));
+    Struct change =
+        schemas
+            .insertOf(event, structs.apply(schemas.row()))
+            .put("source", sourceOf(message, table));
     copy("transaction", message.change(), change);
     copy("ts_ms", message.change(), change);
     return record.newRecord(
@@ -50,9 +63,9 @@ public final class MessageChanges {
         record.headers().duplicate());
   }
 
-  private static Struct sourceOf(LogicalMessage message, MessageTable table) {
+  private Struct sourceOf(LogicalMessage message, MessageTable table) {
     Struct source = message.source();
-    Struct copy = new Struct(source.schema());
+    Struct copy = structs.apply(source.schema());
     for (Field field : source.schema().fields()) {
       Object value =
           switch (field.name()) {
