@@ -187,7 +187,7 @@ public final class Engine implements AutoCloseable {
       marker.mark(!toHold.isEmpty());
     } else if (session.isConfirmed() && marker.canFollow(rows.size())) {
       dispatch.send(rows, probes);
-      marker.mark(false);
+      marker.markAfterSending();
     } else {
       marker.markBeforeSending(rows.size());
       dispatch.send(rows, probes);

@@ -31,6 +31,7 @@ public final class Marker implements AutoCloseable {
   private static final int SESSION_SHARE = 5;
 
   private static final Logger LOG = LoggerFactory.getLogger(Marker.class);
+  private static final long GROUP_NANOS = Duration.ofMillis(20).toNanos();
   private static final long IDLE_NANOS = Duration.ofSeconds(1).toNanos();
   private static final long RETRY_NANOS = Duration.ofMinutes(1).toNanos();
 
@@ -47,6 +48,7 @@ public final class Marker implements AutoCloseable {
   private CompletableFuture<Boolean> succeeded = CompletableFuture.completedFuture(true);
   private long lastStartNanos;
   private long nextStartNanos;
+  private long nextGroupNanos;
 
   Marker(
       RelaySettings settings,
@@ -56,6 +58,7 @@ public final class Marker implements AutoCloseable {
       Ticker time) {
     this.time = time;
     this.nextStartNanos = time.nanos();
+    this.nextGroupNanos = time.nanos();
     this.settings = settings;
     this.session = session;
     this.inFlight = inFlight;
@@ -115,6 +118,18 @@ public final class Marker implements AutoCloseable {
   /** Whether so few events wait, and are about to be sent, that marking can follow the send. */
   boolean canFollow(int nextEvents) {
     return size() < BACKGROUND_MIN_EVENTS && inFlight.size() + nextEvents <= settings.maxInFlight();
+  }
+
+  /**
+   * Lets events that follow each other closely share a commit, which would delay the next one. What
+   * is left is marked after a later read. Nothing waits while an event is held, whose mark would
+   * release others.
+   */
+  void markAfterSending() throws StoreException {
+    if (time.nanos() - nextGroupNanos >= 0 || !held.events().isEmpty()) {
+      nextGroupNanos = time.nanos() + GROUP_NANOS;
+      mark(false);
+    }
   }
 
   private boolean markOnSecondConnection(List<Event> events) {

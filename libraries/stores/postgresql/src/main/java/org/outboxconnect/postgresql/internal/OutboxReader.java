@@ -7,6 +7,7 @@ import java.sql.SQLException;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.EventRow;
@@ -19,12 +20,17 @@ final class OutboxReader {
   private static final String CREATED_AT =
       "to_char(created_at AT TIME ZONE 'UTC', 'YYYY-MM-DD\"T\"HH24:MI:SS.US\"Z\"')";
 
-  /** The text is made once, and measured here, so that a batch of large payloads ends early. */
+  /**
+   * The text is made once, and measured here, so that a batch of large payloads ends early. The
+   * condition on {@code wal} evaluates it after the snapshot and before the scan, which can itself
+   * write WAL by pruning a page.
+   */
   private static final String ROWS =
       """
+      WITH wal AS MATERIALIZED (SELECT %6$s AS lsn)
       SELECT position, id, aggregate_type, aggregate_id,
         CASE WHEN bytes <= %5$d THEN event_type END, CASE WHEN bytes <= %5$d THEN payload END,
-        CASE WHEN bytes <= %5$d THEN headers END, created_at, bytes
+        CASE WHEN bytes <= %5$d THEN headers END, created_at, bytes, (SELECT lsn FROM wal)
       FROM (
         SELECT *, sum(bytes) OVER (ORDER BY position ROWS UNBOUNDED PRECEDING) AS bytes_so_far
         FROM (
@@ -38,7 +44,7 @@ final class OutboxReader {
             WHERE published_at IS NULL AND %3$s
             ORDER BY position
             LIMIT ?) AS next) AS sized) AS measured
-      WHERE bytes_so_far - bytes < %4$d
+      WHERE bytes_so_far - bytes < %4$d AND EXISTS (SELECT FROM wal)
       ORDER BY position
       """;
 
@@ -72,19 +78,21 @@ final class OutboxReader {
   private final PreparedStatement sendable;
   private final PreparedStatement chosen;
   private int limit = FEW;
+  private @Nullable String walEnd;
 
-  OutboxReader(Connection connection, OutboxTable table, StoreSettings settings)
+  OutboxReader(Connection connection, OutboxTable table, StoreSettings settings, boolean readsWal)
       throws SQLException {
     this.connection = connection;
     this.maxBytes = settings.maxBatchBytes();
     this.maxEventBytes = settings.maxEventBytes();
     String created = settings.readsCreatedAt() ? CREATED_AT : "NULL::text";
+    String wal = readsWal ? "pg_current_wal_insert_lsn()::text" : "NULL::text";
     this.sendable =
         connection.prepareStatement(
-            ROWS.formatted(created, table.name(), SENDABLE, maxBytes, maxEventBytes));
+            ROWS.formatted(created, table.name(), SENDABLE, maxBytes, maxEventBytes, wal));
     this.chosen =
         connection.prepareStatement(
-            ROWS.formatted(created, table.name(), CHOSEN, maxBytes, maxEventBytes));
+            ROWS.formatted(created, table.name(), CHOSEN, maxBytes, maxEventBytes, wal));
   }
 
   /** The next events beyond a position, apart from those that SQL can tell to be excluded. */
@@ -123,6 +131,11 @@ final class OutboxReader {
     return rowsOf(chosen);
   }
 
+  /** An LSN after the commits of all rows that were read so far; null if none is known. */
+  @Nullable String walEnd() {
+    return walEnd;
+  }
+
   /** Binds the positions to parameter {@code index}, and the IDs to the next one. */
   static void setEvents(PreparedStatement statement, int index, List<Event> events)
       throws SQLException {
@@ -140,6 +153,7 @@ final class OutboxReader {
   }
 
   private EventRow rowOf(ResultSet row) throws SQLException {
+    walEnd = row.getString(10);
     return row.getLong(9) > maxEventBytes
         ? EventRow.tooLarge(eventOf(row))
         : new EventRow(

@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
@@ -15,36 +16,36 @@ import org.outboxconnect.contract.internal.Queries;
  */
 final class SequenceWatch {
 
-  /** A synchronous standby may still lack what is flushed here. */
-  private static final String IS_FLUSHED =
-      "pg_current_wal_insert_lsn() <= pg_current_wal_flush_lsn() AND current_setting('synchronous_standby_names') = ''";
-
   private final OutboxTable table;
   private final PreparedStatement query;
   private long file;
   private long last = Long.MIN_VALUE;
   private boolean isFlushed;
 
-  SequenceWatch(Connection connection, OutboxTable table) throws SQLException {
+  SequenceWatch(Connection connection, OutboxTable table, boolean readsWal) throws SQLException {
     this.table = table;
+    String flushed = readsWal ? "pg_current_wal_flush_lsn()" : "NULL";
     this.query =
         connection.prepareStatement(
             """
             SELECT to_regclass(?)::oid::bigint, pg_relation_filenode(tableoid)::bigint,
-              CASE WHEN is_called THEN last_value ELSE last_value - 1 END, %s
+              CASE WHEN is_called THEN last_value ELSE last_value - 1 END,
+              ?::pg_lsn <= %s AND current_setting('synchronous_standby_names') = ''
             FROM %s
             """
-                .formatted(hasWalFunctions(connection) ? IS_FLUSHED : "false", table.sequence()));
+                .formatted(flushed, table.sequence()));
     query.setString(1, table.name());
-    wasReset();
+    wasReset(null);
   }
 
   /**
    * Whether the sequence was reset since the previous call.
    *
+   * @param walEnd the LSN that {@link #isFlushed} asks about; null if it is unknown
    * @throws UnusableTableException if the name of the table now belongs to another table
    */
-  boolean wasReset() throws SQLException {
+  boolean wasReset(@Nullable String walEnd) throws SQLException {
+    query.setString(2, walEnd);
     try (ResultSet row = query.executeQuery()) {
       row.next();
       if (row.getLong(1) != table.oid()) {
@@ -58,15 +59,20 @@ final class SequenceWatch {
     }
   }
 
-  /** Whether every commit before the last {@link #wasReset} was durable by then. */
+  /**
+   * Whether the WAL was durable up to the LSN of the last {@link #wasReset}. Never with a
+   * synchronous standby, which may still lack what is flushed here.
+   */
   boolean isFlushed() {
     return isFlushed;
   }
 
-  /** Some managed servers refuse them. A lost connection fails the next statement too. */
-  private static boolean hasWalFunctions(Connection connection) {
+  /**
+   * Some managed servers refuse the WAL functions. A lost connection fails the next statement too.
+   */
+  static boolean hasWalFunctions(Connection connection) {
     try {
-      Queries.run(connection, "SELECT " + IS_FLUSHED);
+      Queries.run(connection, "SELECT pg_current_wal_insert_lsn(), pg_current_wal_flush_lsn()");
       return true;
     } catch (SQLException refused) {
       return false;

@@ -54,8 +54,9 @@ final class TableScan {
   TableScan(Connection connection, OutboxTable table, StoreSettings settings) throws SQLException {
     this.table = table;
     this.horizon = new Horizon(connection, table);
-    this.sequence = new SequenceWatch(connection, table);
-    this.reader = new OutboxReader(connection, table, settings);
+    boolean readsWal = SequenceWatch.hasWalFunctions(connection);
+    this.sequence = new SequenceWatch(connection, table, readsWal);
+    this.reader = new OutboxReader(connection, table, settings, readsWal);
   }
 
   /** Empty if the sequence was reset. */
@@ -70,7 +71,7 @@ final class TableScan {
     OutboxReader.Rows found =
         query.limit() == 0 ? new OutboxReader.Rows(List.of(), true) : readNewRows(query);
     // After the queries: a reset just before them makes them miss the first of the new rows.
-    if (sequence.wasReset()) {
+    if (sequence.wasReset(reader.walEnd())) {
       LOG.info("The sequence of {} was reset; reading from the start", table.name());
       horizon.reset();
       rescan();

@@ -4,14 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.relay.internal.engine.Stores;
 import org.outboxconnect.relay.store.EventRow;
 import org.outboxconnect.relay.store.StoreException;
@@ -21,6 +24,7 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.EmbeddedStack;
 import org.outboxconnect.stack.EmbeddedStackExtension;
 import org.outboxconnect.stack.postgres.PostgresServer;
+import org.outboxconnect.stack.process.Wait;
 
 /** What a session reads, without an engine. */
 class PostgresSessionIT {
@@ -29,7 +33,25 @@ class PostgresSessionIT {
   static final EmbeddedStackExtension SERVERS =
       new EmbeddedStackExtension(EmbeddedStack.builder().withoutKafka());
 
+  private static final StoreSession.Query QUERY =
+      new StoreSession.Query(
+          IntStream.range(0, 64).boxed().collect(Collectors.toSet()),
+          List.of(),
+          5,
+          List.of(),
+          Map.of(),
+          List.of(),
+          event -> "suspended".equals(event.aggregateId()));
+
   private final PostgresServer server = SERVERS.stack().postgres();
+
+  @BeforeEach
+  void installSchema() throws SQLException {
+    try (Connection connection = server.connect()) {
+      Queries.execute(connection, "DROP SCHEMA public CASCADE; CREATE SCHEMA public");
+      SchemaScripts.OUTBOX.apply(connection);
+    }
+  }
 
   /** The open transaction keeps the queries from beginning above the suspended events. */
   @Test
@@ -37,7 +59,6 @@ class PostgresSessionIT {
       throws Exception {
     try (Connection connection = server.connect();
         Connection open = server.connect()) {
-      SchemaScripts.OUTBOX.apply(connection);
       open.setAutoCommit(false);
       try (StoreSession session = openSession();
           Statement uncommitted = open.createStatement();
@@ -47,21 +68,53 @@ class PostgresSessionIT {
             "SELECT outbox_write('order', 'suspended', 'A', '1') FROM generate_series(1, 5)");
         committed.execute(
             "SELECT outbox_write('order', 'large', 'A', to_jsonb(repeat('x', 2000)))");
-        StoreSession.Query query =
-            new StoreSession.Query(
-                IntStream.range(0, 64).boxed().collect(Collectors.toSet()),
-                List.of(),
-                5,
-                List.of(),
-                Map.of(),
-                List.of(),
-                event -> "suspended".equals(event.aggregateId()));
 
-        assertThat(session.read(query).orElseThrow().rows()).isEmpty();
-        assertThat(session.read(query).orElseThrow().rows())
+        assertThat(session.read(QUERY).orElseThrow().rows()).isEmpty();
+        assertThat(session.read(QUERY).orElseThrow().rows())
             .singleElement()
             .matches(EventRow::isTooLarge);
       }
+    }
+  }
+
+  @Test
+  void should_confirm_a_read_only_if_its_rows_are_flushed() throws Exception {
+    try (Connection connection = server.connect();
+        Statement statement = connection.createStatement();
+        StoreSession session = openSession()) {
+      statement.execute("SET synchronous_commit = off");
+      // The WAL writer can flush at any moment, so it may take several events.
+      Wait.require(
+          "a read of an event that is not flushed",
+          Duration.ofSeconds(30),
+          () -> {
+            String lsn =
+                Queries.one(
+                    connection,
+                    "SELECT pg_current_wal_insert_lsn() FROM outbox_write('order', 'a', 'A', '1')",
+                    row -> row.getString(1));
+            List<EventRow> rows = session.read(QUERY).orElseThrow().rows();
+            boolean isFlushed =
+                Queries.one(
+                    connection,
+                    "SELECT ?::pg_lsn < pg_current_wal_flush_lsn()",
+                    row -> row.getBoolean(1),
+                    lsn);
+
+            assertThat(rows).hasSize(1);
+            assertThat(isFlushed || !session.isConfirmed()).isTrue();
+            session.mark(List.of(rows.get(0).event()), true);
+            return !isFlushed;
+          });
+
+      statement.execute("SET synchronous_commit = on");
+      Wait.require(
+          "a read that needs no commit",
+          Duration.ofSeconds(30),
+          () -> {
+            statement.execute("SELECT outbox_write('order', 'a', 'A', '1')");
+            return !session.read(QUERY).orElseThrow().rows().isEmpty() && session.isConfirmed();
+          });
     }
   }
 
