@@ -5,13 +5,16 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.SQLException;
+import java.util.Arrays;
 import java.util.Map;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.OutboxProducer;
 import org.outboxconnect.contract.internal.InvalidInputException;
+import org.outboxconnect.spring.internal.Requests;
 import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.kafka.core.ProducerPostProcessor;
 
@@ -49,10 +52,14 @@ record Routing<K, V>(ProducerFactory<K, V> factory, ProducerHooks hooks)
       if (method.getName().equals("equals")) {
         return proxy == first;
       }
-      boolean isListed =
-          first instanceof ProducerRecord<?, ?> record && hooks.topics().captures(record.topic());
       try {
-        return method.invoke(isListed ? outbox() : direct, arguments);
+        if (first instanceof ProducerRecord<?, ?> record
+            && hooks.topics().captures(record.topic())) {
+          return Requests.send(
+              Arrays.stream(record.headers().toArray()).map(Header::key),
+              () -> method.invoke(outbox(), arguments));
+        }
+        return method.invoke(direct, arguments);
       } catch (InvocationTargetException e) {
         throw e.getTargetException();
       } finally {

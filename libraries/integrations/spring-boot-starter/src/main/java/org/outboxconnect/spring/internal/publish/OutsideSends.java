@@ -7,6 +7,7 @@ import java.util.regex.Pattern;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.outboxconnect.spring.internal.KafkaSendProperties.OutsideTransaction;
+import org.outboxconnect.spring.internal.Requests;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -14,9 +15,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class OutsideSends {
   private static final Log LOG = LogFactory.getLog(OutsideSends.class);
   private static final int MAX_CALL_SITES = 1_000;
-
-  /** A template is about 12 frames away, and more with the application's post-processors. */
-  private static final int TEMPLATE_DEPTH = 40;
 
   private static final Pattern FRAMEWORK =
       Pattern.compile(
@@ -68,17 +66,6 @@ final class OutsideSends {
     }
   }
 
-  /** The names of a request's headers can be changed, and forwarded records have them too. */
-  static boolean isRequest() {
-    return StackWalker.getInstance()
-        .walk(frames -> frames.limit(TEMPLATE_DEPTH).anyMatch(OutsideSends::awaitsReply));
-  }
-
-  private static boolean awaitsReply(StackWalker.StackFrame frame) {
-    return frame.getClassName().endsWith(".kafka.requestreply.ReplyingKafkaTemplate")
-        && frame.getMethodName().equals("sendAndReceive");
-  }
-
   private static String callSite(String topic) {
     return StackWalker.getInstance()
         .walk(
@@ -94,7 +81,7 @@ final class OutsideSends {
     String situation = "outside a transaction";
     String hint =
         "add @Transactional to the method that changes the data and sends, and call it through its Spring bean";
-    if (isRequest()) {
+    if (Requests.isSending()) {
       situation = "as a request, whose reply cannot wait for a commit";
       hint = "remove the topic of a ReplyingKafkaTemplate from outbox.kafka.topics";
     } else if (TransactionTracker.hasJustEnded()) {

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.CurrentTransaction;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.spring.Outbox;
+import org.outboxconnect.spring.internal.Requests;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Lets {@code OutboxProducer} write in Spring's transaction, or in its own if there is none. */
@@ -27,7 +28,7 @@ record SpringTransaction(Supplier<Outbox> outbox, OutsideSends outside)
 
   @Override
   public void append(OutboxEvent event) {
-    Tracked transaction = writable().filter(open -> !OutsideSends.isRequest()).orElse(null);
+    Tracked transaction = writable().filter(open -> !Requests.isSending()).orElse(null);
     event.topic().ifPresent(topic -> noteOrder(topic, transaction));
     if (!(outbox.get() instanceof RecordStore store)) {
       outbox.get().publish(event); // the test kit's, or the application's own

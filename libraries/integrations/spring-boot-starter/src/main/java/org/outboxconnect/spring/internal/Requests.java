@@ -1,0 +1,44 @@
+package org.outboxconnect.spring.internal;
+
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+
+/**
+ * Recognizes the requests of a {@code ReplyingKafkaTemplate}. Only the stack can prove one: the
+ * names of its headers can be changed, and forwarded records have them too.
+ */
+public final class Requests {
+
+  /** A template is about 12 frames away, and more with the application's post-processors. */
+  private static final int TEMPLATE_DEPTH = 42;
+
+  private static final Set<String> TRACE_HEADERS =
+      Set.of("traceparent", "tracestate", "baggage", "b3");
+  private static final ThreadLocal<Boolean> IS_POSSIBLE = ThreadLocal.withInitial(() -> true);
+
+  private Requests() {}
+
+  /** Saves the slow search of the stack if none of the record's headers can be a correlation ID. */
+  public static <T> T send(Stream<String> headers, Callable<T> send) throws Exception {
+    boolean outer = IS_POSSIBLE.get();
+    try {
+      IS_POSSIBLE.set(!headers.allMatch(TRACE_HEADERS::contains));
+      return send.call();
+    } finally {
+      IS_POSSIBLE.set(outer);
+    }
+  }
+
+  /** Whether the current thread is sending a request. */
+  public static boolean isSending() {
+    return IS_POSSIBLE.get()
+        && StackWalker.getInstance()
+            .walk(frames -> frames.limit(TEMPLATE_DEPTH).anyMatch(Requests::awaitsReply));
+  }
+
+  private static boolean awaitsReply(StackWalker.StackFrame frame) {
+    return frame.getClassName().endsWith(".kafka.requestreply.ReplyingKafkaTemplate")
+        && frame.getMethodName().equals("sendAndReceive");
+  }
+}
