@@ -79,8 +79,8 @@ public final class PipelineBenchmark implements Benchmark {
         && List.of(Contender.OURS, Contender.DIRECT, Contender.BARE).contains(contender)) {
       steadyRates(contender, relay, round, values);
     }
-    if (round == 0) {
-      relay.drainThroughput(backlog * warmUpBacklogs(contender));
+    for (int i = 0; round == 0 && i < warmUpBacklogs(contender); i++) {
+      relay.drainThroughput(backlog); // as in the counted rounds, each restarts the connector
     }
     Contenders.Drain drain = contenders.drain(contender, relay, backlog);
     values.put(contender.key(PipelineLines.DRAIN), drain.eventsPerSecond());
