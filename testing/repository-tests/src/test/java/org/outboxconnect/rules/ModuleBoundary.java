@@ -199,6 +199,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
                           "org.outboxconnect.smt.internal.row", // the task applies the rules
                           "org.outboxconnect.internal.standby",
                           "org.outboxconnect.smt.internal.plugin",
+                          "org.outboxconnect.smt.internal.message",
                           "org.outboxconnect.smt.internal.wal",
                           POSTGRESQL_STORE,
                           RELAY))
