@@ -35,6 +35,8 @@ class FrozenWorkerIT {
       SELECT pid FROM pg_stat_activity WHERE datname = current_database()
         AND pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory')
       """;
+  private static final String BLOCKED =
+      "SELECT pid FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock' ";
 
   @AutoClose private final WorkFolder folder = WorkFolder.create();
   @AutoClose private final PollingDatabase database;
@@ -134,7 +136,10 @@ class FrozenWorkerIT {
     }
   }
 
-  /** Retries if the lock blocks another of the task's queries, whose result would be small. */
+  /**
+   * Retries if the lock blocks another of the task's queries, whose result would be small. That
+   * includes those of its start: registering takes an advisory lock too, but does not keep it.
+   */
   private void blockTheRead(Connection writer) {
     Wait.require(
         "the read to wait for the table lock",
@@ -143,8 +148,8 @@ class FrozenWorkerIT {
           PollingDatabase.run(writer, "ROLLBACK");
           awaitHolder("AND wait_event_type <> 'Lock'");
           PollingDatabase.run(writer, "BEGIN; LOCK outbox");
-          awaitHolder("AND wait_event_type = 'Lock'");
-          return !database.texts(HOLDER + "AND query LIKE '%payload::text%'").isEmpty();
+          Wait.require("a blocked query", TIMEOUT, () -> !database.texts(BLOCKED).isEmpty());
+          return !database.texts(BLOCKED + "AND query LIKE '%payload::text%'").isEmpty();
         });
   }
 
