@@ -213,6 +213,15 @@ final class Position extends AbstractMap<String, Object> {
     return known;
   }
 
+  /**
+   * With exactly-once, Connect hashes every record, which would create the entries. Equal positions
+   * have equal hashes, but an equal map of another class does not; the task's records have none.
+   */
+  @Override
+  public int hashCode() {
+    return 31 * Long.hashCode(lsn) + Long.hashCode(rows);
+  }
+
   private Map<String, Object> toMap() {
     Map<String, Object> offset = new HashMap<>(given);
     if (given.isEmpty() && type != null) {
