@@ -14,6 +14,8 @@ final class Chain {
 
   private static final String KEY = "transforms";
   private static final String MESSAGE = "OutboxMessage";
+  private static final List<String> OWN_MESSAGE =
+      List.of(MESSAGE, "org.outboxconnect.smt." + MESSAGE);
   private static final String HEADERS = "OutboxHeaders";
   private static final String ROUTER = Plugin.ROUTER;
   private static final String GUARD = "OutboxGuard";
@@ -35,7 +37,8 @@ final class Chain {
   /** Whether another SMT, or a predicate, gets to see a message before it is converted. */
   boolean needsRawMessages() {
     return readsMessages()
-        && !(smts.get(0).type().equals(MESSAGE) && smts.get(0).setting("predicate", "").isEmpty());
+        && !(OWN_MESSAGE.contains(smts.get(0).setting("type", ""))
+            && smts.get(0).setting("predicate", "").isEmpty());
   }
 
   /** The source that OutboxHeaders will write; empty if it writes no CloudEvents headers. */

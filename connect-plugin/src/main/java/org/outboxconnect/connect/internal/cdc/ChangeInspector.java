@@ -144,8 +144,10 @@ final class ChangeInspector implements EventInspector {
     }
   }
 
+  /** A malformed message is none, however it begins: the guard must see it. */
   static boolean isTestEvent(SourceRecord record) {
-    return TopicNaming.TEST_TYPE.equals(text(record, "aggregate_type", 2));
+    return TopicNaming.TEST_TYPE.equals(text(record, "aggregate_type", 2))
+        && LogicalMessage.forOutbox(record).map(message -> message.row().isPresent()).orElse(true);
   }
 
   @Override
