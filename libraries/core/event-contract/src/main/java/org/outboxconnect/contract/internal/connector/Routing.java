@@ -30,7 +30,8 @@ record Routing(ConnectorModel connector) {
                 .formatted(smt.alias()));
       } else if (isBeforeGuard && !KNOWN.contains(smt.type())) {
         return Optional.of(
-            "the task validates each event before SMT [%s] could change it".formatted(smt.alias()));
+            "SMT [%s] comes before the guard, and could change an event that the task has validated"
+                .formatted(smt.alias()));
       }
     }
     return Optional.empty();
