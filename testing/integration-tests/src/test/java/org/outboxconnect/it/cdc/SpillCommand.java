@@ -23,10 +23,14 @@ public final class SpillCommand implements AutoCloseable {
 
   SpillCommand(CdcPipeline pipeline, String login, String options) throws IOException {
     PostgresServer server = pipeline.stack().postgres();
+    // A fault may have changed the connector's password.
+    String password =
+        login.equals(CdcPipeline.RELAY)
+            ? Files.readString(pipeline.stack().secretsFolder().resolve("db-password"))
+            : CdcPipeline.PASSWORD;
     String url =
         "postgres://%s:%s@%s:%d/%s"
-            .formatted(
-                login, CdcPipeline.PASSWORD, server.host(), server.port(), CdcPipeline.DATABASE);
+            .formatted(login, password, server.host(), server.port(), CdcPipeline.DATABASE);
     String arguments = "spill --yes --output json --url %s %s".formatted(url, options).strip();
     ProcessBuilder builder = new ProcessBuilder(Tools.command(Tools.OUTBOXCTL, arguments));
     builder.environment().keySet().removeIf(name -> name.matches("PG.*|OUTBOXCTL_.*"));
