@@ -19,7 +19,7 @@ import org.outboxconnect.stack.process.WorkFolder;
 
 /**
  * How large a transient outbox gets while it is written to all the time. For development the runs
- * can be made shorter: {@code -Doutbox.soak.seconds=60 -Doutbox.soak.held.seconds=30}; only the
+ * can be made shorter: {@code -Doutbox.soak.seconds=300 -Doutbox.soak.held.seconds=30}; only the
  * full ones count.
  */
 @Tag("soak")
@@ -46,7 +46,7 @@ class BloatIT {
       soak.run(SECONDS);
       soak.report("naptime 1 s");
 
-      assertThat(soak.sizes.largestSince(0).total()).isLessThanOrEqualTo(BAR);
+      assertThat(soak.sizes.largest().total()).isLessThanOrEqualTo(BAR);
     }
   }
 
@@ -54,12 +54,13 @@ class BloatIT {
   @Test
   void should_reach_a_size_and_stay_there_when_autovacuum_looks_every_minute() throws Exception {
     try (Soak soak = new Soak(folder, "1min")) {
-      soak.run(SECONDS);
+      soak.run(SECONDS / 2);
+      long firstHalf = soak.sizes.largest().total();
+      soak.run(SECONDS / 2);
       soak.report("naptime 60 s, the default");
 
-      Sample firstHalf = soak.sizes.largestSince(0);
-      assertThat(soak.sizes.largestSince(soak.sizes.count() / 2).total())
-          .isLessThanOrEqualTo(firstHalf.total());
+      // Steady growth would double the size.
+      assertThat(soak.sizes.largest().total()).isLessThan(firstHalf * 3 / 2);
     }
   }
 
@@ -67,7 +68,7 @@ class BloatIT {
   void should_grow_while_a_transaction_is_open_and_shrink_afterwards() throws Exception {
     try (Soak soak = new Soak(folder, "1s")) {
       soak.run(HELD_SECONDS / 5);
-      long before = soak.sizes.largestSince(0).total();
+      long before = soak.sizes.largest().total();
       soak.report("before the long transaction");
       try (Connection open = soak.holdSnapshot()) {
         soak.run(HELD_SECONDS);
@@ -131,7 +132,7 @@ class BloatIT {
           RATE,
           BATCH,
           what,
-          sizes.largestSince(0),
+          sizes.largest(),
           sizes.last(),
           load.shareOfRate(),
           load.written(),

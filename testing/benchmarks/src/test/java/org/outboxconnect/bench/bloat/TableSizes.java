@@ -55,10 +55,10 @@ final class TableSizes implements AutoCloseable {
     return samples.get(samples.size() - 1);
   }
 
-  /** The largest total from that sample on. */
-  Sample largestSince(int first) {
-    Sample largest = samples.get(first);
-    for (Sample sample : samples.subList(first, samples.size())) {
+  /** The largest total so far. */
+  Sample largest() {
+    Sample largest = samples.get(0);
+    for (Sample sample : samples) {
       largest = sample.total() > largest.total() ? sample : largest;
     }
     return largest;
