@@ -88,6 +88,42 @@ class PollingOutboxTaskIT {
   }
 
   @Test
+  void should_mark_while_paused_and_leave_refusals_to_the_next_poll() throws Exception {
+    try (DrivenTask task = new DrivenTask(database.settings())) {
+      database.write("a", "1");
+      database.write("b", "2");
+      database.write("c", "3");
+      List<SourceRecord> records = task.await(3);
+      task.acknowledge(records.subList(0, 1));
+      task.refuse(records.subList(1, 2));
+      task.acknowledge(records.subList(2, 3));
+
+      Wait.require("a mark", Duration.ofSeconds(30), () -> database.unpublished().size() < 3);
+
+      assertThat(database.unpublished()).containsExactly("2", "3");
+      assertThat(database.texts("SELECT state FROM outbox_parked")).isEmpty();
+      assertThat(DrivenTask.payloads(task.await(1))).containsExactly("2");
+    }
+  }
+
+  @Test
+  void should_resend_what_it_failed_to_mark_while_paused() throws Exception {
+    try (DrivenTask task = new DrivenTask(database.settings());
+        Connection other = database.connect()) {
+      database.write("a", "1");
+      List<SourceRecord> records = task.await(1);
+      other.setAutoCommit(false);
+      PollingDatabase.run(other, "SELECT FROM outbox FOR UPDATE");
+      task.acknowledge(records);
+      String cancel =
+          "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'transactionid'";
+      Wait.require("a mark", Duration.ofSeconds(30), () -> !database.texts(cancel).isEmpty());
+
+      assertThat(DrivenTask.payloads(task.await(1))).containsExactly("1");
+    }
+  }
+
+  @Test
   void should_mark_nothing_once_the_session_is_lost() throws Exception {
     try (DrivenTask task = new DrivenTask(database.settings())) {
       database.write("a", "1");

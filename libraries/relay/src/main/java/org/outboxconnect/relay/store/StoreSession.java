@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * One relay's access to an outbox. One thread uses it, and closes it after any exception.
+ * One relay's access to an outbox. One thread at a time uses it, and closes it after any exception.
  *
  * <p>The store assigns each aggregate to one of {@link #BUCKETS} buckets, and each bucket to at
  * most one session. A session keeps its buckets while its process runs, also without calls, and

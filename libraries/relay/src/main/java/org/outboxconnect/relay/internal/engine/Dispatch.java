@@ -130,6 +130,11 @@ final class Dispatch {
     return taken.size();
   }
 
+  /** Leaves the first refusal, and whatever follows it, to {@link #settle}. */
+  void settleUntilRefusal() {
+    outcomes.takeUntilRefusal().forEach(this::acknowledged);
+  }
+
   private void acknowledged(Event event) {
     marker.add(event);
     outages.acknowledged(event);

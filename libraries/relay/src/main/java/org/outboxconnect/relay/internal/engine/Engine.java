@@ -17,8 +17,8 @@ import org.outboxconnect.relay.store.StoreSession.Query;
 
 /**
  * Relays the events of some buckets for the life of one session. Its state ends with that session,
- * and the next engine starts from what the store says. One thread uses it, except for {@link
- * #wakeUp}.
+ * and the next engine starts from what the store says. One thread at a time uses it, except for
+ * {@link #wakeUp}.
  */
 public final class Engine implements AutoCloseable {
 
@@ -230,6 +230,18 @@ public final class Engine implements AutoCloseable {
   public void awaitOutcomes() throws StoreException, InterruptedException {
     marker.await();
     settle(isSettled() ? 0 : MAX_WAIT_MILLIS);
+  }
+
+  /**
+   * Marks what is acknowledged while the host does not poll. Refusals wait for the next poll,
+   * because the host may be closing its producer.
+   */
+  public void markAcknowledged() throws StoreException {
+    marker.await();
+    dispatch.settleUntilRefusal();
+    if (marker.size() > 0) {
+      marker.mark(false);
+    }
   }
 
   /**

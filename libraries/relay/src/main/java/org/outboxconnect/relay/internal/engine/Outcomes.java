@@ -31,6 +31,15 @@ public final class Outcomes {
 
   private final BlockingQueue<Outcome> queue = new LinkedBlockingQueue<>();
 
+  /** The acknowledged events up to the first refusal, which stays in the queue. */
+  List<Event> takeUntilRefusal() {
+    List<Event> taken = new ArrayList<>();
+    for (Outcome next = queue.peek(); next != null && next.refusal() == null; next = queue.peek()) {
+      taken.add(queue.remove().event());
+    }
+    return taken;
+  }
+
   /** All that have arrived, after waiting for the first. */
   List<Outcome> take(long maxMillis) throws InterruptedException {
     List<Outcome> taken = new ArrayList<>();
