@@ -5,10 +5,7 @@ import static java.util.Objects.requireNonNull;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.SourceRecord;
@@ -19,7 +16,6 @@ import org.outboxconnect.connect.internal.delivery.Delivery;
 import org.outboxconnect.connect.internal.delivery.Feedback;
 import org.outboxconnect.connect.internal.delivery.RestartChannel;
 import org.outboxconnect.connect.internal.delivery.StoreRestarts;
-import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.postgresql.internal.PostgresSession;
 import org.outboxconnect.postgresql.internal.PostgresStore;
 import org.outboxconnect.postgresql.internal.Reports;
@@ -49,9 +45,7 @@ public final class PollingOutboxTask extends SourceTask {
   private static final long PAUSE_MILLIS = 1_000;
 
   private final RelayCounters counters = new RelayCounters();
-  private final ScheduledExecutorService idleMarker =
-      Executors.newSingleThreadScheduledExecutor(Daemons.named("outbox-polling-idle-marker"));
-  private final AtomicBoolean wasPolled = new AtomicBoolean();
+  private final IdleMarker idleMarker = new IdleMarker(this, this::warnOfRedelivery);
   private final Duration checkInterval;
   private final Duration gracePeriod;
   private PollingConfig config;
@@ -61,7 +55,6 @@ public final class PollingOutboxTask extends SourceTask {
   private volatile @Nullable Delivery delivery;
   private OutboxStore store;
   private @Nullable Engine engine;
-  private @Nullable Throwable markFailure;
   private boolean isDisconnected;
   private boolean hasRelayed;
   private @Nullable Long unusableSinceNanos;
@@ -106,38 +99,7 @@ public final class PollingOutboxTask extends SourceTask {
 
   private void startDelivery(Map<String, String> settings, Feedback feedback) {
     delivery = new Delivery(settings, index, context, EventRecord.INSPECTOR, feedback);
-    var unused =
-        idleMarker.scheduleWithFixedDelay(
-            Daemons.repeatable(this::markIfIdle), 1, 1, TimeUnit.SECONDS);
-  }
-
-  /**
-   * Connect does not poll a task that is paused or whose producer is blocked. After a failure, only
-   * the next poll ends the session, because Connect may still be sending records of its buckets.
-   */
-  private void markIfIdle() {
-    if (wasPolled.getAndSet(false)) {
-      return;
-    }
-    synchronized (this) {
-      if (engine == null || markFailure != null) {
-        return;
-      }
-      try {
-        engine.markAcknowledged();
-      } catch (StoreException | RuntimeException | Error e) {
-        markFailure = e;
-        warnOfRedelivery(e);
-      }
-    }
-  }
-
-  private void rethrowMarkFailure() throws StoreException {
-    if (markFailure instanceof StoreException e) {
-      throw e;
-    } else if (markFailure != null) {
-      throw new ConnectException("Cannot mark events as published", markFailure);
-    }
+    idleMarker.start();
   }
 
   private void warnOfRedelivery(Throwable cause) {
@@ -157,9 +119,9 @@ public final class PollingOutboxTask extends SourceTask {
   public synchronized @Nullable List<SourceRecord> poll() throws InterruptedException {
     Delivery started = requireNonNull(delivery);
     started.reportDropped(dropped -> commitRecord(dropped, null));
-    wasPolled.set(true);
+    idleMarker.onPoll();
     try {
-      rethrowMarkFailure();
+      idleMarker.rethrowFailure();
       if (engine == null) {
         engine = open(started);
       }
@@ -184,6 +146,7 @@ public final class PollingOutboxTask extends SourceTask {
     Sender sender = new GateSender(started, table, config.carriesBytes());
     Engine opened = new Engine(config, session, Buckets.ofTask(index, count), sender, counters);
     engine = opened;
+    idleMarker.use(opened);
     // Transient, because the tasks of a reconfigured connector restart one by one.
     opened.destination().declare(null, StoreException.Kind.TRANSIENT);
     LOG.info("Relaying {} as task {} of {}", store, index, count);
@@ -206,7 +169,7 @@ public final class PollingOutboxTask extends SourceTask {
       return "[Hint: raise the topic's max.message.bytes (above 1 MiB, also producer.override.max.request.size) and restart the task, or set errors.tolerance=all to park such events]";
     }
     try {
-      rethrowMarkFailure();
+      idleMarker.rethrowFailure();
       requireNonNull(engine).park(EventRecord.receiptOf(record));
       return "The event is parked, and the connector restarts the task. [Hint: if this error stays, restart the task]";
     } catch (StoreException e) {
@@ -270,7 +233,7 @@ public final class PollingOutboxTask extends SourceTask {
   /** Marks what is acknowledged by then, so that a planned restart repeats little. */
   @Override
   public synchronized void stop() {
-    idleMarker.shutdown();
+    idleMarker.stop();
     Delivery started = delivery;
     if (started == null) {
       return;
@@ -279,7 +242,7 @@ public final class PollingOutboxTask extends SourceTask {
     if (toleratesRefusals) {
       started.restarts().requestLaterIfOutageFailedTask();
     }
-    if (markFailure != null) {
+    if (idleMarker.hasFailed()) {
       closeEngine(); // marking later events would leave only the earlier ones to be resent
     } else if (engine != null) {
       try {
@@ -299,7 +262,7 @@ public final class PollingOutboxTask extends SourceTask {
     if (engine != null) {
       engine.close();
       engine = null;
-      markFailure = null;
+      idleMarker.use(null);
     }
   }
 

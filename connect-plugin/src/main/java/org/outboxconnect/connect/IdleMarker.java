@@ -1,0 +1,81 @@
+package org.outboxconnect.connect;
+
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Daemons;
+import org.outboxconnect.relay.internal.engine.Engine;
+import org.outboxconnect.relay.store.StoreException;
+
+/**
+ * Marks acknowledged events while Connect does not poll: when the task is paused, or its producer
+ * is blocked. After a failure, only the next poll ends the session, because Connect may still be
+ * sending records of its buckets. Once it has started, callers hold the task's lock.
+ */
+final class IdleMarker {
+
+  private final ScheduledExecutorService thread =
+      Executors.newSingleThreadScheduledExecutor(Daemons.named("outbox-polling-idle-marker"));
+  private final AtomicBoolean wasPolled = new AtomicBoolean();
+  private final Object taskLock;
+  private final Consumer<Throwable> onFailure;
+  private @Nullable Engine engine;
+  private @Nullable Throwable failure;
+
+  IdleMarker(Object taskLock, Consumer<Throwable> onFailure) {
+    this.taskLock = taskLock;
+    this.onFailure = onFailure;
+  }
+
+  void start() {
+    var unused =
+        thread.scheduleWithFixedDelay(Daemons.repeatable(this::markIfIdle), 1, 1, TimeUnit.SECONDS);
+  }
+
+  /** Forgets a failure of the previous engine. */
+  void use(@Nullable Engine next) {
+    engine = next;
+    failure = null;
+  }
+
+  void onPoll() {
+    wasPolled.set(true);
+  }
+
+  private void markIfIdle() {
+    if (wasPolled.getAndSet(false)) {
+      return;
+    }
+    synchronized (taskLock) {
+      if (engine == null || failure != null) {
+        return;
+      }
+      try {
+        engine.markAcknowledged();
+      } catch (StoreException | RuntimeException | Error e) {
+        failure = e;
+        onFailure.accept(e);
+      }
+    }
+  }
+
+  boolean hasFailed() {
+    return failure != null;
+  }
+
+  void rethrowFailure() throws StoreException {
+    if (failure instanceof StoreException e) {
+      throw e;
+    } else if (failure != null) {
+      throw new ConnectException("Cannot mark events as published", failure);
+    }
+  }
+
+  void stop() {
+    thread.shutdown();
+  }
+}
