@@ -108,18 +108,41 @@ class PollingOutboxTaskIT {
 
   @Test
   void should_resend_what_it_failed_to_mark_while_paused() throws Exception {
-    try (DrivenTask task = new DrivenTask(database.settings());
-        Connection other = database.connect()) {
+    try (DrivenTask task = new DrivenTask(database.settings())) {
       database.write("a", "1");
-      List<SourceRecord> records = task.await(1);
+      acknowledgeAndFailTheMark(task, task.await(1));
+
+      assertThat(DrivenTask.payloads(task.await(1))).containsExactly("1");
+    }
+  }
+
+  @Test
+  void should_not_mark_later_events_when_it_stops_after_a_failed_mark() throws Exception {
+    try (DrivenTask task = new DrivenTask(database.settings())) {
+      database.write("a", "1");
+      database.write("a", "2");
+      List<SourceRecord> records = task.await(2);
+      acknowledgeAndFailTheMark(task, records.subList(0, 1));
+      task.acknowledge(records.subList(1, 2));
+    }
+
+    assertThat(database.unpublished()).containsExactly("1", "2");
+  }
+
+  private void acknowledgeAndFailTheMark(DrivenTask task, List<SourceRecord> records)
+      throws Exception {
+    try (Connection other = database.connect()) {
       other.setAutoCommit(false);
       PollingDatabase.run(other, "SELECT FROM outbox FOR UPDATE");
       task.acknowledge(records);
-      String cancel =
-          "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'transactionid'";
-      Wait.require("a mark", Duration.ofSeconds(30), () -> !database.texts(cancel).isEmpty());
-
-      assertThat(DrivenTask.payloads(task.await(1))).containsExactly("1");
+      String waiting =
+          " FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'transactionid'";
+      Duration limit = Duration.ofSeconds(30);
+      Wait.require(
+          "a mark",
+          limit,
+          () -> !database.texts("SELECT pg_cancel_backend(pid)" + waiting).isEmpty());
+      Wait.require("its failure", limit, () -> database.texts("SELECT pid" + waiting).isEmpty());
     }
   }
 
