@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds the releases in testing/compatibility/releases.txt from git history, for the checks in that module.
-# Usage: scripts/build-baseline.sh [MAVEN ARGUMENT...]
+# Builds a release of testing/compatibility/releases.txt from git history. The tests of that module call it.
+# Usage: scripts/build-baseline.sh VERSION [MAVEN ARGUMENT...]
 #
 # All clones share the builds in ${XDG_CACHE_HOME:-~/.cache}/outbox-connect/releases, and several may run this at once.
 # testing/compatibility/target/baseline/VERSION becomes a link to a build, which has the folders "tree" and "artifacts".
@@ -10,7 +10,7 @@ set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd -P)
 readonly LINKS=$root/testing/compatibility/target/baseline
 readonly CACHE=${XDG_CACHE_HOME:-$HOME/.cache}/outbox-connect/releases
-readonly MAVEN_ARGUMENTS=("$@")
+readonly MAVEN_ARGUMENTS=("${@:2}")
 
 provide() {
   local version=$1 commit=$2 modules=$3 entry reason
@@ -65,9 +65,9 @@ build() {
   cd "$folder/tree"
   trim_build
 
-  # Never "install": a release's POMs have a snapshot version.
+  # Never "install": the POMs of the first releases have the same version.
   if ! env -u MAVEN_ARGS -u MAVEN_BASEDIR MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms512m" \
-    "${MAVEN:-mvn}" -B -ntp -T1 "${MAVEN_ARGUMENTS[@]}" package -pl "$modules" -am -Dmaven.test.skip -Dmaven.antrun.skip \
+    "${MAVEN:-mvn}" -B -ntp -T1 "${MAVEN_ARGUMENTS[@]}" package -pl "$modules" -am -Dmaven.test.skip -Dmaven.antrun.skip -Doutbox.commit="$commit" \
     -Denforcer.skip -Dmdep.skip -Dforbiddenapis.skip -Dspotless.skip </dev/null >"$folder/build.log" 2>&1; then
     tail -n 40 "$folder/build.log" >&2
     echo "ERROR: cannot build commit $commit. [Hint: the full log is $folder/build.log]" >&2
@@ -88,7 +88,9 @@ trim_build() {
     s{<execution>.*?</execution>}{$& =~ s/.*<id>(slim-archives|sdk-for-archive|sdk-licenses)<.*//sr}gse' {} +
 }
 
+read -r version commit modules < <(awk -v version="${1:-}" '/^[0-9]/ && $1 == version' "$root/testing/compatibility/releases.txt") || {
+  echo "ERROR: [${1:-}] is not a release. [Hint: name a version of testing/compatibility/releases.txt]" >&2
+  exit 2
+}
 mkdir -p "$CACHE" "$LINKS"
-while read -r -u 3 version commit modules; do
-  provide "$version" "$commit" "$modules"
-done 3< <(grep '^[0-9]' "$root/testing/compatibility/releases.txt")
+provide "$version" "$commit" "$modules"

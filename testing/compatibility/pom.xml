@@ -154,6 +154,17 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <dependency>
+      <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-rds-iam</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
 
     <dependency>
       <groupId>org.springframework.boot</groupId>
@@ -294,43 +305,12 @@
           </environmentVariables>
           <systemPropertyVariables>
             <org.slf4j.simpleLogger.defaultLogLevel>warn</org.slf4j.simpleLogger.defaultLogLevel>
+            <!-- The tests build the releases that they use. -->
+            <outbox.maven>${maven.home}/bin/mvn</outbox.maven>
+            <outbox.maven.repository>${settings.localRepository}</outbox.maven.repository>
           </systemPropertyVariables>
         </configuration>
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>ci</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>build-releases</id>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <phase>pre-integration-test</phase>
-                <configuration>
-                  <skip>${skipTests}</skip>
-                  <executable>bash</executable>
-                  <arguments>
-                    <argument>${outbox.root}/scripts/build-baseline.sh</argument>
-                    <argument>-Dmaven.repo.local=${settings.localRepository}</argument>
-                  </arguments>
-                  <environmentVariables>
-                    <MAVEN>${maven.home}/bin/mvn</MAVEN>
-                  </environmentVariables>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

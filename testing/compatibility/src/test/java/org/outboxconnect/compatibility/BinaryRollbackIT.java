@@ -27,7 +27,7 @@ import org.outboxconnect.stack.connect.ConnectorFile;
  * An operator goes back to a release's files or plugin while an event that it does not know is
  * undelivered.
  */
-@Tag("ci")
+@Tag("extended")
 class BinaryRollbackIT {
 
   private static final byte[] PAYLOAD = {0, -1, 34};
@@ -100,7 +100,7 @@ class BinaryRollbackIT {
 
   @Test
   void should_keep_and_report_held_events_when_the_rollback_skips_draining_them() throws Exception {
-    start(Release.LATEST);
+    start(Release.V0_4_0);
     worker = Worker.current();
     ConnectorFile parking =
         Worker.read(Current.path("connector-configs/outbox-cdc.json"))
@@ -115,8 +115,8 @@ class BinaryRollbackIT {
     awaitColumn("SELECT confirmed_flush_lsn >= '%s' FROM pg_replication_slots".formatted(end), "t");
     rest().delete(name);
 
-    worker = Worker.released(Release.LATEST);
-    create(Worker.read(Release.LATEST.path("connector-configs/outbox-cdc.json")));
+    worker = Worker.released(Release.V0_4_0);
+    create(Worker.read(Release.V0_4_0.path("connector-configs/outbox-cdc.json")));
 
     awaitColumn("SELECT problem_code FROM outbox_status", "held_stranded");
     assertThat(database.column("SELECT state FROM outbox_held ORDER BY place"))

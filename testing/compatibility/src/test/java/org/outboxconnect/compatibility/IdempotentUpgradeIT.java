@@ -14,6 +14,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -26,8 +27,8 @@ class IdempotentUpgradeIT {
 
   private final List<String> sent = new ArrayList<>();
 
-  static List<Release> releases() {
-    return Release.since(Release.V0_4_0);
+  static List<Release> earlierReleases() {
+    return Release.earlier().stream().filter(each -> each.isAtLeast(Release.V0_4_0)).toList();
   }
 
   @AfterEach
@@ -35,8 +36,14 @@ class IdempotentUpgradeIT {
     Servers.clear();
   }
 
+  @Test
+  void should_skip_the_records_that_the_latest_release_has_applied() throws Exception {
+    should_skip_the_records_that_a_release_has_applied(Release.LATEST);
+  }
+
   @ParameterizedTest(name = "from {0}")
-  @MethodSource("releases")
+  @Tag("extended")
+  @MethodSource("earlierReleases")
   void should_skip_the_records_that_a_release_has_applied(Release release) throws Exception {
     release.assumeBuilt();
     Servers.broker().createTopic(Listeners.ORDERS, 1);

@@ -67,6 +67,7 @@ class JavaApiIT {
         "outbox-spring-boot-starter",
         "outbox-test",
         "outbox-s3-store",
+        "outbox-rds-iam",
         "outbox-relay",
         "outbox-sql",
         "outbox-store-admin",

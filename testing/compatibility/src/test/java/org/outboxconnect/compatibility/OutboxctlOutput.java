@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -37,17 +38,21 @@ final class OutboxctlOutput {
     this.release = release;
     this.folder = folder;
     server = Servers.postgres();
-    Map<String, String> environment =
-        Map.of(
-            "PGHOST", server.host(),
-            "PGPORT", String.valueOf(server.port()),
-            "PGDATABASE", Worker.DATABASE,
-            "PGUSER", server.user(),
-            "PGPASSWORD", server.password(),
-            "OUTBOXCTL_CONNECT", Worker.current().restUrl(),
-            "OUTBOXCTL_BOOTSTRAP_SERVER", Servers.kafka());
-    released = new Outboxctl(release.outboxctlJar(), environment);
-    current = new Outboxctl(Current.outboxctlJar(), environment);
+    released = new Outboxctl(release.outboxctlJar(), environment());
+    current = new Outboxctl(Current.outboxctlJar(), environment());
+  }
+
+  /** Points outboxctl at the producer's database and the current worker. */
+  static Map<String, String> environment() throws IOException {
+    PostgresServer server = Servers.postgres();
+    return Map.of(
+        "PGHOST", server.host(),
+        "PGPORT", String.valueOf(server.port()),
+        "PGDATABASE", Worker.DATABASE,
+        "PGUSER", server.user(),
+        "PGPASSWORD", server.password(),
+        "OUTBOXCTL_CONNECT", Worker.current().restUrl(),
+        "OUTBOXCTL_BOOTSTRAP_SERVER", Servers.kafka());
   }
 
   void compareProducerCommands(Event parked, Event quarantined) throws Exception {

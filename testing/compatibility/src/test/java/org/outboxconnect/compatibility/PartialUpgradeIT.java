@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * writers, relays and housekeeping must work on every version. The manual replaces the plugin
  * first, but the starter may migrate while the released one is running.
  */
-@Tag("ci")
+@Tag("extended")
 class PartialUpgradeIT {
 
   @Test

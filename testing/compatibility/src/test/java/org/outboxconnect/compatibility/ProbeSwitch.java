@@ -34,7 +34,7 @@ final class ProbeSwitch {
     connectors = relays.currentPresets().stream().map(ProbeSwitch::withoutParking).toList();
   }
 
-  /** Neither Debezium's class nor a release can park. */
+  /** Neither Debezium's class nor a release before 0.5.0 can park. */
   private static ConnectorFile withoutParking(ConnectorFile connector) {
     return connector.value(POLICY).equals("park") ? connector.with(POLICY, "fail") : connector;
   }

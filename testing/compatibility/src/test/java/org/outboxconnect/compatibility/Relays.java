@@ -19,6 +19,7 @@ final class Relays {
 
   private static final AtomicInteger INSTANCES = new AtomicInteger();
   private static final String CONVERTER = "org.outboxconnect.connect.OutboxConverter";
+  private static final String GUARD_LIMIT = "transforms.guard.payload.max.bytes";
 
   /** Of each connector's name, because offsets outlive a connector. */
   private final String prefix = "run" + INSTANCES.incrementAndGet() + "-";
@@ -53,7 +54,7 @@ final class Relays {
                 Outbox.CUSTOM,
                 reading(Outbox.CUSTOM.slot, presets.apply("outbox-cdc-wal-message.json")))
             .with("transforms.guard.on.violation", "quarantine")
-            .with("transforms.guard.payload.max.bytes", String.valueOf(Event.PAYLOAD_LIMIT)));
+            .with(GUARD_LIMIT, String.valueOf(Event.PAYLOAD_LIMIT)));
     for (String slot : Outbox.SHARDED.slots()) {
       ConnectorFile shard = reading(slot, presets.apply("outbox-cdc-sharded.json"));
       connectors.add(withExplicitTopic(Outbox.SHARDED, tables.apply(Outbox.SHARDED, shard)));
@@ -73,9 +74,14 @@ final class Relays {
         .with("transforms.guard.explicit.topics", outbox.explicitTopic());
   }
 
+  /** The default outbox and the polled one park an oversized event, if the release can. */
   void create() {
-    cdc.forEach(rest()::create);
-    rest().create(polling.with("payload.max.bytes", String.valueOf(Event.PAYLOAD_LIMIT)));
+    String limit = String.valueOf(Event.PAYLOAD_LIMIT);
+    for (ConnectorFile connector : cdc) {
+      boolean parks = connector.equals(cdc.get(0)) && release.isAtLeast(Release.V0_5_0);
+      rest().create(parks ? connector.with(GUARD_LIMIT, limit) : connector);
+    }
+    rest().create(polling.with("payload.max.bytes", limit));
     awaitRunning();
   }
 

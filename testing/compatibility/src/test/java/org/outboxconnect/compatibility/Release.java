@@ -1,12 +1,16 @@
 package org.outboxconnect.compatibility;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
@@ -20,29 +24,61 @@ enum Release {
   /** Adds the other stores. */
   V0_3_0,
   /** Adds explicit topics, held events and {@code @Idempotent}. */
-  V0_4_0;
+  V0_4_0,
+  /** Parks, holds and spills under CDC, and stores the payloads of quarantined events. */
+  V0_5_0;
 
   static final Release LATEST = values()[values().length - 1];
 
   private static final Path BUILDS = Current.path("testing/compatibility/target/baseline");
+  private static final Set<Release> PROVIDED = EnumSet.noneOf(Release.class);
 
   static List<Release> since(Release first) {
     return Stream.of(values()).filter(release -> release.isAtLeast(first)).toList();
+  }
+
+  /** The gate upgrades from the latest release, and the extended tier from these. */
+  static List<Release> earlier() {
+    return Stream.of(values()).filter(release -> release != LATEST).toList();
+  }
+
+  static List<Release> latest() {
+    return List.of(LATEST);
   }
 
   boolean isAtLeast(Release other) {
     return compareTo(other) >= 0;
   }
 
-  /** Skips the calling test if the script found no git history; fails if the script did not run. */
+  /** Skips the calling test if the script finds no git history. */
   void assumeBuilt() throws IOException {
+    provide(this);
     Path skipped = BUILDS.resolve(this + ".skipped");
     if (Files.exists(skipped)) {
       Assumptions.abort("Compatibility check skipped: " + Files.readString(skipped).strip());
     }
-    assertThat(folder())
-        .as("build of release %s [Hint: run scripts/build-baseline.sh]", this)
-        .isDirectory();
+  }
+
+  /** Builds a release at its first use, unless the cache has it. */
+  private static synchronized void provide(Release release) {
+    if (PROVIDED.contains(release)) {
+      return;
+    }
+    ProcessBuilder script =
+        new ProcessBuilder(
+            "bash",
+            Current.path("scripts/build-baseline.sh").toString(),
+            release.toString(),
+            "-Dmaven.repo.local=" + System.getProperty("outbox.maven.repository"));
+    script.environment().put("MAVEN", System.getProperty("outbox.maven"));
+    try {
+      Process process = script.redirectErrorStream(true).start();
+      String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+      assertThat(process.onExit().join().exitValue()).as(output).isZero();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    PROVIDED.add(release);
   }
 
   /** A file or folder of the released tree, which must exist. The tree has no src folders. */
@@ -111,6 +147,7 @@ enum Release {
   }
 
   private Path folder() {
+    provide(this);
     return BUILDS.resolve(toString());
   }
 }

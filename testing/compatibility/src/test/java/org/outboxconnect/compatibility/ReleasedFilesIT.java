@@ -7,12 +7,9 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.outboxconnect.operations.config.ConnectorCheck;
 
@@ -23,19 +20,25 @@ class ReleasedFilesIT {
   private static final String PRIVATE =
       "(generated|prometheus/tests|helm/[^/]+/(templates|files))/.*|pom\\.xml";
 
-  static Stream<Arguments> folders() {
-    return Stream.of(Release.values())
-        .flatMap(
-            release ->
-                Stream.of("connector-configs", "schema", "deploy")
-                    .filter(folder -> release != Release.V0_1_0 || !folder.equals("deploy"))
-                    .map(folder -> Arguments.of(release, folder)));
+  @Test
+  void should_keep_the_files_of_the_latest_release() throws IOException {
+    should_keep_the_files_of_an_earlier_release(Release.LATEST);
   }
 
   @ParameterizedTest
-  @MethodSource("folders")
-  void should_keep_every_released_file_name(Release release, String folder) throws IOException {
+  @Tag("extended")
+  @MethodSource("org.outboxconnect.compatibility.Release#earlier")
+  void should_keep_the_files_of_an_earlier_release(Release release) throws IOException {
     release.assumeBuilt();
+    assertNamesAreKept(release, "connector-configs");
+    assertNamesAreKept(release, "schema");
+    if (release != Release.V0_1_0) {
+      assertNamesAreKept(release, "deploy");
+    }
+    assertCdcFilesHaveNoFindings(release);
+  }
+
+  private static void assertNamesAreKept(Release release, String folder) throws IOException {
     List<String> released =
         release.files(folder).stream().filter(file -> !file.matches(PRIVATE)).toList();
 
@@ -48,10 +51,7 @@ class ReleasedFilesIT {
         .isEmpty();
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void should_find_nothing_in_the_released_cdc_files(Release release) throws IOException {
-    release.assumeBuilt();
+  private static void assertCdcFilesHaveNoFindings(Release release) throws IOException {
     assertThat(release.files("connector-configs"))
         .filteredOn(file -> file.startsWith("outbox-cdc"))
         .isNotEmpty()

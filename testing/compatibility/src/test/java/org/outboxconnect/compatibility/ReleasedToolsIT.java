@@ -28,7 +28,7 @@ import org.outboxconnect.testing.RequiredTool;
  * Runs the tools of each release on a new installation of the working tree, which can differ from
  * an upgraded one. A tool must work, or fail without a change. Either way, writes keep working.
  */
-@Tag("ci")
+@Tag("extended")
 class ReleasedToolsIT {
 
   private static final String DATABASE = "billing";

@@ -33,7 +33,7 @@ import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
  * Two SQL products share each store, so CI gives each of them one release, and compares all
  * definitions.
  */
-@Tag("ci")
+@Tag("extended")
 class StoreUpgradeIT {
 
   private static final Map<Release, Store> RELEASED = new EnumMap<>(Release.class);
@@ -76,9 +76,10 @@ class StoreUpgradeIT {
     upgrade(product, release -> true);
   }
 
-  @Test
-  void should_take_over_from_an_embedded_relay_on_postgresql() throws Exception {
-    Store released = RELEASED.get(Release.V0_4_0);
+  @ParameterizedTest
+  @EnumSource(names = {"V0_4_0", "V0_5_0"})
+  void should_take_over_from_an_embedded_relay_on_postgresql(Release release) throws Exception {
+    Store released = RELEASED.get(release);
     try (Topics topics = new Topics(Servers.kafka())) {
       new Database(Servers.postgres().dataSource())
           .execute(
@@ -95,7 +96,7 @@ class StoreUpgradeIT {
       released.install(url);
       new Database(client).execute("SELECT outbox_create_polling('public.outbox')");
 
-      new StoreUpgrade(Release.V0_4_0, released, new Store.Location("shop", url, client), topics)
+      new StoreUpgrade(release, released, new Store.Location("shop", url, client), topics)
           .runTakeover();
     } finally {
       Servers.clear();

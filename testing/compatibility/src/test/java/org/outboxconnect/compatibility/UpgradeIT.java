@@ -16,7 +16,6 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -24,20 +23,15 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Runs each release, upgrades schema, plugin and connector files in turn under load, and then
  * checks the result. The tests share that installation and most run in any order, so each uses its
  * own aggregates.
  */
-@Tag("ci")
-@ParameterizedClass(name = "from {0}")
-@EnumSource(Release.class)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-class UpgradeIT {
+abstract class UpgradeIT {
 
   static final Duration TIMEOUT = Duration.ofMinutes(2);
 
@@ -53,6 +47,7 @@ class UpgradeIT {
   private Event fallback;
   private Event quarantined;
   private List<Event> parked;
+  private List<Event> parkedUnderCdc;
   private List<Event> deadLetters;
   private List<Event> deliveredByRelease;
   private Map<String, JsonNode> releasedOffsets;
@@ -64,6 +59,7 @@ class UpgradeIT {
   void runReleaseAndUpgrade() throws Exception {
     release.assumeBuilt();
     pipeline = new Pipeline(release, Worker.released(release));
+    parkedUnderCdc = List.of();
     databases = pipeline.databases;
     relays = pipeline.relays;
     topics = pipeline.topics;
@@ -72,6 +68,9 @@ class UpgradeIT {
     runRelease();
     StoredConnectors connectors = relays.shutDown();
     waitingRecords = hasExplicitTopics() ? writers.produce() : List.of();
+    if (hasHeldEvents()) {
+      spillWithRelease();
+    }
     migrateUnderLoad();
     replacePluginAndPresets(current, connectors);
   }
@@ -93,6 +92,13 @@ class UpgradeIT {
         List.of(
             writers.write(Outbox.DEFAULT.event("TRANSIENT", "poison").withPayload(Client.POISON)),
             writers.write(Outbox.DEFAULT.event("TRANSIENT", "poison"))); // waits behind the first
+    if (hasHeldEvents()) {
+      parkedUnderCdc =
+          List.of(
+              writers.write(Outbox.DEFAULT.event("TRANSIENT", "parked").oversized()),
+              writers.write(Outbox.DEFAULT.event("TRANSIENT", "parked"))); // is held
+      awaitRows(databases.producerAdmin, "outbox_held", parkedUnderCdc.size());
+    }
     writers.writeToAll();
     deliveredByRelease = writers.committed();
     topics.awaitDelivery(deliveredByRelease);
@@ -108,6 +114,18 @@ class UpgradeIT {
         .isEqualTo(release != Release.V0_1_0);
   }
 
+  /** Leaves events of every write mode that are no longer in their slots. */
+  private void spillWithRelease() throws Exception {
+    writers.writeToAll();
+    for (Outbox outbox : List.of(Outbox.DEFAULT, Outbox.CUSTOM, Outbox.SHARDED)) {
+      outboxctl(release.outboxctlJar(), "spill --yes --outbox " + outbox.qualifiedName());
+    }
+    assertThat(
+            databases.producerAdmin.column(
+                "SELECT DISTINCT slot_name FROM outbox_held WHERE state = 'spilled'"))
+        .containsExactlyInAnyOrder("outbox", "invoices", "shipments_2_0", "shipments_2_1");
+  }
+
   private void migrateUnderLoad() throws Exception {
     writers.startLoad();
     writers.awaitProgress();
@@ -116,6 +134,10 @@ class UpgradeIT {
       tables.add(StoredRows.read(databases.producerAdmin, outbox.qualifiedName()));
     }
     tables.add(StoredRows.read(databases.producerAdmin, "mail_events_parked"));
+    if (hasHeldEvents()) {
+      tables.add(StoredRows.read(databases.producerAdmin, "outbox_held"));
+      tables.add(StoredRows.read(databases.producerAdmin, "outbox_quarantined"));
+    }
     for (String table : List.of("inbox", "inbox_progress", "inbox_parked")) {
       tables.add(StoredRows.read(databases.consumerAdmin, table));
     }
@@ -266,6 +288,37 @@ class UpgradeIT {
   }
 
   @Test
+  void should_publish_what_the_release_parked_and_held_under_cdc() throws Exception {
+    assumeTrue(hasHeldEvents(), "the release does not park under CDC");
+    topics.awaitDelivery(writers.committed());
+    assertThat(topics.undelivered(parkedUnderCdc)).isEqualTo(parkedUnderCdc);
+
+    // The current presets have lifted the limit.
+    outboxctl(Current.outboxctlJar(), "parked retry --all --yes --outbox outbox");
+
+    topics.awaitDelivery(parkedUnderCdc);
+    assertThat(parkedUnderCdc.stream().map(topics::offset).toList()).isSorted();
+    assertThat(topics.bytes(parkedUnderCdc.get(0))).contains("x".repeat(Event.PAYLOAD_LIMIT));
+    Event streamed = writers.write(Outbox.DEFAULT.event("TRANSIENT", "parked"));
+    topics.awaitDelivery(List.of(streamed));
+    assertThat(topics.bytes(parkedUnderCdc.get(1))).isEqualTo(topics.bytes(streamed));
+    awaitRows(databases.producerAdmin, "outbox_held", 0);
+  }
+
+  @Test
+  void should_read_the_payload_that_a_released_quarantine_record_omits() throws Exception {
+    assumeTrue(hasHeldEvents(), "the release does not store it");
+    String payload = "x".repeat(Event.PAYLOAD_LIMIT);
+    assertThat(topics.bytes(quarantined)).doesNotContain(payload);
+
+    assertThat(
+            outboxctl(
+                Current.outboxctlJar(),
+                "quarantine show --payload --outbox billing.invoice_events " + quarantined.id()))
+        .contains(payload);
+  }
+
+  @Test
   void should_accept_the_released_connector_files() {
     assertThat(relays.validationErrors()).isEmpty();
   }
@@ -319,6 +372,16 @@ class UpgradeIT {
   void should_roll_back_without_publishing_a_probe() throws Exception {
     assumeTrue(release != Release.V0_1_0, "the manual has no rollback to 0.1.0");
     new ProbeSwitch(pipeline).backTo(release);
+  }
+
+  private static String outboxctl(Path jar, String arguments) throws Exception {
+    Outboxctl.Result result = new Outboxctl(jar, OutboxctlOutput.environment()).run(arguments);
+    assertThat(result.exitCode()).as("%s: %s", arguments, result).isZero();
+    return result.out();
+  }
+
+  private boolean hasHeldEvents() {
+    return release.isAtLeast(Release.V0_5_0);
   }
 
   private boolean hasExplicitTopics() {
