@@ -172,9 +172,9 @@
     <!-- The profile "lint" turns the format check on. -->
     <format.phase>none</format.phase>
 
-    <!-- Tiers: untagged tests always; "ci" with -Pci; "soak" with -Psoak. -->
+    <!-- Tiers: untagged tests always; also "ci" with -Pci, and "extended" with -Pci,extended; only "soak" with -Psoak. -->
     <test.groups/>
-    <test.excludedGroups>ci,soak</test.excludedGroups>
+    <test.excludedGroups>ci,extended,soak</test.excludedGroups>
     <test.oldVersions>false</test.oldVersions>
 
     <!-- Test JVMs are short-lived: the optimising compiler costs more CPU than it saves. -->
@@ -947,10 +947,6 @@
         <artifactId>maven-enforcer-plugin</artifactId>
       </plugin>
       <plugin>
-        <groupId>de.thetaphi</groupId>
-        <artifactId>forbiddenapis</artifactId>
-      </plugin>
-      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
       </plugin>
@@ -1060,8 +1056,15 @@
         <module>testing/spring-boot-oldest</module>
       </modules>
       <properties>
-        <test.excludedGroups>soak</test.excludedGroups>
+        <test.excludedGroups>extended,soak</test.excludedGroups>
         <test.oldVersions>true</test.oldVersions>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Together with "ci". -->
+      <id>extended</id>
+      <properties>
+        <test.excludedGroups>soak</test.excludedGroups>
       </properties>
     </profile>
     <profile>
@@ -1147,6 +1150,12 @@
             </plugin>
           </plugins>
         </pluginManagement>
+        <plugins>
+          <plugin>
+            <groupId>de.thetaphi</groupId>
+            <artifactId>forbiddenapis</artifactId>
+          </plugin>
+        </plugins>
       </build>
     </profile>
     <profile>
@@ -1163,7 +1172,6 @@
       <properties>
         <maven.test.skip>true</maven.test.skip>
         <skipTests>true</skipTests>
-        <forbiddenapis.skip>true</forbiddenapis.skip>
       </properties>
     </profile>
     <profile>

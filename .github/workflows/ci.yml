@@ -1,4 +1,4 @@
-name: CI
+name: Gate
 
 on:
   push:
@@ -13,9 +13,9 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  ci:
+  gate:
     runs-on: ubuntu-latest
-    # .ci/run needs root on Debian. The init process reaps the servers that tests kill.
+    # .ci/run installs Debian's packages as root. The init process reaps the servers that tests kill.
     container:
       image: debian:bookworm
       options: --init --shm-size 1g
@@ -32,8 +32,9 @@ jobs:
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: test-logs-${{ strategy.job-index }}
+          name: test-logs
           path: |
             **/target/surefire-reports
+            **/target/failsafe-reports
             target/queue
             **/target/stack-logs

@@ -11,7 +11,7 @@ permissions:
 jobs:
   soak:
     runs-on: ubuntu-latest
-    # .ci/run needs root on Debian. The init process reaps the servers that tests kill.
+    # .ci/run installs Debian's packages as root. The init process reaps the servers that tests kill.
     container:
       image: debian:bookworm
       options: --init --shm-size 1g

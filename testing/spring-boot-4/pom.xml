@@ -22,7 +22,7 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- Only tier "ci" runs the tests on Spring Boot 4, so other builds do not even compile them. -->
     <maven.test.skip>true</maven.test.skip>
-    <test.excludedGroups>soak</test.excludedGroups>
+    <test.excludedGroups>extended,soak</test.excludedGroups>
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>
@@ -212,6 +212,12 @@
       </activation>
       <properties>
         <maven.test.skip>false</maven.test.skip>
+      </properties>
+    </profile>
+    <profile>
+      <id>extended</id>
+      <properties>
+        <test.excludedGroups>soak</test.excludedGroups>
       </properties>
     </profile>
   </profiles>

@@ -22,7 +22,7 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- The version that the queue of CI is compiled against. -->
     <junit-jupiter.version>5.14.4</junit-jupiter.version>
-    <test.excludedGroups>soak</test.excludedGroups>
+    <test.excludedGroups>extended,soak</test.excludedGroups>
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>
@@ -120,4 +120,13 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>extended</id>
+      <properties>
+        <test.excludedGroups>soak</test.excludedGroups>
+      </properties>
+    </profile>
+  </profiles>
 </project>

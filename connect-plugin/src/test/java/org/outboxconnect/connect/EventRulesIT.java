@@ -18,6 +18,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.outboxconnect.client.InvalidEventException;
@@ -34,6 +35,7 @@ import org.outboxconnect.smt.OutboxGuard;
 import org.outboxconnect.smt.OutboxHeaders;
 
 /** Runs the examples of event-rules.yaml against every part that applies the rules. */
+@Tag("ci")
 class EventRulesIT {
 
   private static final String EXAMPLES = "org.outboxconnect.connect.RuleExample#all";

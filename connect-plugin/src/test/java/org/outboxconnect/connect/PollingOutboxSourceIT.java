@@ -15,6 +15,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -24,6 +25,7 @@ import org.outboxconnect.stack.postgres.PgBouncer;
 import org.outboxconnect.testing.RequiredTool;
 
 /** What the connector says of its configuration before it runs, and on which key. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class PollingOutboxSourceIT {
 

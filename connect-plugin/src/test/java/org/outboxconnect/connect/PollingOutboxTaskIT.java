@@ -19,6 +19,7 @@ import org.outboxconnect.relay.internal.engine.HeldEvents;
 import org.outboxconnect.stack.process.Wait;
 
 /** What the task reads and marks, and when. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class PollingOutboxTaskIT {
 
@@ -178,7 +179,6 @@ class PollingOutboxTaskIT {
   }
 
   @Test
-  @Tag("ci")
   void should_end_a_batch_where_payloads_get_too_large() throws Exception {
     database.run(
         "SELECT outbox_append(ARRAY[NULL::uuid], '{Order}', ARRAY['a' || n % 10], '{Made}', ARRAY[to_jsonb(repeat('x', 800000))::text], '{NULL}') FROM generate_series(1, 25) AS n");
@@ -190,7 +190,6 @@ class PollingOutboxTaskIT {
   }
 
   @Test
-  @Tag("ci")
   void should_end_a_batch_where_headers_get_too_large() throws Exception {
     database.fill("outbox", 350);
     database.run("UPDATE outbox SET headers = jsonb_build_object('h', repeat('x', 60000))");
@@ -314,7 +313,6 @@ class PollingOutboxTaskIT {
   }
 
   @Test
-  @Tag("ci")
   void should_read_on_when_room_is_made_among_too_many_parked_events() throws Exception {
     Map<String, String> settings = database.settings();
     settings.put("aggregate.types", "Good");
@@ -337,7 +335,6 @@ class PollingOutboxTaskIT {
   }
 
   @Test
-  @Tag("ci")
   void should_republish_events_with_the_statement_that_the_offset_error_recommends()
       throws Exception {
     try (DrivenTask task = new DrivenTask(database.settings())) {

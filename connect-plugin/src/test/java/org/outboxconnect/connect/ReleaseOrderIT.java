@@ -9,9 +9,11 @@ import java.util.Map;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Parked events and those that wait between them, in every arrangement. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ReleaseOrderIT {
 

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.connect.source.SourceRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.schema.SchemaScripts;
 
 /** The plugin may be upgraded before the migrations that add the registry have run. */
+@Tag("ci")
 class SchemaWithoutRegistryIT {
 
   @Test

@@ -10,9 +10,11 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tasks beside each other, and one after the other. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class SeveralTasksIT {
 

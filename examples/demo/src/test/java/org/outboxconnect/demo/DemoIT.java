@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.testing.RequiredTool;
 
 /** Every run starts a whole stack, so each test covers as many options as it can. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 @RequiredTool("bash")
 class DemoIT {
@@ -29,7 +30,7 @@ class DemoIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_deliver_wal_messages_on_the_oldest_worker() throws Exception {
     RunDemo run = assertGoodRun(0, "--mode", "wal-message", "--connect-version", "3.7");
 
@@ -45,7 +46,7 @@ class DemoIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("soak")
   void should_deliver_when_the_embedded_relay_is_killed() throws Exception {
     assertThat(assertGoodRun(1000, "--relay", "embedded").count("outage_ms")).isPositive();
   }
@@ -66,7 +67,7 @@ class DemoIT {
 
   /** The store contract runs the connector on MySQL and MariaDB only. */
   @ParameterizedTest
-  @Tag("ci")
+  @Tag("extended")
   @ValueSource(strings = "sqlite")
   void should_deliver_from_another_store_when_the_worker_is_killed(String store) throws Exception {
     assertDeliveredFrom(store, "polling");

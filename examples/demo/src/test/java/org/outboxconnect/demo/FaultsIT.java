@@ -16,7 +16,7 @@ import org.outboxconnect.client.OutboxWriter;
 
 /** A demo that can't fail shows nothing: services with a fault must be found out. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("soak")
 class FaultsIT {
 
   // After the warm-up, so that the run waits only once for events that never arrive.

@@ -21,6 +21,7 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Bytes and tombstones on their way into PostgreSQL. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class BinaryPayloadIT {
 
@@ -76,7 +77,6 @@ class BinaryPayloadIT {
   }
 
   @Test
-  @Tag("ci")
   void should_say_what_to_do_before_the_migration_and_before_a_relay_has_registered()
       throws SQLException {
     List<SchemaScripts.Script> scripts = SchemaScripts.OUTBOX.scripts();

@@ -28,7 +28,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 /** What the driver sends in each mode, and that it works with every setting that teams are told. */
 @ParameterizedClass(name = "{0}")
 @EnumSource(OutboxMode.class)
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class DriverSettingsIT {
 

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,6 +33,7 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.postgresql.PGConnection;
 
 /** Recording and applying in one call. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class InboxApplyIT {
 

@@ -24,6 +24,7 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Many messages in one statement. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class InboxListIT {
 
@@ -87,7 +88,6 @@ class InboxListIT {
 
   /** The lists run against each other; the control inserts in their own orders, and deadlocks. */
   @Test
-  @Tag("ci")
   void should_not_deadlock_when_two_lists_overlap_in_opposite_orders() throws Exception {
     assertThat(everDeadlocks(inbox::recordAll)).isFalse();
     assertThat(everDeadlocks(this::oneByOne)).as("the control must show the fault").isTrue();

@@ -12,10 +12,12 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Our reading of a payload against PostgreSQL's. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class JsonbTextIT {
 

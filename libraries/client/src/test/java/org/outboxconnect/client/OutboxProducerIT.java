@@ -16,10 +16,12 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.serialization.LongSerializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.schema.SchemaScripts;
 
+@Tag("ci")
 @SuppressWarnings("FutureReturnValueIgnored")
 class OutboxProducerIT {
   @RegisterExtension static final OutboxDatabase database = OutboxDatabase.named("producer");

@@ -24,7 +24,7 @@ import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class KafkaArrivalsIT {
 

@@ -9,6 +9,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.monitor.Consumer;
@@ -23,6 +24,7 @@ import org.outboxconnect.monitor.status.CanaryStatus;
 import org.outboxconnect.stack.process.Wait;
 
 /** A real server, the rights of a role that has none, and the poller's read-only session. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class SlotCanaryIT {
 

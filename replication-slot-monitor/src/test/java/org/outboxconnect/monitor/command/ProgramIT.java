@@ -27,7 +27,7 @@ import org.outboxconnect.stack.process.Wait;
 
 /** The runnable jar as a user starts it, with a real server. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class ProgramIT {
 
   private static final Path JAR =

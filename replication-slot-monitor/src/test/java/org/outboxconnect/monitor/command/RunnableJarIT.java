@@ -16,11 +16,13 @@ import java.util.zip.ZipEntry;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.stack.process.ChildProcess;
 import org.outboxconnect.stack.process.WorkFolder;
 
 /** The one jar that is handed out, as it is after the build. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class RunnableJarIT {
 

@@ -60,7 +60,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 
 /** Real distributed workers of Connect 4.4, asked about a connector whose task fails on request. */
-@Tag("ci")
+@Tag("extended")
 @Timeout(600)
 @TestMethodOrder(OrderAnnotation.class)
 @DisplayNameGeneration(ReplaceUnderscores.class)

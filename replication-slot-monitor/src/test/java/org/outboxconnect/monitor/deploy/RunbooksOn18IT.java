@@ -1,5 +1,8 @@
 package org.outboxconnect.monitor.deploy;
 
+import org.junit.jupiter.api.Tag;
+
+@Tag("ci")
 class RunbooksOn18IT extends RunbooksIT {
 
   RunbooksOn18IT() {

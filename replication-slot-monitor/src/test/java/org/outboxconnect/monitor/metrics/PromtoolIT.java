@@ -8,12 +8,14 @@ import java.io.OutputStream;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.status.MonitorStatus;
 import org.outboxconnect.monitor.status.Statuses;
 import org.outboxconnect.testing.RequiredTool;
 
 /** Prometheus' own tool has nothing against our metrics. */
+@Tag("ci")
 @RequiredTool("promtool")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class PromtoolIT {

@@ -25,7 +25,7 @@ import org.outboxconnect.monitor.status.Statuses;
 import org.outboxconnect.testing.RequiredTool;
 
 /** The status page in a real browser that runs no script; pictures lie in target/screenshots. */
-@Tag("ci")
+@Tag("extended")
 @RequiredTool("chromium")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class StatusPageIT {

@@ -23,7 +23,7 @@ import org.outboxconnect.stack.process.Wait;
 
 /** One connection per server holds as well when the server's end of it hangs. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class HangingBackendIT {
 
   private static final LagSource NO_LAG = (confirmed, head, now) -> Optional.empty();

@@ -13,6 +13,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.outboxconnect.monitor.Sql;
@@ -26,6 +27,7 @@ import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.WorkFolder;
 
 /** Imitates the restrictions and the generated credentials of managed services. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ManagedServerIT {
 

@@ -42,6 +42,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 
 /** What each role sees on the oldest and the newest server; what is hidden is said to be so. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ProbesIT {
 
@@ -57,7 +58,6 @@ class ProbesIT {
     checkRoles(major);
   }
 
-  @Tag("ci")
   @ParameterizedTest
   @ValueSource(ints = {15, 16, 17})
   void should_show_the_same_when_the_major_lies_between(int major) throws Exception {

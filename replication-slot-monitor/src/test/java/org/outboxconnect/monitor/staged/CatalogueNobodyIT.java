@@ -19,6 +19,7 @@ import org.outboxconnect.monitor.verdict.SlotAssessment;
 import org.outboxconnect.monitor.verdict.Verdict;
 
 /** Nobody consumes. */
+@Tag("extended")
 @OnServers
 class CatalogueNobodyIT extends CatalogueServer {
 
@@ -68,7 +69,6 @@ class CatalogueNobodyIT extends CatalogueServer {
       severity = Severity.CRITICAL,
       cause = "is connected to the slot",
       held = "PT30M")
-  @Tag("ci")
   void should_be_critical_when_nobody_has_come_back_for_half_an_hour() throws Exception {
     Course course = course();
     othersWriteMuch();
@@ -84,7 +84,6 @@ class CatalogueNobodyIT extends CatalogueServer {
       severity = Severity.WARNING,
       cause = "idle",
       held = "PT15M")
-  @Tag("ci")
   void should_warn_of_retained_bytes_when_everything_else_is_green() throws Exception {
     StagePlan plan = StagePlan.USUAL.with(with("retainedWarningBytes", 64L << 20));
     try (Consumer consumer = consume(Manner.TAKES)) {

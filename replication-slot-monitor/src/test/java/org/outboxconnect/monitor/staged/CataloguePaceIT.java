@@ -18,7 +18,7 @@ import org.outboxconnect.stack.process.Wait;
 
 /** Beside the catalogue: a consumer that is slow, or catches up, and what can't be told. */
 @OnServers
-@Tag("ci")
+@Tag("extended")
 class CataloguePaceIT extends CatalogueServer {
 
   private static final long MEBIBYTE = 1L << 20;

@@ -19,7 +19,7 @@ import org.outboxconnect.stack.process.Wait;
 
 /** Open and large transactions. */
 @OnServers
-@Tag("ci")
+@Tag("extended")
 class CatalogueTransactionsIT extends CatalogueServer {
 
   private static final Duration GENEROUS = Duration.ofSeconds(30);

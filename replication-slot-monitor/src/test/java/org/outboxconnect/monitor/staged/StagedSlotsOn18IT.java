@@ -1,8 +1,10 @@
 package org.outboxconnect.monitor.staged;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("ci")
 @ParameterizedClass(name = "PostgreSQL {0}")
 @ValueSource(ints = 18)
 class StagedSlotsOn18IT extends StagedSlotsIT {}

@@ -25,7 +25,7 @@ import org.outboxconnect.stack.process.JavaCommand;
 import org.outboxconnect.stack.process.StackException;
 import org.outboxconnect.stack.process.Wait;
 
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 @Timeout(600)
 class EmbeddedStackIT {
@@ -35,6 +35,7 @@ class EmbeddedStackIT {
   @TempDir Path folder;
 
   @Test
+  @Tag("soak")
   void should_start_all_parts_and_leave_neither_process_nor_folder_when_closed() throws Exception {
     List<String> progress = new ArrayList<>();
     EmbeddedStack stack =

@@ -10,10 +10,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.testing.RequiredTool;
 
 /** The demo kills its relay. With {@code polling}, a worker runs the store's archive. */
+@Tag("extended")
 class DocumentDemoIT {
 
   @Test
-  @Tag("ci")
   @RequiredTool("mongod")
   void should_lose_nothing_from_mongodb_when_the_worker_is_killed() throws Exception {
     assertNothingLost("mongodb", "polling");
@@ -21,7 +21,6 @@ class DocumentDemoIT {
 
   /** A kill needs more events than the emulator handles in a minute. */
   @Test
-  @Tag("ci")
   @RequiredTool("moto_server")
   void should_deliver_from_dynamodb_with_its_archive_on_a_worker() throws Exception {
     assertThat(demo("--events 20 --no-kill --store dynamodb --relay polling"))

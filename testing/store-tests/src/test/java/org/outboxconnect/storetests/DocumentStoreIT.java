@@ -111,7 +111,7 @@ abstract class DocumentStoreIT<S extends TestStore> {
 
   /** The CRC-32 of "a" is 0xE8B7BE43, and that of "b" 0x71BEEFF9. */
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_relay_foreign_items_park_invalid_ones_and_find_unindexed_ones() {
     store.install();
     List<String> ids = Stream.generate(() -> UUID.randomUUID().toString()).limit(6).toList();
@@ -166,7 +166,7 @@ abstract class DocumentStoreIT<S extends TestStore> {
 
   /** Seeded. Each event is of its own aggregate. */
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_refuse_deliver_or_park_each_event_with_one_wrong_field() {
     store.install();
     Object absent = new Object();
@@ -239,7 +239,7 @@ abstract class DocumentStoreIT<S extends TestStore> {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_find_the_oldest_event_by_an_index() {
     store.install();
     List<String> aggregates = List.of("replayed", "parked", "oldest", "new");
@@ -264,7 +264,7 @@ abstract class DocumentStoreIT<S extends TestStore> {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_consume_earlier_events_once_and_dead_letter_a_failure_with_the_guides_code()
       throws Exception {
     store.install();
@@ -315,7 +315,7 @@ abstract class DocumentStoreIT<S extends TestStore> {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_keep_order_in_a_backlog_of_several_pages_and_batches() {
     store.install();
     List<OutboxEvent> events =
@@ -330,7 +330,7 @@ abstract class DocumentStoreIT<S extends TestStore> {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_be_installed_watched_and_removed_by_the_tools_with_its_archive_in_lib(
       @TempDir Path folder) throws Exception {
     Tools tools = new Tools(store, folder);

@@ -6,7 +6,7 @@ import org.outboxconnect.storecontract.OutboxUnderTest;
 import org.outboxconnect.storecontract.StoreContract;
 import org.outboxconnect.testing.RequiredTool;
 
-@Tag("ci")
+@Tag("extended")
 @RequiredTool("moto_server")
 class DynamoDbContractIT extends StoreContract {
 

@@ -39,6 +39,7 @@ import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
 import software.amazon.awssdk.services.dynamodb.model.TransactWriteItemsRequest;
 import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
 
+@Tag("ci")
 @SuppressWarnings("try")
 @RequiredTool("moto_server")
 class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
@@ -58,7 +59,7 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_extend_a_request_in_order_and_recognize_a_faster_writer() {
     store.install();
     List<OutboxEvent> events = List.of(received.event("a"), received.event("a"));
@@ -79,7 +80,7 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_tell_a_duplicate_from_a_failed_condition_of_the_handler() {
     store.install();
     DynamoDbShop.createTable(client, store.name);
@@ -108,7 +109,7 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_write_the_largest_event_and_refuse_what_exceeds_a_limit() {
     store.install();
     IntFunction<OutboxEvent> binary =
@@ -135,7 +136,7 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_deliver_and_report_while_the_stream_is_broken() throws Exception {
     store.install();
     try (AutoCloseable broken = DynamoDbTestStore.SERVER.deny("GetRecords");
@@ -151,7 +152,7 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_send_nothing_twice_while_marks_are_throttled() throws Exception {
     store.install();
     List<OutboxEvent> events =
@@ -169,7 +170,7 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   }
 
   @ParameterizedTest
-  @Tag("ci")
+  @Tag("extended")
   @ValueSource(strings = {"Query", "None"})
   void should_continue_after_the_events_of_a_backup_whose_counter_is_behind(String denied)
       throws Exception {
@@ -190,7 +191,7 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_replay_one_aggregate_without_a_scan() throws Exception {
     store.install();
     store.write(List.of(received.event("a"), received.event("a"), received.event("b")));
@@ -205,7 +206,7 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_get_credentials_for_an_sso_profile_with_only_its_archive(@TempDir Path home)
       throws Exception {
     store.install();

@@ -4,7 +4,7 @@ import org.junit.jupiter.api.Tag;
 import org.outboxconnect.storecontract.OutboxUnderTest;
 import org.outboxconnect.storecontract.StoreContract;
 
-@Tag("ci")
+@Tag("extended")
 @NeedsFirestore
 class FirestoreContractIT extends StoreContract {
 

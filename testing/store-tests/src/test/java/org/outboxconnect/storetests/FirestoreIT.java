@@ -7,11 +7,13 @@ import com.google.cloud.firestore.DocumentReference;
 import com.google.cloud.firestore.DocumentSnapshot;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.firestore.internal.Calls;
 import org.outboxconnect.firestore.internal.FirestoreStore;
 
+@Tag("ci")
 @NeedsFirestore
 class FirestoreIT extends DocumentStoreIT<FirestoreTestStore> {
 

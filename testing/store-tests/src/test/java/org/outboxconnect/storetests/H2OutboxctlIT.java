@@ -3,9 +3,11 @@ package org.outboxconnect.storetests;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.sql.SQLException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.stack.sql.SqlProduct;
 
+@Tag("extended")
 class H2OutboxctlIT extends AnyStoreOutboxctlIT<JdbcStore> {
   H2OutboxctlIT() throws SQLException {
     super(JdbcStore.of(SqlProduct.H2));

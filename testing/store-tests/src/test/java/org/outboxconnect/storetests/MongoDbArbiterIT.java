@@ -21,7 +21,7 @@ import org.outboxconnect.storeadmin.StoreAdminException;
 import org.outboxconnect.storeadmin.StoreUrl;
 import org.outboxconnect.testing.RequiredTool;
 
-@Tag("ci")
+@Tag("extended")
 @RequiredTool("mongod")
 class MongoDbArbiterIT {
   private static final Duration ALERT_TIME = Duration.ofSeconds(80);

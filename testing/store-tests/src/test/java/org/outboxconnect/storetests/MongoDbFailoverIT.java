@@ -25,7 +25,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.testing.RequiredTool;
 
 /** A replica set of three members. */
-@Tag("ci")
+@Tag("extended")
 @SuppressWarnings("try")
 @RequiredTool("mongod")
 class MongoDbFailoverIT {

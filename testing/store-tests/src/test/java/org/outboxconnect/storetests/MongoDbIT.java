@@ -38,6 +38,7 @@ import org.outboxconnect.storeadmin.StoreAdmin;
 import org.outboxconnect.storeadmin.StoreUrl;
 import org.outboxconnect.testing.RequiredTool;
 
+@Tag("ci")
 @SuppressWarnings("try")
 @RequiredTool("mongod")
 class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
@@ -47,7 +48,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_refuse_to_write_without_a_durable_transaction_or_an_installation() {
     try (ClientSession session = MongoTestStore.CLIENT.startSession()) {
       Function<WriteConcern, String> refusal =
@@ -86,7 +87,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_name_the_cause_when_no_server_answers() {
     try (StoreAdmin admin =
         StoreAdmin.of(
@@ -97,7 +98,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_not_put_an_expiry_on_a_collection_of_the_application() {
     store.database.getCollection("inbox").insertOne(new Document("expires_at", Instant.EPOCH));
 
@@ -106,7 +107,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_be_woken_by_the_stream_and_report_when_that_is_invalidated() {
     store.install();
     try (OutboxRelay relay =
@@ -133,7 +134,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_record_its_version_and_keep_events_as_long_as_the_application_says() {
     store.install();
     assertThat(store.database.getCollection("outbox_state").find().map(Document::toJson))
@@ -152,7 +153,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   @SuppressWarnings("try")
   void should_relay_without_the_index_for_held_events_and_park_by_the_measured_size() {
     store.install();
@@ -176,7 +177,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   @SuppressWarnings("try")
   void should_use_a_renamed_index_and_send_a_replay_of_an_event_that_kept_its_flag() {
     store.install();
@@ -205,7 +206,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_deliver_a_binary_uuid_and_park_other_ids_without_stopping() {
     store.install();
     UUID binary = UUID.randomUUID();
@@ -236,7 +237,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_report_and_list_an_old_event_behind_many_new_aggregates() {
     store.install();
     store
@@ -262,7 +263,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_recognize_its_documents_and_restore_the_indexes() {
     store.insert(UUID.randomUUID().toString(), item("a", 1, 3, "{}"));
     store.insert(UUID.randomUUID().toString(), item("c", 1, null, "{}"));
@@ -287,7 +288,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
 
   /** The bucket of "a" is 3, and that of "b" 57. */
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_hold_an_aggregate_whose_parked_event_is_in_the_bucket_of_another_relay() {
     store.install();
     for (int bucket : List.of(3, 58)) {

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.sql.SQLException;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.StoreAdmin;
 import org.outboxconnect.storeadmin.StoreUrl;
 
+@Tag("extended")
 class PostgresOutboxctlIT extends AnyStoreOutboxctlIT<JdbcStore> {
   PostgresOutboxctlIT() throws SQLException {
     super(JdbcStore.postgres());

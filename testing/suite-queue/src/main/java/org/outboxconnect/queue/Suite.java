@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -46,6 +47,12 @@ record Suite(String name, Path directory, List<String> command, List<String> job
             .formatted(Worker.PASSED);
     return new Suite(
         "command/" + name, root, List.of("bash", "-c", script, command), List.of(name));
+  }
+
+  /** This suite with only the jobs whose ID contains a match. */
+  Suite matching(Pattern pattern) {
+    List<String> matches = jobs.stream().filter(job -> pattern.matcher(idOf(job)).find()).toList();
+    return new Suite(name, directory, command, matches);
   }
 
   /** Names a job in the console, in the results and among the logs. */

@@ -15,6 +15,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.regex.Pattern;
 
 /** Runs every job that has not passed yet, a few at a time, and continues after failures. */
 final class SuiteQueue {
@@ -39,7 +40,8 @@ final class SuiteQueue {
    * Exits with 0 if every job passed. The working directory is the repository.
    *
    * @param args the folder that {@link SuiteRecorder} wrote to; the file of expected times; the JDK
-   *     on which to repeat the unit tests; then a name and a Bash command for each further job
+   *     on which to repeat the unit tests; a regular expression that selects jobs by their IDs;
+   *     then a name and a Bash command for each further job
    */
   public static void main(String[] args) throws Exception {
     Path root = Path.of("").toAbsolutePath();
@@ -52,8 +54,14 @@ final class SuiteQueue {
       System.exit(1);
     }
     suites.addAll(Suite.recorded(root, folder, Suite.UNIT, Path.of(args[2])));
-    for (int name = 3; name < args.length; name += 2) {
+    for (int name = 4; name < args.length; name += 2) {
       suites.add(Suite.ofCommand(root, args[name], args[name + 1]));
+    }
+    Pattern pattern = Pattern.compile(args[3]);
+    suites.replaceAll(suite -> suite.matching(pattern));
+    if (suites.stream().allMatch(suite -> suite.jobs().isEmpty())) {
+      System.out.printf("No job matches [%s]. [Hint: [%s] lists the jobs]%n", pattern, args[1]);
+      System.exit(1);
     }
     Runnable stopWorkers =
         () -> ProcessHandle.current().descendants().forEach(ProcessHandle::destroy);

@@ -24,8 +24,8 @@ import org.junit.platform.launcher.PostDiscoveryFilter;
 
 /**
  * Records how Maven starts a module's test JVM and which classes it selects, so that the POMs stay
- * the only place that says so. Unit tests then run as usual; integration tests are left to the
- * queue. It does nothing unless the system property {@code outbox.queue} names the queue's folder.
+ * the only place that says so. No test runs: those of the {@link Tier} are left to the queue. It
+ * does nothing unless the system property {@code outbox.queue} names the queue's folder.
  */
 public final class SuiteRecorder implements PostDiscoveryFilter {
 
@@ -50,11 +50,11 @@ public final class SuiteRecorder implements PostDiscoveryFilter {
     if (queue == null || testClass.isEmpty() || testClass.get().contains("$")) {
       return FilterResult.included(null);
     }
-    boolean isIntegrationTest = testClass.get().endsWith("IT");
-    if (recorded.add(testClass.get())) {
-      record(Path.of(queue, isIntegrationTest ? Suite.INTEGRATION : Suite.UNIT), testClass.get());
+    String name = testClass.get();
+    if (Tier.current().includes(name, test) && recorded.add(name)) {
+      record(Path.of(queue, Tier.isUnitTest(name) ? Suite.UNIT : Suite.INTEGRATION), name);
     }
-    return FilterResult.includedIf(!isIntegrationTest);
+    return FilterResult.excluded("left to the queue");
   }
 
   private static Optional<String> topLevelClass(TestDescriptor test) {

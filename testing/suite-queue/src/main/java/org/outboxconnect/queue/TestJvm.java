@@ -2,7 +2,6 @@ package org.outboxconnect.queue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
-import static org.junit.platform.launcher.TagFilter.excludeTags;
 import static org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder.request;
 
 import java.io.BufferedReader;
@@ -12,14 +11,16 @@ import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.junit.platform.engine.FilterResult;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.support.descriptor.MethodSource;
 import org.junit.platform.launcher.LauncherSession;
+import org.junit.platform.launcher.PostDiscoveryFilter;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.core.LauncherFactory;
 
-/** Runs each test class that standard input names, without its soak tests, and reports on it. */
+/** Runs the {@link Tier}'s tests of each class that standard input names, and reports on them. */
 final class TestJvm implements TestExecutionListener {
 
   /** Tests may replace {@code System.out}. */
@@ -37,7 +38,7 @@ final class TestJvm implements TestExecutionListener {
     try (LauncherSession session = LauncherFactory.openSession()) {
       for (String name = classes.readLine(); name != null; name = classes.readLine()) {
         TestJvm run = new TestJvm();
-        var selection = request().selectors(selectClass(name)).filters(excludeTags("soak"));
+        var selection = request().selectors(selectClass(name)).filters(ofThisTier(name));
         session.getLauncher().execute(selection.build(), run);
         Thread.interrupted(); // a test may have left the flag set
         OUT.println(run.hasFailed ? Worker.FAILED : Worker.PASSED);
@@ -48,6 +49,11 @@ final class TestJvm implements TestExecutionListener {
     } finally {
       System.exit(status); // tests leave threads, and shutdown hooks stop their shared servers
     }
+  }
+
+  private static PostDiscoveryFilter ofThisTier(String testClass) {
+    Tier tier = Tier.current();
+    return test -> FilterResult.includedIf(tier.includes(testClass, test));
   }
 
   @Override

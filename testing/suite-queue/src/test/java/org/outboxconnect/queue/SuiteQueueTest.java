@@ -11,12 +11,15 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class SuiteQueueTest {
 
@@ -28,7 +31,7 @@ class SuiteQueueTest {
 
   @Test
   void should_continue_after_every_kind_of_failure_and_list_them() throws Exception {
-    Suite tests = recorded(Exits.class, Fails.class, FailsAfterAll.class, Passes.class);
+    Suite tests = recorded("extended", Exits.class, Fails.class, FailsAfterAll.class, Passes.class);
 
     assertThat(run(GENEROUS, tests)).isFalse();
 
@@ -38,6 +41,24 @@ class SuiteQueueTest {
         .contains("Fails#should_fail(): java.lang.AssertionError: planted failure")
         .containsPattern("SKIPPED \\S+should_be_skipped\\(\\): .*no emulator")
         .contains("3 of 4 jobs failed; 2 test cases passed");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"gate, should_be_untagged should_be_ci", "extended, should_be_extended"})
+  void should_run_each_test_in_one_tier(String tier, String tests) throws Exception {
+    assertThat(run(GENEROUS, recorded(tier, TaggedIT.class))).isTrue();
+
+    assertThat(Files.readAllLines(folder.resolve("cases.tsv")))
+        .map(line -> line.replaceAll(".*#|\\(.*", ""))
+        .containsExactlyInAnyOrder(tests.split(" ", -1));
+  }
+
+  @Test
+  void should_select_jobs_by_any_part_of_their_id() {
+    Suite suite = new Suite("unit/client", folder, List.of(), List.of("a.SpillIT", "b.ParkingIT"));
+
+    assertThat(suite.matching(Pattern.compile("Spill|Resume")).jobs()).containsExactly("a.SpillIT");
+    assertThat(suite.matching(Pattern.compile("client/")).jobs()).hasSize(2);
   }
 
   @Test
@@ -85,10 +106,11 @@ class SuiteQueueTest {
     assertThat(schedule.join()).isEmpty();
   }
 
-  private Suite recorded(Class<?>... classes) throws Exception {
+  private Suite recorded(String tier, Class<?>... classes) throws Exception {
     Path suite = Files.createDirectories(folder.resolve(Suite.UNIT).resolve("a module"));
     Files.createDirectory(folder.resolve("a module"));
     System.setProperty("planted.property", Passes.AWKWARD);
+    System.setProperty(Tier.PROPERTY, tier);
     Files.write(suite.resolve(Suite.OPTIONS), SuiteRecorder.jvmOptions());
     Files.write(suite.resolve(Suite.CLASSES), Stream.of(classes).map(Class::getName).toList());
     Path javaHome = Path.of(System.getProperty("java.home"));
@@ -114,12 +136,25 @@ class SuiteQueueTest {
     void should_be_skipped() {
       Assumptions.abort("no emulator");
     }
+  }
+
+  static class TaggedIT {
+    @Test
+    void should_be_untagged() {}
 
     @Test
+    @Tag("ci")
+    void should_be_ci() {}
+
+    @Test
+    @Tag("ci")
+    @Tag("extended")
+    void should_be_extended() {}
+
+    @Test
+    @Tag("extended")
     @Tag("soak")
-    void should_not_run() {
-      throw new AssertionError("a soak test ran");
-    }
+    void should_be_soak() {}
   }
 
   static class Fails {

@@ -14,7 +14,7 @@ import org.outboxconnect.stack.net.TcpProxy;
 import org.outboxconnect.stack.process.Wait;
 
 /** Repeats the tests of the task with the direct reader, and adds what only that can get wrong. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class DirectReaderIT {
 

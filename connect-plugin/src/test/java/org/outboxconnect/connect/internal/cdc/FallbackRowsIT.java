@@ -19,6 +19,7 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.process.Wait;
 import org.postgresql.PGConnection;
 
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class FallbackRowsIT {
 
@@ -54,7 +55,6 @@ class FallbackRowsIT {
   }
 
   @Test
-  @Tag("ci")
   void should_publish_them_after_older_events_that_wait_in_the_slot() throws Exception {
     database.write("outbox_write", 1, 3);
     database.run("ALTER PUBLICATION outbox DROP TABLE outbox");
@@ -120,7 +120,6 @@ class FallbackRowsIT {
   }
 
   @Test
-  @Tag("ci")
   void should_publish_each_row_through_the_shard_of_its_aggregate() throws Exception {
     Assumptions.assumeTrue(database.server().major() >= 15, "shards need row filters");
     database.run("SELECT outbox_create('public', 'outbox', shards => 2)");

@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.stack.process.Wait;
 
 /** All other tests of the CDC task run on the fast path. */
+@Tag("ci")
 class FastPathIT {
 
   @AutoClose private final CdcDatabase database;
@@ -48,7 +49,6 @@ class FastPathIT {
 
   /** Connect does not poll while the producer waits for a broker. */
   @Test
-  @Tag("ci")
   void should_stop_reading_large_events_while_nobody_polls() throws Exception {
     database.run(
         "SELECT outbox_write('order', 'a', 'Placed', to_jsonb(repeat('x', 899000))) FROM generate_series(1, 25)");

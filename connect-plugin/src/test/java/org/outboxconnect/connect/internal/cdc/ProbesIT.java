@@ -20,6 +20,7 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.testing.RequiredTool;
 
 /** A slot that skips the rows of one outbox while its heartbeats arrive. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ProbesIT {
 
@@ -86,7 +87,6 @@ class ProbesIT {
     }
   }
 
-  @Tag("ci")
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -109,7 +109,6 @@ class ProbesIT {
     }
   }
 
-  @Tag("ci")
   @Test
   void should_mark_rows_when_a_relay_without_probes_takes_over() throws Exception {
     database = new CdcDatabase();
@@ -125,7 +124,6 @@ class ProbesIT {
     }
   }
 
-  @Tag("ci")
   @Test
   @RequiredTool("postgres-17.4")
   void should_deliver_everything_when_an_outbox_is_added_beside_an_open_writer() throws Exception {
@@ -155,7 +153,6 @@ class ProbesIT {
     }
   }
 
-  @Tag("ci")
   @Test
   @RequiredTool("postgres-17.4")
   void should_lose_no_retained_row_when_that_outbox_is_added_without_the_lock() throws Exception {

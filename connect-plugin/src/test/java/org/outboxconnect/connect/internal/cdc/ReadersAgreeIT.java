@@ -35,6 +35,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.postgresql.PGConnection;
 
 /** Both readers read the same generated slot, and the SMT chain has to give the same records. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ReadersAgreeIT {
 
@@ -77,7 +78,6 @@ class ReadersAgreeIT {
 
   /** Its publications have no column lists, so the readers see every change of a table. */
   @Test
-  @Tag("ci")
   void should_do_so_on_postgresql_14() throws Exception {
     try (CdcDatabase database = new CdcDatabase(14)) {
       database.run("SELECT outbox_create_partitioned('public', 'daily', 1)");

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.stack.process.Wait;
 
 /** The replication connection neither harms its server nor depends on the server's defaults. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ReplicationConnectionIT {
 

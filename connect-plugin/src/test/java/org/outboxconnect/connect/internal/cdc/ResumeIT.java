@@ -27,6 +27,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.postgresql.PGConnection;
 
 /** Where streaming resumes. The fault model restores and promotes real servers. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ResumeIT {
 
@@ -114,7 +115,6 @@ class ResumeIT {
   /**
    * Released versions of outbox_emit wrote no separator, and a slot can still hold their events.
    */
-  @Tag("ci")
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
   void should_lose_no_message_that_is_decoded_after_a_row_with_its_lsn(int deliveredOfPair)
@@ -144,7 +144,6 @@ class ResumeIT {
     }
   }
 
-  @Tag("ci")
   @Test
   void should_resume_with_duplicates_when_verifying_the_offset_exceeds_temp_file_limit()
       throws Exception {

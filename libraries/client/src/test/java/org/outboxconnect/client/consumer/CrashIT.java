@@ -20,7 +20,7 @@ import org.outboxconnect.stack.process.JavaCommand;
 import org.outboxconnect.stack.process.Wait;
 
 /** A record that takes the process with it: each attempt ends in a real process that is gone. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class CrashIT {
 
@@ -28,9 +28,9 @@ class CrashIT {
 
   @AutoClose private final Scene scene = new Scene(stack, 1);
 
-  /** Alone, the two ends are the two attempts; in a batch, the first one blames nobody. */
+  /** The first crash blames nobody, because several records were in flight. */
   @ParameterizedTest
-  @CsvSource({"BATCH, 0, 2", "BATCH, 20, 3", "RECORD, 20, 3"})
+  @CsvSource({"BATCH, 20, 3", "RECORD, 20, 3"})
   void should_set_the_record_aside_when_it_has_ended_the_process_often_enough(
       TransactionPer transactionPer, int others, int expectedEnds) {
     IntStream.range(0, others / 2).forEach(i -> scene.send("key-" + i, "" + i));

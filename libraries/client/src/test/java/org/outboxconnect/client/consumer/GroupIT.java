@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.stack.process.Wait;
 
 /** Several members, and handlers that take longer than the group would wait. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class GroupIT {
 

@@ -27,7 +27,7 @@ import org.outboxconnect.stack.process.FreePorts;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Pruning against a real broker, and what happens without asking it. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class InboxPrunerIT {
 

@@ -30,7 +30,7 @@ import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.stack.process.Wait;
 
 /** Servers that go and come back, which is the fault of no record. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class OutageIT {
 

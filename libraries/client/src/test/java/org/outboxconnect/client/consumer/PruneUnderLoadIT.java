@@ -31,6 +31,7 @@ import org.postgresql.ds.PGSimpleDataSource;
  * takes about half an hour and 40 GB of disk: {@code mvn verify -Psoak -pl libraries/client -am
  * -Dit.test=PruneUnderLoadIT -Dfailsafe.failIfNoSpecifiedTests=false}
  */
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class PruneUnderLoadIT {
 
@@ -69,7 +70,6 @@ class PruneUnderLoadIT {
     }
   }
 
-  @Tag("ci")
   @ParameterizedTest(name = "by days: {0}")
   @ValueSource(booleans = {false, true})
   void should_make_no_consumer_wait_when_100_000_messages_are_pruned(boolean byDays)
@@ -86,7 +86,6 @@ class PruneUnderLoadIT {
   }
 
   /** The control: both ways to see a wait see one when somebody prunes what can come again. */
-  @Tag("ci")
   @Test
   void should_see_a_consumer_wait_when_all_is_deleted_at_once() throws Exception {
     seed(1, 1000, 200, 100, 1000);

@@ -10,10 +10,12 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 
 /** outbox_adopt in the database alone. The outbox has no slot, so forwarded events stay in it. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class AdoptionIT {
 

@@ -24,7 +24,7 @@ import org.outboxconnect.schema.GeneratedTable.Trait;
 /**
  * Generated tables are adopted beside a writer. -Dadoption.seed and -Dadoption.tables vary them.
  */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class AdoptionPropertyIT {
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What outbox_adopt proves, asks or refuses before it changes a table. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class AdoptionQuestionsIT {
 
   private static final String SENT = "state, published_at";

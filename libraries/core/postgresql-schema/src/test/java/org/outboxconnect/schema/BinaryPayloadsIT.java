@@ -7,11 +7,13 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.schema.SchemaScripts.Script;
 
+@Tag("ci")
 class BinaryPayloadsIT {
 
   private static final String BYTES = "SELECT outbox_%s_bytes('order', '1', 'Placed', %s)";

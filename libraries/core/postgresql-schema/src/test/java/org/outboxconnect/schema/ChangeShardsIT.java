@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @ParameterizedClass(name = "{1} to {2} shards on PostgreSQL {0}")
 @CsvSource({"18, 2, 3", "15, 1, 2", "18, 3, 1"})
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class ChangeShardsIT {
 
   private final int major;

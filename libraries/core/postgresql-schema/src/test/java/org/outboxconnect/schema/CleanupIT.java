@@ -18,6 +18,7 @@ import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.ParameterizedClass;
 
 /** What {@code outbox_cleanup} deletes, and what it costs everybody else. */
+@Tag("ci")
 @ParameterizedClass(name = "PostgreSQL {0}")
 @PostgresVersions
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -172,7 +173,6 @@ class CleanupIT {
   }
 
   @Test
-  @Tag("ci")
   void should_fail_no_writer_when_all_are_serializable() throws Exception {
     for (int pair = 0; pair < 8; pair++) {
       insertPublished("old", "2 days");

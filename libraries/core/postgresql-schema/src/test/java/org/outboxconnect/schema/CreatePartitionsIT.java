@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Partitions are made ahead, one per day, and nobody waits for it. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 @OldestInSoak
 class CreatePartitionsIT extends DatabasePerTest {
 

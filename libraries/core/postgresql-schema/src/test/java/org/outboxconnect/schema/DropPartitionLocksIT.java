@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.PGConnection;
 
 /** Dropping needs the whole table for a moment, and never makes writers wait for somebody else. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 @OldestInSoak
 class DropPartitionLocksIT extends DatabasePerTest {

@@ -8,11 +8,13 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What the tables of the consumer take, and what they refuse. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 @PostgresVersions
 class InboxConsumerTablesIT extends DatabasePerTest {

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The inbox by days of ids: the same message is recognised wherever it lies, and days go whole. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 @PostgresVersions
 class InboxPartitionsIT extends DatabasePerTest {
 

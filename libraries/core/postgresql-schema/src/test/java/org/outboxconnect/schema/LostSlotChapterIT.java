@@ -27,7 +27,7 @@ import org.postgresql.PGConnection;
 
 /** Runs the psql commands of docs/operations/slot-recovery.md in every state of the slot. */
 @RequiredTool("psql")
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class LostSlotChapterIT {
 

@@ -16,6 +16,7 @@ import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.ParameterizedClass;
 
 /** Rows are marked when the slot has confirmed them, and never before. */
+@Tag("ci")
 @ParameterizedClass(name = "PostgreSQL {0}")
 @PostgresVersions
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -183,7 +184,6 @@ class MarkPublishedIT {
   }
 
   @Test
-  @Tag("ci")
   void should_fail_no_writer_when_all_are_serializable() throws Exception {
     for (int pair = 0; pair < 8; pair++) {
       append("1");

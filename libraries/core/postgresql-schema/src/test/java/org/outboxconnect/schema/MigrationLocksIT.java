@@ -28,7 +28,7 @@ import org.outboxconnect.testing.RequiredTool;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Upgrades beside a long transaction, while the server cancels any write that takes 2 seconds. */
-@Tag("ci")
+@Tag("extended")
 @RequiredTool("pg_dump")
 class MigrationLocksIT {
 

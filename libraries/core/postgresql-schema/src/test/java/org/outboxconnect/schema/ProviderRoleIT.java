@@ -20,7 +20,7 @@ import org.outboxconnect.stack.process.WorkFolder;
  * way to replicate. A server of its own, because no role of ours may be there before.
  */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class ProviderRoleIT {
 
   private static final String SUPERUSER =

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.schema.Readme.Block;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -18,6 +19,7 @@ import org.outboxconnect.stack.process.WorkFolder;
 import org.outboxconnect.testing.RequiredTool;
 
 /** Runs the psql commands and SQL statements of the pages on the schema, from top to bottom. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ReadmeIT {
 

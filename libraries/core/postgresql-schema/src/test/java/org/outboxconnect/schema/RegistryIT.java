@@ -14,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the registry remembers, and how housekeeping and outbox_status use it. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class RegistryIT {
 
@@ -56,7 +57,6 @@ class RegistryIT {
   }
 
   @Test
-  @Tag("ci")
   void should_keep_filtered_rows_with_functions_that_were_generated_on_14() throws SQLException {
     SchemaScripts.ADMIN.apply(admin);
     try (TestDatabase old = TestDatabase.withOutbox(14)) {
@@ -228,7 +228,6 @@ class RegistryIT {
   }
 
   @Test
-  @Tag("ci")
   void should_count_a_large_backlog_of_fallback_rows_apart_from_the_delay() throws SQLException {
     database.run(
         "SELECT outbox_set_relay('cdc')",

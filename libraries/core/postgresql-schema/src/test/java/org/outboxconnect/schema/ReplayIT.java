@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 
 /** Retained rows are sent again, by an UPDATE or by the replay functions. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ReplayIT {
 
@@ -52,7 +53,6 @@ class ReplayIT {
   }
 
   @Test
-  @Tag("ci")
   void should_publish_unmarked_rows_later_when_the_slot_is_missing() throws SQLException {
     database = TestDatabase.withOutboxAndSlot(18);
     CdcRelay.register(database.admin());
@@ -74,7 +74,6 @@ class ReplayIT {
 
   @ParameterizedTest
   @PostgresVersions
-  @Tag("ci")
   void should_leave_rows_unchanged_and_keep_those_that_wait(int major) throws SQLException {
     database = TestDatabase.withOutboxAndSlot(major);
     database.run("ALTER TABLE outbox ADD \"it's\" int DEFAULT pg_backend_pid() * random()");
@@ -102,7 +101,6 @@ class ReplayIT {
   }
 
   @Test
-  @Tag("ci")
   void should_replay_a_later_partitioned_outbox_through_its_shards() throws SQLException {
     database = TestDatabase.withOutboxAndSlot(18);
     database.run(
@@ -128,7 +126,6 @@ class ReplayIT {
   }
 
   @Test
-  @Tag("ci")
   void should_change_nothing_when_a_replay_would_lose_rows_or_headers() throws SQLException {
     database = TestDatabase.withOutboxAndSlot(18);
     appendPublished("outbox", 1);
@@ -154,7 +151,6 @@ class ReplayIT {
   }
 
   @Test
-  @Tag("ci")
   void should_let_writers_pass_while_the_migration_waits_for_an_open_transaction()
       throws Exception {
     database = TestDatabase.empty(18);

@@ -13,12 +13,14 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.schema.SchemaScripts.Script;
 
 /** Keeps schema/generated and docs/reference/sql.md current. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class SchemaDumpIT {
 

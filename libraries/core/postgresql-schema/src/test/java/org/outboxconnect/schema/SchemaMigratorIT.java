@@ -15,12 +15,12 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class SchemaMigratorIT {
 
   /** Also proves that the migrator has a marker for each script. */
   @Test
-  @Tag("ci")
   void should_recognize_each_outbox_version_that_another_tool_has_installed() throws Exception {
     try (TestDatabase database = TestDatabase.empty(18)) {
       database.run("CREATE SCHEMA app", "SET search_path = app");
@@ -36,7 +36,6 @@ class SchemaMigratorIT {
   }
 
   @Test
-  @Tag("ci")
   void should_continue_from_each_inbox_version_that_another_tool_has_installed() throws Exception {
     migrateFromEachVersion(SchemaScripts.INBOX);
   }

@@ -16,7 +16,7 @@ import org.outboxconnect.testing.RequiredTool;
 
 /** The migrations as other people run them: by the plain owner of a schema that isn't public. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class SchemaToolsIT {
 
   private static final String OWNER = "plain_owner";

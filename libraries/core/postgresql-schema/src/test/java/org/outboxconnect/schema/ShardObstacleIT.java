@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ParameterizedClass(name = "shard {0} of 2")
 @ValueSource(ints = {0, 1})
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class ShardObstacleIT {
 
   private final int shard;

@@ -29,6 +29,7 @@ import org.outboxconnect.storeadmin.StoreUrl;
 import org.outboxconnect.testing.RequiredTool;
 
 /** Installations and upgrades on each database. */
+@Tag("ci")
 @Timeout(180)
 class SqlMigratorIT {
 
@@ -53,7 +54,7 @@ class SqlMigratorIT {
   }
 
   @Nested
-  @Tag("ci")
+  @Tag("extended")
   @RequiredTool("mysqld")
   class OnMySql extends OnAnyDatabase {
     @AutoClose
@@ -65,7 +66,7 @@ class SqlMigratorIT {
   }
 
   @Nested
-  @Tag("ci")
+  @Tag("extended")
   @RequiredTool("mariadbd")
   class OnMariaDb extends OnAnyDatabase {
     @AutoClose

@@ -47,7 +47,7 @@ import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /** From the writer through SeaweedFS to a handler. */
-@Tag("ci")
+@Tag("extended")
 @RequiredTool("weed")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class S3PayloadStoreIT {

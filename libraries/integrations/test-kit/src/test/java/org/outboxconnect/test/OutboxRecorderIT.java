@@ -31,7 +31,7 @@ import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.WorkFolder;
 import org.postgresql.ds.PGSimpleDataSource;
 
-@Tag("ci")
+@Tag("extended")
 class OutboxRecorderIT {
 
   private static final Duration SHORT = Duration.ofMillis(100);

@@ -30,7 +30,7 @@ import org.outboxconnect.operations.internal.Installation;
 import org.outboxconnect.stack.process.Wait;
 
 /** Most tests write the records themselves, to stage what a healthy relay would never send. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class AuditIT {
 

@@ -24,7 +24,7 @@ import org.outboxconnect.operations.internal.cli.Json;
  * that doctor prints are pasted. Connectors are created stopped, because doctor reads only their
  * settings.
  */
-@Tag("ci")
+@Tag("extended")
 class MisconfigurationsIT {
 
   /** Their advice starts or ends with a decision of the operator. */

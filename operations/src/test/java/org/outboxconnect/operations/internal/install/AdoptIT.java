@@ -13,6 +13,7 @@ import org.outboxconnect.operations.internal.Installation;
 import org.outboxconnect.schema.SchemaScripts;
 
 /** The rehearsal of {@code install --adopt}, and {@code uninstall --adopt}. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class AdoptIT {
 
@@ -54,7 +55,7 @@ class AdoptIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_adopt_a_partitioned_table_beside_a_type_named_outbox_status() throws Exception {
     shop.run(
         "CREATE TYPE outbox_status AS ENUM ('NEW')",
@@ -70,7 +71,7 @@ class AdoptIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_rehearse_on_a_released_schema_and_examine_its_adoptions() throws Exception {
     for (SchemaScripts.Script script : SchemaScripts.OUTBOX.scripts().subList(0, 11)) {
       shop.run(script.text());

@@ -8,6 +8,7 @@ import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.CurrentTransaction;
@@ -16,6 +17,7 @@ import org.outboxconnect.client.OutboxProducer;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.operations.internal.Installation;
 
+@Tag("ci")
 class ExplicitTopicsIT {
   @RegisterExtension final Installation shop = new Installation();
 

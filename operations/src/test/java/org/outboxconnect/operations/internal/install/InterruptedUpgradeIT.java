@@ -23,7 +23,7 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.testing.RequiredTool;
 
 /** {@code install} upgrades the first release, and stops while a long reader holds up V11. */
-@Tag("ci")
+@Tag("extended")
 class InterruptedUpgradeIT {
 
   private static final String WAITING =

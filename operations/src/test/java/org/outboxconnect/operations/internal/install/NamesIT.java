@@ -18,7 +18,7 @@ import org.outboxconnect.operations.internal.Installation;
 import org.outboxconnect.operations.internal.server.Sql;
 
 /** A name that install passes to another system works, or is refused before any change. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class NamesIT {
 

@@ -26,7 +26,7 @@ import org.outboxconnect.stack.process.WorkFolder;
 
 /** Several services, databases and administrators on one PostgreSQL server. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class SharedServerIT {
 
   private static final String WRITE = "SELECT outbox_write('order', '1', 'Placed', '{}')";

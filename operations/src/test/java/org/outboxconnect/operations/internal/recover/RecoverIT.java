@@ -32,6 +32,7 @@ import org.outboxconnect.operations.internal.cli.Json;
 import org.outboxconnect.operations.internal.server.ConnectClient;
 import org.outboxconnect.stack.process.Wait;
 
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class RecoverIT {
 
@@ -84,7 +85,6 @@ class RecoverIT {
         "false | ALTER PUBLICATION outbox DROP TABLE outbox; ALTER PUBLICATION outbox ADD TABLE outbox",
         "true | UPDATE outbox_slots SET relay_cluster = 'the previous primary'"
       })
-  @Tag("ci")
   void should_report_the_gap_that_the_monitor_will_show(boolean hasPeriod, String fault)
       throws Exception {
     shop.start(shop.connector("outbox-cdc.json"));
@@ -118,7 +118,6 @@ class RecoverIT {
   }
 
   @Test
-  @Tag("ci")
   void should_reset_Debezium_when_its_slot_was_recreated_or_its_offset_is_beyond_the_WAL()
       throws Exception {
     shop.start(shop.connector("outbox-debezium.json"));
@@ -153,7 +152,6 @@ class RecoverIT {
 
   /** The setting is a reference, because the shared worker would not accept it at creation. */
   @Test
-  @Tag("ci")
   void should_delete_an_exactly_once_offset_from_another_history() throws Exception {
     Path mode = Installation.connect().secretsFolder().resolve("exactly-once");
     Files.writeString(mode, "requested");
@@ -185,7 +183,6 @@ class RecoverIT {
   }
 
   @Test
-  @Tag("ci")
   void should_need_a_confirmed_connector_and_notice_an_operator_that_restarts_it()
       throws Exception {
     shop.start(shop.connector("outbox-debezium.json").with("database.hostname", "localhost"));
@@ -221,7 +218,6 @@ class RecoverIT {
   }
 
   @Test
-  @Tag("ci")
   void should_announce_how_many_retained_rows_it_resends_and_the_risk() throws Exception {
     shop.run("SELECT outbox_set_relay('cdc')");
     shop.append(1, 290, 3);
@@ -236,7 +232,6 @@ class RecoverIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"recover", "install"})
-  @Tag("ci")
   void should_repair_a_truncation_of_all_tables_with_one_command(String command) throws Exception {
     shop.start(shop.connector("outbox-cdc.json"));
     write(1, 1);
@@ -270,7 +265,6 @@ class RecoverIT {
   }
 
   @Test
-  @Tag("ci")
   void should_replace_only_the_missing_shard() throws Exception {
     shop.run(
         "SELECT pg_drop_replication_slot('outbox')",

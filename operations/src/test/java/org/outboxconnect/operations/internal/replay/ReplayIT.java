@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
 
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ReplayIT {
 
@@ -55,7 +56,7 @@ class ReplayIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_resume_under_polling_when_it_was_killed(@TempDir Path folder) throws Exception {
     shop.start(shop.connector("outbox-polling.json").with("created.at.header", "true"));
     shop.append(1, 300, 7);
@@ -87,7 +88,7 @@ class ReplayIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_select_cancel_and_refuse_without_sending() throws Exception {
     Ctl ctl = shop.ctl().withoutConnect();
     shop.append(1, 6, 3);

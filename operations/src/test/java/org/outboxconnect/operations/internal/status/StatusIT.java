@@ -15,6 +15,7 @@ import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
 import org.outboxconnect.stack.process.Wait;
 
+@Tag("ci")
 class StatusIT {
 
   @RegisterExtension final Installation db = new Installation();
@@ -52,7 +53,6 @@ class StatusIT {
   }
 
   @Test
-  @Tag("ci")
   void should_show_the_database_when_the_worker_is_frozen() throws Exception {
     db.installSchema();
     try (ServerSocket frozen = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
@@ -69,7 +69,6 @@ class StatusIT {
   }
 
   @Test
-  @Tag("ci")
   void should_show_every_schema_and_no_connector_of_another_database() throws Exception {
     db.installSchema();
     Path secret = Installation.connect().secretsFolder().resolve(db.name());

@@ -24,7 +24,7 @@ import org.outboxconnect.client.consumer.KeyPolicy;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
 
-@Tag("ci")
+@Tag("extended")
 class DeadLettersIT {
 
   @RegisterExtension final Installation db = new Installation();

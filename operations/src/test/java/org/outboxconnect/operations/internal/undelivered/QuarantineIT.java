@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
 
-@Tag("ci")
+@Tag("extended")
 class QuarantineIT {
 
   @RegisterExtension final Installation db = new Installation();

@@ -22,7 +22,7 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
 
 /** What an operator does about a producer's records that Kafka cannot accept, under CDC. */
-@Tag("ci")
+@Tag("extended")
 class RefusedRecordsIT {
 
   private static final String POLICY = "transforms.guard.on.violation";

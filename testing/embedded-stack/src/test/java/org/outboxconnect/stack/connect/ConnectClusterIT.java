@@ -30,7 +30,7 @@ import org.outboxconnect.stack.process.StackException;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 @Timeout(600)
 class ConnectClusterIT {
@@ -75,6 +75,7 @@ class ConnectClusterIT {
   }
 
   @Test
+  @Tag("soak")
   void should_run_a_connector_from_the_archive_with_secrets_and_environment() throws Exception {
     String topic = "ticks";
     try (ConnectCluster cluster =

@@ -20,7 +20,7 @@ import org.outboxconnect.stack.process.ChildProcess;
 import org.outboxconnect.stack.process.StackException;
 import org.outboxconnect.stack.process.WorkFolder;
 
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class StandbyIT {
 
@@ -35,6 +35,7 @@ class StandbyIT {
   }
 
   @ParameterizedTest
+  @Tag("soak")
   @ValueSource(ints = {14, 15, 16, 17, 18})
   void should_follow_the_primary_and_take_writes_once_promoted_when_the_major_is(int major)
       throws SQLException {

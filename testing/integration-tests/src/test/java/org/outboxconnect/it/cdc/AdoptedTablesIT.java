@@ -19,7 +19,7 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.connect.ConnectorFile;
 
 /** Existing tables are adopted while their writers keep running. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class AdoptedTablesIT {
 

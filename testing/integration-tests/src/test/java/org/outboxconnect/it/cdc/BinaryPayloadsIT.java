@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.stack.process.Wait;
 
 /** Seeded random values, and null for a tombstone, from SQL to the topic. */
-@Tag("ci")
+@Tag("extended")
 class BinaryPayloadsIT {
 
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();

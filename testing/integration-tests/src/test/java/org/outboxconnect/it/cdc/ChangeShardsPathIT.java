@@ -20,7 +20,7 @@ import org.outboxconnect.testing.RequiredTool;
  * From two shards to three while services write, by the commands of sharding.md; and what becomes
  * of events without them.
  */
-@Tag("ci")
+@Tag("extended")
 @RequiredTool("psql")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ChangeShardsPathIT {

@@ -12,7 +12,7 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
 
 /** Kafka cannot have two topics whose names differ only in dots and underscores. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class CollidingTopicsIT {
 

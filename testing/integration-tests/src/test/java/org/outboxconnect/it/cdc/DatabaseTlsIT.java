@@ -19,7 +19,7 @@ import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.stack.connect.ConnectorFile;
 
 /** The packaged connector with the keys that security.md adds for TLS, and SCRAM as the login. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class DatabaseTlsIT {
 

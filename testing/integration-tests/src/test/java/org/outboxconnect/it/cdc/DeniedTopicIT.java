@@ -18,7 +18,7 @@ import org.outboxconnect.it.cdc.Parking.Refusal;
 import org.outboxconnect.stack.connect.ConnectCluster;
 
 /** A broker with ACLs that keep the worker from writing to one topic. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class DeniedTopicIT {
 

@@ -15,7 +15,7 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
 
 /** An exactly-once worker does not report the records of a poll if an SMT drops all of them. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class FilteredRecordsIT {
 

@@ -27,7 +27,7 @@ import org.outboxconnect.stack.connect.ConnectorStatus;
 import org.outboxconnect.stack.process.Wait;
 
 /** The transformations on a real worker: what it shows of them, and what it refuses. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class HeadersOnWorkerIT {
 

@@ -14,6 +14,7 @@ import org.outboxconnect.stack.connect.ConnectCluster;
 import org.outboxconnect.stack.connect.ConnectorFile;
 
 /** Workers with OpenTelemetry's interceptor or agent, and with Strimzi's metrics reporter. */
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class InstrumentedWorkerIT {
 
@@ -37,7 +38,6 @@ class InstrumentedWorkerIT {
   }
 
   @Test
-  @Tag("ci")
   void should_keep_the_trace_and_report_missing_metrics_when_set_up_as_by_strimzi()
       throws Exception {
     Map<String, String> lines =

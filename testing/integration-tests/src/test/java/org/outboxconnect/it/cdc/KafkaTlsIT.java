@@ -32,7 +32,7 @@ import org.outboxconnect.stack.process.Wait;
  * Workers with the lines of worker-kafka-tls-scram.properties, whose broker takes nothing from them
  * but SASL_SSL with SCRAM-SHA-512.
  */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class KafkaTlsIT {
 

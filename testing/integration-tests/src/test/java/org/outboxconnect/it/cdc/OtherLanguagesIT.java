@@ -20,7 +20,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.testing.RequiredTool;
 
 /** Runs the examples for Node and Python, each with its real driver, against the CDC relay. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class OtherLanguagesIT {
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.stack.connect.ConnectorFile;
 
 /** Rows and tables that stop the packaged relay: what it says, and how it goes on. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class OutboxGuardFailIT {
 

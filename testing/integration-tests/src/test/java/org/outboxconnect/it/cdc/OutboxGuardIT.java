@@ -19,6 +19,7 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxEvent;
@@ -26,6 +27,7 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
 
 /** Rows that can't be sent go to the quarantine topic, and the relay goes on. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class OutboxGuardIT {
 

@@ -20,7 +20,7 @@ import org.outboxconnect.stack.process.Wait;
  * its leader, which waits {@code scheduled.rebalance.max.delay.ms} for the lost worker. {@code
  * ClusterFaultsIT} covers the other cases.
  */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class RebalanceIT {
 

@@ -25,7 +25,7 @@ import org.outboxconnect.testing.RequiredTool;
 import org.postgresql.PGConnection;
 
 /** Whatever a slot carries arrives through a spill as it does when it is streamed. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class SpillSetupsIT {
 

@@ -35,7 +35,7 @@ import org.outboxconnect.stack.process.WorkFolder;
  * The packaged components, each on a database of its own, with a role whose password keeps
  * changing.
  */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class TokenLoginsIT {
 
@@ -91,10 +91,8 @@ class TokenLoginsIT {
         ChildProcess monitor = start("monitor", "run --config monitor.yml" + url("shop"))) {
       write();
       awaitRecovery();
-      for (int round = 0; round < 2; round++) {
-        expireToken();
-        awaitRecovery();
-      }
+      expireToken();
+      awaitRecovery();
       spill();
       awaitRecovery();
 

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Both relays against topics that refuse or are deleted. Before 4.2, Connect splits endlessly. */
-@Tag("ci")
+@Tag("extended")
 @Timeout(300)
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class TopicFaultsIT {

@@ -26,7 +26,7 @@ import org.outboxconnect.stack.process.Wait;
  * Two services on one worker and one database, edited as the table of the README says; and what
  * happens when the second one leaves one of the keys as the packaged file has it.
  */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class TwoServicesIT {
 

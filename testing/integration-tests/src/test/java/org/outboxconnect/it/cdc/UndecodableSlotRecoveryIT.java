@@ -17,7 +17,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.testing.RequiredTool;
 
 /** Slot recovery on PostgreSQL 17 while OutboxCdcSource is not stopped, but has failed. */
-@Tag("ci")
+@Tag("extended")
 @RequiredTool("psql")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class UndecodableSlotRecoveryIT {

@@ -29,7 +29,7 @@ import org.outboxconnect.stack.process.Wait;
  * Events that {@code outbox_emit} wrote into the WAL against the same events in rows, on a worker
  * whose default charset is US-ASCII.
  */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class WalMessageIT {

@@ -15,7 +15,7 @@ import org.outboxconnect.it.cdc.CdcPipeline;
  * The main kinds of {@link MixedSoak}, once each, with the direct reader. {@link ParkingFaultsIT}
  * kills its worker.
  */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class DirectReaderFaultsIT {
 

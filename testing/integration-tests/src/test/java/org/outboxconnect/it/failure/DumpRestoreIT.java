@@ -24,7 +24,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.testing.RequiredTool;
 
 /** On PostgreSQL 14, because pg_dump cannot read a server that is newer than itself. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class DumpRestoreIT {
 

@@ -17,7 +17,7 @@ import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.it.cdc.CdcPipeline;
 
 /** Operators pause, stop, change and restart while four services write, and everything arrives. */
-@Tag("ci")
+@Tag("extended")
 @Timeout(600)
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class OperatorFaultsIT {

@@ -17,7 +17,7 @@ import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 
 /** The primary dies while four services write, and a standby with a copy of the slot takes over. */
-@Tag("ci")
+@Tag("extended")
 @Timeout(600)
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class PromotionIT {

@@ -26,7 +26,7 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
 
 /** Nothing is written to the outbox for a long time; only heartbeats pass. */
-@Tag("ci")
+@Tag("extended")
 @Timeout(600)
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class QuietOutboxIT {

@@ -15,7 +15,7 @@ import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.testing.RequiredTool;
 
 /** From polling to CDC and back while services write: no consumer notices but for repeats. */
-@Tag("ci")
+@Tag("extended")
 @Timeout(600)
 @RequiredTool("psql")
 @DisplayNameGeneration(ReplaceUnderscores.class)

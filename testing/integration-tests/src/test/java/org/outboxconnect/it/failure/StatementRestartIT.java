@@ -32,7 +32,7 @@ import org.outboxconnect.stack.process.Wait;
  * All rows go to one partition; that nothing comes twice shows that the new task began at the
  * point.
  */
-@Tag("ci")
+@Tag("extended")
 @Timeout(600)
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class StatementRestartIT {

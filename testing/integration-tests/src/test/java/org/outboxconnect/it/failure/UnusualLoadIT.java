@@ -30,7 +30,7 @@ import org.outboxconnect.stack.connect.ConnectorFile;
  * Rows that can't be sent, huge and many open transactions, and writers of all modes; the connector
  * relays rows and messages, and takes aside what it can't send.
  */
-@Tag("ci")
+@Tag("extended")
 @Timeout(600)
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class UnusualLoadIT {

@@ -25,7 +25,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.slf4j.Logger;
 
 /** The canary's whole way: the monitor's connection, the WAL, the packaged connector, Kafka. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class CanaryPathIT {
 

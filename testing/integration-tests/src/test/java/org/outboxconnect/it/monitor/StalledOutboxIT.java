@@ -29,7 +29,7 @@ import org.outboxconnect.stack.process.Wait;
  * The packaged monitor beside real relays, with thresholds of seconds. {@link AlertTimesIT}
  * measures the times with the defaults.
  */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class StalledOutboxIT {
 

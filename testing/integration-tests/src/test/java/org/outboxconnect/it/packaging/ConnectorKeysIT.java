@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Debezium checks its enumerations elsewhere: the tests that run the connectors cover those.
  */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class ConnectorKeysIT {
 
   private static final Path CONFIGS =

@@ -27,6 +27,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.testing.RequiredTool;
 
 /** Installs the slim archive on a worker that already runs five Debezium connectors. */
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 @RequiredTool("tar")
 class NeighboursIT {
@@ -51,7 +52,6 @@ class NeighboursIT {
   }
 
   @Test
-  @Tag("ci")
   void should_leave_the_neighbours_unchanged_and_run_both_relays() throws Exception {
     worker = new SharedWorker("3.7", "3.0.8.Final", 60_000);
     installBesideNeighbours("3.0.8.Final");

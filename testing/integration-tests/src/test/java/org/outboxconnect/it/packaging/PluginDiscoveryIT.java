@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the workers of each supported version find in the assembled archives. */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class PluginDiscoveryIT {
 
@@ -40,7 +41,7 @@ class PluginDiscoveryIT {
 
   /** Mode hybrid_fail runs both scanners and fails if they disagree. */
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_find_every_plugin_with_both_scanners() throws IOException {
     requireEveryPlugin("3.7", "hybrid_fail");
   }
@@ -98,7 +99,7 @@ class PluginDiscoveryIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"3.7", "4.4"})
-  @Tag("ci")
+  @Tag("extended")
   void should_still_start_when_two_debezium_versions_share_our_folder(String connect)
       throws IOException {
     Path folder = pluginPath.unpack("outbox-connect", "");
@@ -114,7 +115,7 @@ class PluginDiscoveryIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_find_our_plugins_but_not_debezium_when_jars_lie_directly_in_the_plugin_path()
       throws IOException {
     Path folder = pluginPath.unpack("outbox-connect", "");
@@ -129,7 +130,7 @@ class PluginDiscoveryIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"3.7", "4.4"})
-  @Tag("ci")
+  @Tag("extended")
   void should_still_work_but_run_the_workers_copy_when_its_libs_hold_our_jar_too(String connect)
       throws IOException {
     Path folder = pluginPath.unpack("outbox-connect", "");
@@ -149,7 +150,7 @@ class PluginDiscoveryIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"3.7", "4.4"})
-  @Tag("ci")
+  @Tag("extended")
   void should_write_the_trace_headers_when_no_tracing_library_is_installed(String connect) {
     pluginPath.unpack("outbox-connect", "");
 

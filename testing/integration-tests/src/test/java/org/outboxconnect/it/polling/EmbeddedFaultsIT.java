@@ -29,6 +29,7 @@ import org.outboxconnect.stack.process.JavaCommand;
 import org.outboxconnect.stack.process.Wait;
 
 /** Applications write and relay with the default timers. It prints each recovery's time. */
+@Tag("extended")
 @Timeout(900)
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class EmbeddedFaultsIT {
@@ -38,7 +39,6 @@ class EmbeddedFaultsIT {
   private PostgresOutbox outbox;
 
   @Nested
-  @Tag("ci")
   class With_two_applications {
 
     @RegisterExtension static final EmbeddedStackExtension SERVERS = servers();

@@ -42,7 +42,7 @@ import org.outboxconnect.testing.RequiredTool;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** What the embedded host adds to the contract: connections, producer settings and balancing. */
-@Tag("ci")
+@Tag("extended")
 @SuppressWarnings("try")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class EmbeddedRelayIT {

@@ -103,7 +103,7 @@ abstract class AnySqlDatabaseIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_commit_nothing_of_a_handler_that_catches_a_failed_append() throws Exception {
     OutboxEvent stored = event("a", "1");
     database.write(stored);
@@ -128,7 +128,7 @@ abstract class AnySqlDatabaseIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_refuse_what_needs_postgresql_or_does_not_exist() throws Exception {
     try (Connection connection = database.begin("")) {
       assertThatThrownBy(
@@ -169,7 +169,7 @@ abstract class AnySqlDatabaseIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_keep_similar_names_apart() throws Exception {
     UUID id = UUID.randomUUID();
     for (String consumer : List.of("e", "E", "é")) { // a consumer's name cannot end in a space
@@ -230,7 +230,7 @@ abstract class AnySqlDatabaseIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_refuse_an_inbox_without_its_key() throws SQLException {
     database.run(
         "DROP TABLE inbox",
@@ -270,7 +270,7 @@ abstract class AnySqlDatabaseIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_report_and_recreate_a_missing_index() throws Exception {
     database.run(
         "DROP INDEX outbox_unpublished"
@@ -292,7 +292,7 @@ abstract class AnySqlDatabaseIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_send_a_replay_of_an_event_that_an_earlier_release_has_published_while_it_was_held()
       throws Exception {
     database.write(event("a", "1"), event("b", "2"));
@@ -308,7 +308,7 @@ abstract class AnySqlDatabaseIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_relay_an_outbox_of_version_2_and_upgrade_it_beside_a_writer_and_held_events()
       throws Exception {
     database.removeLanes();
@@ -374,7 +374,7 @@ abstract class AnySqlDatabaseIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_relay_other_aggregates_from_behind_thousands_of_waiting_events() throws Exception {
     database.run(
         "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, headers) VALUES ('%s', '%s', 'a', 'A', '0', 'no JSON')"
@@ -444,7 +444,7 @@ abstract class AnySqlDatabaseIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_also_retry_the_records_of_a_key_that_arrive_after_the_request() throws Exception {
     createTopics();
     poison.addAll(List.of("a1", "b1"));
@@ -474,7 +474,7 @@ abstract class AnySqlDatabaseIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_redrive_the_dead_letters_of_a_recreated_topic_in_order() throws Exception {
     createTopics();
     poison.add("a1");
@@ -502,7 +502,7 @@ abstract class AnySqlDatabaseIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_cancel_the_statement_of_a_handler_that_times_out() throws Exception {
     createTopics();
     database.run("CREATE TABLE digit (n INT)", "INSERT INTO digit VALUES (1)" + ", (2)".repeat(99));
@@ -526,7 +526,7 @@ abstract class AnySqlDatabaseIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_refuse_a_relay_with_other_topics_until_the_live_one_has_stopped() {
     OutboxRelay.Builder other =
         database.relay().setting("topic.pattern", "other.${aggregate_type}");
@@ -548,7 +548,7 @@ abstract class AnySqlDatabaseIT {
 
   /** As when the server does not flush its commits, and loses those whose offsets Kafka has. */
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_apply_again_what_the_database_has_lost() throws Exception {
     createTopics();
     try (AutoCloseable consumer = startConsumer()) {

@@ -6,7 +6,7 @@ import org.outboxconnect.storecontract.OutboxUnderTest;
 import org.outboxconnect.storecontract.StoreContract;
 
 /** The store contract for H2 under {@code OutboxRelay}. */
-@Tag("ci")
+@Tag("extended")
 // sample: contract
 class H2ContractIT extends StoreContract {
 

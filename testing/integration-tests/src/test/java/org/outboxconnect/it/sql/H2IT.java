@@ -1,7 +1,9 @@
 package org.outboxconnect.it.sql;
 
+import org.junit.jupiter.api.Tag;
 import org.outboxconnect.stack.sql.SqlProduct;
 
+@Tag("ci")
 class H2IT extends AnySqlDatabaseIT {
   H2IT() {
     super(SqlProduct.H2);

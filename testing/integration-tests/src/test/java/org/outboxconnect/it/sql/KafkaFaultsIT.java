@@ -33,7 +33,7 @@ import org.outboxconnect.stack.sql.SqlProduct;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 
 /** Embedded relays whose link to Kafka, or one of whose partitions, fails. */
-@Tag("ci")
+@Tag("extended")
 @Timeout(240)
 @DisplayNameGeneration(ReplaceUnderscores.class)
 @SuppressWarnings({"try", "UnusedVariable"}) // relays work in the background

@@ -7,7 +7,7 @@ import org.outboxconnect.storecontract.StoreContract;
 import org.outboxconnect.testing.RequiredTool;
 
 /** The store contract for MariaDB under {@code OutboxRelay}. */
-@Tag("ci")
+@Tag("extended")
 @RequiredTool("mariadbd")
 class MariaDbContractIT extends StoreContract {
 

@@ -21,7 +21,7 @@ import org.outboxconnect.testing.RequiredTool;
  * MySQL under {@code PollingOutboxSource}, as {@code config render} prints it. The store and the
  * host each pass their contract in another test.
  */
-@Tag("ci")
+@Tag("extended")
 @RequiredTool("mysqld")
 @SuppressWarnings({"try", "UnusedVariable"}) // the relay works in the background
 class MySqlConnectIT {

@@ -4,7 +4,7 @@ import org.junit.jupiter.api.Tag;
 import org.outboxconnect.stack.sql.SqlProduct;
 import org.outboxconnect.testing.RequiredTool;
 
-@Tag("ci")
+@Tag("extended")
 @RequiredTool("mysqld")
 class MySqlIT extends MySqlFamilyIT {
   MySqlIT() {

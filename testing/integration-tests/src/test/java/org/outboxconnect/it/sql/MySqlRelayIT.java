@@ -25,7 +25,7 @@ import org.outboxconnect.stack.sql.SqlProduct;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.testing.RequiredTool;
 
-@Tag("ci")
+@Tag("extended")
 @RequiredTool("mysqld")
 @SuppressWarnings({"try", "UnusedVariable"})
 class MySqlRelayIT extends MySqlFamilyRelayIT {

@@ -6,7 +6,7 @@ import org.outboxconnect.storecontract.OutboxUnderTest;
 import org.outboxconnect.storecontract.StoreContract;
 
 /** The store contract for SQLite under {@code OutboxRelay}. */
-@Tag("ci")
+@Tag("extended")
 class SqliteContractIT extends StoreContract {
 
   @Override

@@ -9,7 +9,7 @@ import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.sql.SqlProduct;
 
-@Tag("ci")
+@Tag("extended")
 class SqliteIT extends AnySqlDatabaseIT {
   /** It takes a few milliseconds, in which the relay may want to mark an event. */
   private static final String SLOW_READ =

@@ -28,6 +28,7 @@ import org.outboxconnect.stack.sql.SqlProduct;
 import org.outboxconnect.testing.RequiredTool;
 
 /** The packaged outboxctl and monitor, with the driver in their folder lib. */
+@Tag("extended")
 @Timeout(600)
 @DisplayNameGeneration(ReplaceUnderscores.class)
 @SuppressWarnings({"try", "UnusedVariable"})
@@ -55,7 +56,6 @@ class StoreToolsIT {
   }
 
   @Test
-  @Tag("ci")
   void should_install_report_and_uninstall_on_sqlite() throws Exception {
     database = new TestDatabase(SqlProduct.SQLITE);
     url = database.url();
@@ -75,7 +75,6 @@ class StoreToolsIT {
   }
 
   @Test
-  @Tag("ci")
   @RequiredTool("mysqld")
   void should_relay_and_monitor_on_mysql() throws Exception {
     useMySql();

@@ -20,6 +20,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.spring.internal.HousekeepingTask;
 import org.outboxconnect.spring.it.Servers;
@@ -35,6 +36,7 @@ import org.springframework.kafka.listener.ContainerProperties.AckMode;
 import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.kafka.listener.KafkaListenerErrorHandler;
 
+@Tag("ci")
 class IdempotentIT {
   private static final ConditionFactory WAIT = await().atMost(Duration.ofSeconds(90));
 

@@ -35,7 +35,7 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.util.ClassUtils;
 
 /** Start, stop, failure and pruning of listeners in JDBC applications. */
-@Tag("ci")
+@Tag("extended")
 class ListenerLifecycleIT {
 
   private static final ConditionFactory WAIT = await().atMost(Duration.ofSeconds(90));

@@ -45,6 +45,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Listeners in one JPA application. */
+@Tag("ci")
 class ListenersIT {
 
   private static final String PARCELS = "parcel.events";
@@ -202,7 +203,6 @@ class ListenersIT {
   }
 
   @Test
-  @Tag("ci")
   void should_dead_letter_what_cannot_be_read_flushed_or_applied_and_redrive_it() throws Exception {
     String tooLong = "d-too-long-for-its-column";
     faults.fail("d-failing", ALWAYS);
@@ -226,7 +226,6 @@ class ListenersIT {
   }
 
   @Test
-  @Tag("ci")
   void should_apply_or_dead_letter_what_a_plain_kafka_listener_drops() throws Exception {
     faults.fail("e-recovers", ATTEMPTS - 1);
     faults.fail("plain e-recovers", ATTEMPTS - 1);

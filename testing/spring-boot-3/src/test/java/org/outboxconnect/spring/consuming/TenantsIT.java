@@ -43,7 +43,7 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Listeners whose effects go to another database than the primary one. */
-@Tag("ci")
+@Tag("extended")
 @SoakOnBoot3
 class TenantsIT {
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.InvalidEventException;
 import org.outboxconnect.spring.AggregateEvent;
@@ -18,6 +19,7 @@ import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
 
 /** A context like a test slice's: no auto-configuration and no database. */
+@Tag("ci")
 @SpringJUnitConfig(InMemoryOutboxIT.Orders.class)
 @AutoConfigureInMemoryOutbox
 class InMemoryOutboxIT {

@@ -34,6 +34,7 @@ import org.outboxconnect.storeadmin.StoreUrl;
 import org.outboxconnect.testing.RequiredTool;
 
 /** What a session reads on each database, without an engine. */
+@Tag("ci")
 @Timeout(180)
 class SqlSessionIT {
 
@@ -63,7 +64,7 @@ class SqlSessionIT {
   }
 
   @Nested
-  @Tag("ci")
+  @Tag("extended")
   @RequiredTool("mysqld")
   class OnMySql extends OnMySqlFamily {
     @AutoClose
@@ -75,7 +76,7 @@ class SqlSessionIT {
   }
 
   @Nested
-  @Tag("ci")
+  @Tag("extended")
   @RequiredTool("mariadbd")
   class OnMariaDb extends OnMySqlFamily {
     @AutoClose

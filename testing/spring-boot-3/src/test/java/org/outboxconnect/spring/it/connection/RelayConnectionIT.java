@@ -57,7 +57,7 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** The relay connects as the producer did, and delivers what a direct send would have at exit. */
-@Tag("ci")
+@Tag("extended")
 @SoakOnBoot3
 @DisplayNameGeneration(ReplaceUnderscores.class)
 @ExtendWith(OutputCaptureExtension.class)

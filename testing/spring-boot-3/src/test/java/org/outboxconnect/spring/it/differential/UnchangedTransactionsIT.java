@@ -33,6 +33,7 @@ import org.springframework.transaction.support.DefaultTransactionDefinition;
  * template, and in a listener. Rows, exceptions, settings and borrowed connections must be the
  * same, except for the list in {@link #intended}, which the Spring Boot guide states.
  */
+@Tag("ci")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class UnchangedTransactionsIT {
 
@@ -89,7 +90,6 @@ class UnchangedTransactionsIT {
   }
 
   @Test
-  @Tag("ci")
   @SoakOnBoot3
   void should_change_nothing_for_routed_jdbc_on_postgresql() throws Exception {
     compare(new Setup(Access.JDBC, Pool.LAZY_ROUTING, List.of(postgres(), postgres())));
@@ -97,7 +97,6 @@ class UnchangedTransactionsIT {
 
   @ParameterizedTest
   @CsvSource({"JDBC, SMALL", "JPA, LAZY_ROUTING", "JPA, DELAYED"})
-  @Tag("ci")
   @RequiredTool("mysqld")
   @SoakOnBoot3
   void should_change_nothing_on_mysql(Access access, Pool pool) throws Exception {

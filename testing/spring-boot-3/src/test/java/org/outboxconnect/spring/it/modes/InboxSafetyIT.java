@@ -41,7 +41,7 @@ import org.springframework.transaction.annotation.Transactional;
 /**
  * Situations in which an inbox row could hide a record that was not applied, or vanish too early.
  */
-@Tag("ci")
+@Tag("extended")
 @SoakOnBoot3
 @ExtendWith(OutputCaptureExtension.class)
 class InboxSafetyIT {

@@ -45,7 +45,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Runs each accepted mode of a container without the starter, and with {@code outbox.strict}. */
-@Tag("ci")
+@Tag("extended")
 class ListenerModesIT {
   private static final List<String> VALUES = List.of("a", "x", "b", "c");
   private static final ThreadPoolTaskScheduler SCHEDULER = new ThreadPoolTaskScheduler();

@@ -37,7 +37,7 @@ import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** One thread's sends to a partition keep their order and time, with and without the starter. */
-@Tag("ci")
+@Tag("extended")
 @SoakOnBoot3
 @SuppressWarnings({"unchecked", "try", "FutureReturnValueIgnored"})
 class SequentialSendsIT {

@@ -46,6 +46,7 @@ import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** A JPA application with the starter's defaults, on databases other than PostgreSQL. */
+@Tag("ci")
 @Timeout(300)
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class OtherDatabasesIT {
@@ -124,7 +125,6 @@ class OtherDatabasesIT {
   }
 
   @Test
-  @Tag("ci")
   @RequiredTool("mysqld")
   @SoakOnBoot3
   void should_not_commit_after_a_caught_failure_on_mysql_behind_a_lazy_proxy() throws Exception {
@@ -132,7 +132,6 @@ class OtherDatabasesIT {
   }
 
   @Test
-  @Tag("ci")
   @RequiredTool("mariadbd")
   void should_not_commit_after_a_caught_failure_on_mariadb() throws Exception {
     mariadb = SqlDatabaseServer.start(SqlProduct.MARIADB);

@@ -46,7 +46,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 
 /** Every input is in the topic twice, in different partitions. Two consumer processes die. */
-@Tag("ci")
+@Tag("extended")
 class IdempotentFaultsIT {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final int PARTITIONS = 4;
@@ -71,7 +71,6 @@ class IdempotentFaultsIT {
   }
 
   @Test
-  @Tag("soak")
   void should_apply_and_forward_each_input_once_on_postgresql() throws Exception {
     try (PostgresServer server = PostgresServer.builder().start(folder)) {
       createTable(server.connect());
@@ -84,6 +83,7 @@ class IdempotentFaultsIT {
   }
 
   @Test
+  @Tag("soak")
   @RequiredTool("mysqld")
   void should_apply_and_forward_each_input_once_on_mysql() throws Exception {
     try (SqlDatabaseServer server = SqlDatabaseServer.start(SqlProduct.MYSQL)) {

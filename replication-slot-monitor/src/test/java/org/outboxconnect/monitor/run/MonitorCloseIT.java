@@ -34,7 +34,7 @@ import org.outboxconnect.stack.process.Wait;
 /** A poll that outlives the patience of the monitor that is being closed. */
 @Tag("ci") // a connection attempt takes five seconds
 @DisplayNameGeneration(ReplaceUnderscores.class)
-class MonitorCloseTest {
+class MonitorCloseIT {
 
   private static final Duration GENEROUS = Duration.ofSeconds(60);
   private static final String THREAD = "outbox-monitor-silent";
