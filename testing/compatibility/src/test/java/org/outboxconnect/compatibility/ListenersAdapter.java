@@ -1,9 +1,11 @@
 package org.outboxconnect.compatibility;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.outboxconnect.spring.Idempotent;
 import org.springframework.boot.autoconfigure.AutoConfigurationImportSelector;
@@ -26,15 +28,21 @@ public final class ListenersAdapter implements Listeners {
 
   @Override
   public AutoCloseable start(DataSource database, String bootstrapServers) {
-    Map<String, Object> properties =
-        Map.of(
-            "spring.kafka.bootstrap-servers",
-            bootstrapServers,
-            "spring.kafka.consumer.auto-offset-reset",
-            "earliest");
+    return start(database, bootstrapServers, Map.of(), context -> context.register(Service.class));
+  }
+
+  static AutoCloseable start(
+      DataSource database,
+      String bootstrapServers,
+      Map<String, Object> settings,
+      Consumer<AnnotationConfigApplicationContext> beans) {
+    Map<String, Object> properties = new HashMap<>(settings);
+    properties.put("spring.kafka.bootstrap-servers", bootstrapServers);
+    properties.put("spring.kafka.consumer.auto-offset-reset", "earliest");
     Thread thread = Thread.currentThread();
     ClassLoader before = thread.getContextClassLoader();
-    thread.setContextClassLoader(getClass().getClassLoader()); // Spring finds the starter with it
+    // Spring finds the starter with it.
+    thread.setContextClassLoader(ListenersAdapter.class.getClassLoader());
     try {
       AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
       context
@@ -42,7 +50,7 @@ public final class ListenersAdapter implements Listeners {
           .getPropertySources()
           .addFirst(new MapPropertySource("test", properties));
       context.registerBean(DataSource.class, () -> database);
-      context.register(Service.class);
+      beans.accept(context);
       context.refresh();
       return context;
     } finally {

@@ -186,6 +186,18 @@ class ListenerModesIT {
     return Stream.of(
         new Mode("a caught failure", catching.apply(self -> {}), set("ackMode=MANUAL")),
         new Mode(
+            "a caught failure beside a callback",
+            catching.apply(self -> afterCommit(() -> {})),
+            set("ackMode=MANUAL")),
+        new Mode(
+            "a caught SQL error beside a callback",
+            catching.apply(
+                self -> {
+                  afterCommit(() -> {});
+                  catchSqlError(self);
+                }),
+            set("ackMode=MANUAL_IMMEDIATE")),
+        new Mode(
             "a caught SQL error",
             catching.apply(ListenerModesIT::catchSqlError),
             set("ackMode=MANUAL_IMMEDIATE")),

@@ -40,6 +40,7 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   private int rejectedAt;
   private @Nullable Runnable deferred;
   private @Nullable IntConsumer recordLate;
+  private @Nullable Runnable afterCallbacks;
 
   /**
    * What the container has passed.
@@ -81,6 +82,9 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
     }
     synchronized (this) {
       isRunning = false;
+      if (afterCallbacks != null) {
+        afterCallbacks.run();
+      }
       if (!isInTransaction) { // otherwise the container has begun it
         sendDeferred();
       }
@@ -100,6 +104,7 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
     rejectedAt = 0;
     deferred = null;
     recordLate = null;
+    afterCallbacks = null;
   }
 
   /** How many of the given records the method has acknowledged. */
@@ -113,6 +118,14 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
    */
   synchronized void beforeLateAcknowledgment(IntConsumer action) {
     recordLate = action;
+  }
+
+  /**
+   * If the transaction commits and the listener returns, the action runs before the container gets
+   * an acknowledgment. No other thread can acknowledge meanwhile.
+   */
+  synchronized void afterCallbacks(Runnable action) {
+    afterCallbacks = action;
   }
 
   static RecordPosition positionOf(ConsumerRecord<?, ?> record) {
@@ -164,6 +177,7 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
     isInTransaction = false;
     if (status != STATUS_COMMITTED) {
       recordLate = null;
+      afterCallbacks = null;
     } else if (!isRunning) {
       sendDeferred();
     }

@@ -5,14 +5,23 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.outboxconnect.spring.internal.DataSources;
 import org.outboxconnect.spring.internal.publish.JdbcInbox;
 import org.outboxconnect.spring.internal.publish.TransactionInbox;
+import org.springframework.core.MethodParameter;
+import org.springframework.core.ResolvableType;
 import org.springframework.dao.DataAccessException;
 import org.springframework.kafka.listener.BatchListenerFailedException;
 import org.springframework.kafka.support.Acknowledgment;
+import org.springframework.messaging.Message;
+import org.springframework.messaging.MessageHeaders;
+import org.springframework.messaging.handler.annotation.Headers;
+import org.springframework.messaging.support.MessageHeaderAccessor;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
@@ -23,9 +32,22 @@ import org.springframework.transaction.support.TransactionTemplate;
  * Under manual acknowledgment, only acknowledged records have inbox rows. The method's writes
  * commit either way: it may acknowledge later, or only every nth record, and a rollback would then
  * lose them.
+ *
+ * <p>When the method returns without acknowledging, a transaction callback may still do so. The row
+ * must then commit with the effect, or a crash after the commit would repeat that effect. So if the
+ * application has registered a callback, the row is removed only after the transaction; otherwise
+ * it is removed within it.
  */
 final class ManualAcks {
   private static final Log LOG = LogFactory.getLog(ManualAcks.class);
+
+  /** These register callbacks for their own resources, which never acknowledge. */
+  private static final Pattern FRAMEWORKS =
+      Pattern.compile(
+          "(org\\.outboxconnect\\.(spring\\.internal|test)|org\\.(springframework|hibernate|mybatis|jooq)|io\\.micrometer)\\..*");
+
+  /** Spring's callback for a {@code @TransactionalEventListener}, which is the application's. */
+  private static final String EVENT_LISTENERS = "org.springframework.transaction.event.";
 
   private final IdempotentMethod method;
   private final TransactionInbox inbox;
@@ -43,7 +65,9 @@ final class ManualAcks {
     this.inbox = inbox;
     this.ownTransaction = new TransactionTemplate((PlatformTransactionManager) manager);
     this.takesAcknowledgment =
-        List.of(method.method.getParameterTypes()).contains(Acknowledgment.class);
+        IntStream.range(0, method.method.getParameterCount())
+            .mapToObj(index -> new MethodParameter(method.method, index))
+            .anyMatch(ManualAcks::carriesAcknowledgment);
     this.isDenied =
         takesAcknowledgment
             && checksPrivilege
@@ -52,11 +76,24 @@ final class ManualAcks {
             && table.deniesRemoval();
   }
 
+  /** Spring Kafka also puts the acknowledgment among the headers of each message. */
+  private static boolean carriesAcknowledgment(MethodParameter parameter) {
+    ResolvableType type = ResolvableType.forMethodParameter(parameter);
+    Class<?> single = type.asCollection().getGeneric().resolve(type.toClass());
+    return parameter.hasParameterAnnotation(Headers.class)
+        || Stream.of(
+                Acknowledgment.class,
+                Message.class,
+                MessageHeaders.class,
+                MessageHeaderAccessor.class)
+            .anyMatch(carrier -> carrier.isAssignableFrom(single));
+  }
+
   /** Why every record keeps its row instead. */
   Optional<String> obstacle() {
     if (!takesAcknowledgment) {
       return Optional.of(
-          "has a manual ack mode but no Acknowledgment parameter, so a record that it leaves unacknowledged is skipped when it is redelivered. [Hint: add that parameter, or use ack mode BATCH or RECORD]");
+          "has a manual ack mode but no Acknowledgment parameter or Message, so a record that it leaves unacknowledged is skipped when it is redelivered. [Hint: add such a parameter, or use ack mode BATCH or RECORD]");
     }
     return isDenied
         ? Optional.of(
@@ -73,18 +110,69 @@ final class ManualAcks {
     if (acknowledged >= ids.size() || obstacle().isPresent()) {
       return;
     }
-    if (!hasWarned.getAndSet(true)) {
-      LOG.warn(
-          method
-              + " has returned without acknowledging a record, so a redelivery or duplicate of it is applied again. This is logged once. [Hint: acknowledge each applied record in the method, which takes effect after the commit; throw an exception for a failed one]");
+    if (!mayAcknowledgeInCallback()) {
+      warnOnce();
+      if (remove(between(ids, acknowledged, ids.size()))) {
+        recordIfAcknowledgedLater(delivery, ids, acknowledged);
+      } else {
+        rollBack(ids, acknowledged);
+      }
+    } else if (remove(List.of(UUID.randomUUID()))) { // shows that it may delete, and can commit
+      delivery.afterCallbacks(() -> removeAfterCallbacks(delivery, ids));
+    } else {
+      rollBack(ids, acknowledged);
     }
-    if (remove(between(ids, acknowledged, ids.size()))) {
-      delivery.beforeLateAcknowledgment(count -> recordLate(between(ids, acknowledged, count)));
-    } else if (ids.size() == 1) {
+  }
+
+  /** The method has caught an SQL error, which has aborted its transaction. */
+  private static void rollBack(List<List<UUID>> ids, int acknowledged) {
+    if (ids.size() == 1) {
       TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
     } else if (acknowledged > 0) { // otherwise the commit fails the whole batch
       throw new BatchListenerFailedException(
           "An SQL error has also undone the acknowledged records", acknowledged);
+    }
+  }
+
+  private static boolean mayAcknowledgeInCallback() {
+    return TransactionAspectSupport.currentTransactionStatus().isNewTransaction()
+        && TransactionSynchronizationManager.getSynchronizations().stream()
+            .map(callback -> callback.getClass().getName())
+            .anyMatch(
+                name -> name.startsWith(EVENT_LISTENERS) || !FRAMEWORKS.matcher(name).matches());
+  }
+
+  /** Runs when the transaction has committed, and its callbacks have had their turn. */
+  private void removeAfterCallbacks(Delivery delivery, List<List<UUID>> ids) {
+    int acknowledged = delivery.acknowledged();
+    if (acknowledged >= ids.size()) {
+      return;
+    }
+    warnOnce();
+    try {
+      ownTransaction.executeWithoutResult(status -> remove(between(ids, acknowledged, ids.size())));
+      recordIfAcknowledgedLater(delivery, ids, acknowledged);
+    } catch (RuntimeException e) {
+      LOG.error(
+          "%s has not acknowledged %s, whose inbox rows cannot be removed: %s. A redelivery of them is skipped. [Hint: if their work is incomplete, delete the message IDs %s from the inbox]"
+              .formatted(
+                  method,
+                  delivery.given.stream().skip(acknowledged).map(Delivery::positionOf).toList(),
+                  e.getClass().getName(),
+                  between(ids, acknowledged, ids.size())));
+    }
+  }
+
+  private void recordIfAcknowledgedLater(
+      Delivery delivery, List<List<UUID>> ids, int acknowledged) {
+    delivery.beforeLateAcknowledgment(count -> recordLate(between(ids, acknowledged, count)));
+  }
+
+  private void warnOnce() {
+    if (!hasWarned.getAndSet(true)) {
+      LOG.warn(
+          method
+              + " has returned without acknowledging a record, so a redelivery or duplicate of it is applied again. This is logged once. [Hint: acknowledge each applied record in the method, which takes effect after the commit; throw an exception for a failed one]");
     }
   }
 
