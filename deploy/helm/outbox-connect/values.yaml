@@ -83,6 +83,7 @@ connector:
   # More than one task is useful only for polling.
   tasksMax: 1
   # Any other connector setting. An empty string removes the key. Credentials must be config provider references.
+  # Unless you set transforms.guard.on.violation, it is park, or fail if these settings rule parking out.
   config: {}
 
 # Runs "outboxctl relay" in place of the connector, so that neither Strimzi nor Kafka Connect is needed. It needs
@@ -127,7 +128,7 @@ cleanup:
 spill:
   enabled: true
   # How much WAL the slot may retain, such as 10GB. auto is a quarter of max_slot_wal_keep_size. If that is
-  # unlimited, as PostgreSQL's default is, every run fails until you set it or give a size here.
+  # unlimited, as PostgreSQL's default is, a run only warns until you set it or give a size here.
   above: auto
   schedule: "* * * * *"
   # A Secret with the username and password of a member of pg_signal_backend and the outbox's relay role that has

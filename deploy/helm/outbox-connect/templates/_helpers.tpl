@@ -89,6 +89,27 @@ jdbc:postgresql://{{ $host }}:{{ int .database.port }}/{{ urlquery .database.nam
 {{- replace "$" "$$" . | toJson -}}
 {{- end -}}
 
+{{/*
+Not empty if a CDC connector with these settings cannot park. It has the rules of Routing.parkingObstacle, which
+ReleasedChartIT compares it with.
+*/}}
+{{- define "outbox.cannotPark" -}}
+{{- $config := . -}}
+{{- if not (contains "OutboxInterceptor" (get $config "producer.override.interceptor.classes" | default "")) }}interceptor {{ end -}}
+{{- if eq (get $config "transaction.boundary" | default "" | trim | lower) "interval" }}boundary {{ end -}}
+{{- $isBeforeGuard := true -}}
+{{- range $alias := get $config "transforms" | default "" | nospace | splitList "," | compact -}}
+{{- $class := get $config (printf "transforms.%s.type" $alias) | default "" | trim -}}
+{{- $type := regexMatch "\\$\\{[^}:]+:[^}]*\\}" $class | ternary "" (splitList "." $class | last) -}}
+{{- if eq $type "OutboxGuard" -}}
+{{- $isBeforeGuard = false -}}
+{{- else if eq $type "EventRouter" -}}
+{{- $placement := get $config (printf "transforms.%s.table.fields.additional.placement" $alias) | default "" -}}
+{{- if regexMatch "(?i):\\s*partition\\b" $placement }}partition {{ end -}}
+{{- else if regexMatch "Rout(er|ing)|ExtractTopic" $type }}router {{ else if and $isBeforeGuard (not (has $type (list "OutboxMessage" "OutboxHeaders" "OutboxRecord"))) }}order {{ end -}}
+{{- end -}}
+{{- end -}}
+
 {{/* Whether Strimzi has a NetworkPolicy for the workers: present, absent or unknown. */}}
 {{- define "outbox.strimziPolicy" -}}
 {{- $cluster := .Values.connector.cluster -}}

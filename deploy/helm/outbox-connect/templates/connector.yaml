@@ -54,6 +54,10 @@
 {{- end }}
 {{- $_ := set $config $key $text }}
 {{- end }}
+{{- $policy := "transforms.guard.on.violation" }}
+{{- if and $cdc (not (hasKey $own.config $policy)) (include "outbox.cannotPark" $config) }}
+{{- $_ := set $config $policy "fail" }}
+{{- end }}
 apiVersion: kafka.strimzi.io/v1
 kind: KafkaConnector
 metadata:
