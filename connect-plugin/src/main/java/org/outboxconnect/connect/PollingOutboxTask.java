@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.TaskMetrics;
 import org.outboxconnect.connect.internal.delivery.Delivery;
 import org.outboxconnect.connect.internal.delivery.Feedback;
+import org.outboxconnect.connect.internal.delivery.ProducerLink;
 import org.outboxconnect.connect.internal.delivery.RestartChannel;
 import org.outboxconnect.connect.internal.delivery.StoreRestarts;
 import org.outboxconnect.postgresql.internal.PostgresSession;
@@ -44,6 +45,7 @@ public final class PollingOutboxTask extends SourceTask {
   /** Between two attempts to open a session. */
   private static final long PAUSE_MILLIS = 1_000;
 
+  private final ProducerLink.Claim producer = ProducerLink.claimNext();
   private final RelayCounters counters = new RelayCounters();
   private final IdleMarker idleMarker = new IdleMarker(this, this::warnOfRedelivery);
   private final Duration checkInterval;
@@ -98,7 +100,7 @@ public final class PollingOutboxTask extends SourceTask {
   }
 
   private void startDelivery(Map<String, String> settings, Feedback feedback) {
-    delivery = new Delivery(settings, index, context, EventRecord.INSPECTOR, feedback);
+    delivery = new Delivery(settings, index, context, producer, EventRecord.INSPECTOR, feedback);
     idleMarker.start();
   }
 

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.TaskMetrics;
 import org.outboxconnect.connect.internal.delivery.Delivery;
 import org.outboxconnect.connect.internal.delivery.Feedback;
+import org.outboxconnect.connect.internal.delivery.ProducerLink;
 import org.outboxconnect.connect.internal.delivery.RestartChannel;
 import org.outboxconnect.connect.internal.delivery.SendGate;
 import org.outboxconnect.connect.internal.delivery.TopicWatch;
@@ -36,6 +37,7 @@ public final class CdcTask extends SourceTask {
   private static final Duration FIRST_BACKOFF = Duration.ofMillis(250);
   private static final long GATE_WAIT_MILLIS = 200;
 
+  private final ProducerLink.Claim producer = ProducerLink.claimNext();
   private final Progress progress = new Progress();
   private final Linger linger = new Linger(Duration.ofMillis(10));
 
@@ -83,6 +85,7 @@ public final class CdcTask extends SourceTask {
             settings,
             0,
             context,
+            producer,
             inspector,
             Feedback.of(
                 new Reports(connections, config.slot()),
@@ -102,7 +105,7 @@ public final class CdcTask extends SourceTask {
           new Problem(
               connector.ruleKey("on.violation"),
               "park needs OutboxInterceptor, which the task's producer has not loaded",
-              "check producer.override.interceptor.classes, and remove producer.client.id from the worker's properties"));
+              "list it in producer.override.interceptor.classes"));
     }
     return new Holding.Parts(
         new Triage(connector, topics, inspector), started.gate(), progress, formats::note);

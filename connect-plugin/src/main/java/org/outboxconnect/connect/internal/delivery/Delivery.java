@@ -68,6 +68,7 @@ public final class Delivery implements AutoCloseable {
       Map<String, String> settings,
       int task,
       SourceTaskContext context,
+      ProducerLink.Claim claim,
       EventInspector inspector,
       Feedback reports) {
     this.inspector = inspector;
@@ -84,16 +85,17 @@ public final class Delivery implements AutoCloseable {
                   previous.topics(),
                   settings.get("name")));
     }
-    String clientId = ProducerMetrics.clientId(settings, task);
-    this.producer = ProducerMetrics.ofClient(clientId);
-    this.link = ProducerLink.find(clientId);
+    this.link = claim.link();
+    // The metrics under a client ID that the worker gives to all producers may be another task's.
+    String ownClientId = ProducerMetrics.clientId(settings, task);
+    this.producer = ProducerMetrics.ofClient(ownClientId);
     this.restarts = new TaskRestarts(previous, reports, link);
     this.hasInterceptor = connector.hasOutboxInterceptor();
     this.hadMetrics = !Double.isNaN(producer.errors());
     if (!hadMetrics) {
       LOG.warn(
-          "Producer [{}] has no JMX metrics, so the task detects stalls later, mistakes a quota's long pause for one, and may not count a refused event as a publish error. [Hint: add org.apache.kafka.common.metrics.JmxReporter to the worker's producer.metric.reporters, and do not set its producer.client.id]",
-          clientId);
+          "Producer [{}] has no JMX metrics of its own, so the task detects stalls later, mistakes a quota's long pause for one, and may not count a refused event as a publish error. [Hint: add org.apache.kafka.common.metrics.JmxReporter to the worker's producer.metric.reporters, and do not set its producer.client.id]",
+          link == null ? ownClientId : link.clientId());
     }
     // With this boundary, Connect reports outcomes only once per interval.
     boolean enabled =

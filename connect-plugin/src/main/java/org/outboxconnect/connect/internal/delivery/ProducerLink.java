@@ -1,7 +1,6 @@
 package org.outboxconnect.connect.internal.delivery;
 
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.jspecify.annotations.Nullable;
@@ -9,13 +8,27 @@ import org.outboxconnect.relay.internal.engine.Refusal;
 import org.outboxconnect.relay.internal.kafka.TopicAdmin;
 
 /**
- * What {@code OutboxInterceptor} learns from a task's producer. Connect creates the producer before
- * it starts the task, which finds the link by the producer's client ID.
+ * What {@code OutboxInterceptor} learns from a task's producer. Connect gives a task no access to
+ * its producer, and the worker may give all producers one client ID. But it creates the task and
+ * then its producer on the same thread, so the task leaves a {@link Claim} there; see
+ * docs/development/rationale.md#what-does-the-task-infer-about-connect.
  */
 public final class ProducerLink implements AutoCloseable {
 
-  private static final Map<String, ProducerLink> BY_CLIENT_ID = new ConcurrentHashMap<>();
+  private static final ThreadLocal<@Nullable Claim> OPEN_CLAIM = new ThreadLocal<>();
   private static final ThreadLocal<@Nullable Exception> LAST_ERROR = new ThreadLocal<>();
+
+  /** A task's claim on the next producer that is created on the thread of its constructor. */
+  public static final class Claim {
+    private volatile @Nullable ProducerLink link;
+
+    private Claim() {}
+
+    /** Ask when the task starts. Null if its producer has no {@code OutboxInterceptor}. */
+    @Nullable ProducerLink link() {
+      return link;
+    }
+  }
 
   private record Unexplained(Thread thread, Refusal refusal) {}
 
@@ -36,16 +49,22 @@ public final class ProducerLink implements AutoCloseable {
     topics = new TopicAdmin(producerSettings, clientId);
   }
 
-  /** Replaces the link of an earlier producer with the same client ID. */
-  public static ProducerLink register(Map<String, ?> producerSettings) {
-    ProducerLink link = new ProducerLink(producerSettings);
-    BY_CLIENT_ID.put(link.clientId, link);
-    return link;
+  /** Call it in a task's constructor. */
+  public static Claim claimNext() {
+    Claim claim = new Claim();
+    OPEN_CLAIM.set(claim);
+    return claim;
   }
 
-  /** Null if the producer has no {@code OutboxInterceptor}, or another client ID. */
-  static @Nullable ProducerLink find(String clientId) {
-    return BY_CLIENT_ID.get(clientId);
+  /** Creates the link of a new producer, and gives it to the task that has claimed it. */
+  public static ProducerLink register(Map<String, ?> producerSettings) {
+    ProducerLink link = new ProducerLink(producerSettings);
+    Claim claim = OPEN_CLAIM.get();
+    OPEN_CLAIM.remove();
+    if (claim != null) {
+      claim.link = link;
+    }
+    return link;
   }
 
   /** Takes the error of a send, on the thread that runs the send's callback. */
@@ -106,6 +125,10 @@ public final class ProducerLink implements AutoCloseable {
     return unreported != null;
   }
 
+  String clientId() {
+    return clientId;
+  }
+
   boolean compresses() {
     return compresses;
   }
@@ -117,7 +140,6 @@ public final class ProducerLink implements AutoCloseable {
 
   @Override
   public void close() {
-    BY_CLIENT_ID.remove(clientId, this);
     topics.close();
   }
 }

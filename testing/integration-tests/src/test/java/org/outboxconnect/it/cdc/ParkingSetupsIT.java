@@ -198,6 +198,41 @@ class ParkingSetupsIT {
   }
 
   @Nested
+  @Tag("extended")
+  class With_one_client_id_for_all_producers {
+
+    @RegisterExtension
+    static final CdcPipeline PIPELINE =
+        new CdcPipeline(stack -> stack.workerSetting("producer.client.id", "shared"));
+
+    @Test
+    void should_deliver_and_park_beside_another_task() throws Exception {
+      Parking parking = new Parking(PIPELINE);
+      // With its own expression for the topic, the task predicts no refusal.
+      PIPELINE.create(
+          parking
+              .connector(PRESET)
+              .with("transforms.outbox.route.topic.regex", "(?<routedByValue>.+)"));
+      PIPELINE.create(
+          PIPELINE
+              .idleConnector()
+              .with(
+                  "producer.override.interceptor.classes",
+                  "org.outboxconnect.connect.OutboxInterceptor"));
+      parking.requireOrderAroundInvalidEvent("Shared", "outbox_write");
+
+      PIPELINE.stack().broker().createTopic("Small.events", 1, Map.of("max.message.bytes", "9000"));
+      UUID refused = parking.write("outbox_write", "Small", "a", 1, 30_000);
+      parking.write("outbox_write", "Small", "b", 2, 10);
+
+      parking.awaitParked(refused, "RecordTooLargeException");
+      try (TopicReader reader = PIPELINE.reader("Small.events")) {
+        Parking.requireInOrder(reader, List.of(2));
+      }
+    }
+  }
+
+  @Nested
   class With_a_standby {
 
     @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(18);
