@@ -154,10 +154,14 @@ final class DatabaseChecks {
     String limit = database.text("SELECT nullif(current_setting('max_slot_wal_keep_size'), '-1')");
     String risk =
         limit == null
-            ? "its WAL can fill the disk"
+            ? "nothing bounds its WAL, which can fill the disk, because max_slot_wal_keep_size is unlimited"
             : "more than %s of WAL invalidates it, which loses events".formatted(limit);
     String unscheduled =
-        "No spill has checked slot %s in the last hour. If its connector stalls, %s. [Hint: run `outboxctl spill --above %s --yes` every minute (docs/operations/slot-recovery.md#when-a-slot-fills-the-disk)]";
+        "No spill has checked slot %s in the last hour. If its connector stalls, %s. [Hint: %s (docs/operations/slot-recovery.md#when-a-slot-fills-the-disk)]";
+    String schedule =
+        limit == null
+            ? "run `outboxctl spill --above 10GB --yes` every minute; --above auto needs that limit"
+            : "run `outboxctl spill --above auto --yes` every minute";
     String refused =
         "Slot %s cannot be spilled, because %s. If its connector stalls, %s. [Hint: remove that cause, or be ready to retire the slot (docs/operations/slot-recovery.md#when-spilling-is-refused)]";
     database
@@ -165,7 +169,7 @@ final class DatabaseChecks {
             UNPROTECTED,
             row ->
                 row.getString(2) == null
-                    ? unscheduled.formatted(row.getString(1), risk, limit == null ? "10GB" : "auto")
+                    ? unscheduled.formatted(row.getString(1), risk, schedule)
                     : refused.formatted(row.getString(1), row.getString(2), risk),
             (Object) slots)
         .forEach(text -> report.advise("spill-schedule", text));

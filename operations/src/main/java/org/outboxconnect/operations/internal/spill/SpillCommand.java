@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.ChangeOptions;
 import org.outboxconnect.operations.internal.cli.CommandException;
@@ -40,7 +41,7 @@ public final class SpillCommand extends Subcommand {
       paramLabel = "SIZE",
       description =
           "Act only on a slot that retains more WAL, such as 10GB; a plain number is bytes. auto is a quarter of"
-              + " max_slot_wal_keep_size.")
+              + " max_slot_wal_keep_size, and only warns if that is unlimited.")
   private @Nullable String above;
 
   @Option(
@@ -71,6 +72,8 @@ public final class SpillCommand extends Subcommand {
     Plan plan = new Plan(context);
     if (publications.isEmpty()) {
       plan.note("No selected outbox uses a replication slot.");
+    } else if (isAuto() && StalledSlot.limit(database) < 0) {
+      warnOfUnlimitedWal(context, publications.keySet());
     } else {
       requirePrivileges(context);
       long threshold = threshold(database);
@@ -89,9 +92,25 @@ public final class SpillCommand extends Subcommand {
     return exitCode;
   }
 
+  private boolean isAuto() {
+    return above != null && above.strip().equalsIgnoreCase("auto");
+  }
+
+  /** This is PostgreSQL's default, so the chart's schedule must not fail on it. */
+  private void warnOfUnlimitedWal(Context context, Set<String> slots) throws SQLException {
+    context
+        .output()
+        .warning(
+            "--above auto spills nothing, because max_slot_wal_keep_size is unlimited. If a connector stalls, its WAL can fill the disk. [Hint: set that limit, or give --above a size that the disk can spare, such as 10GB]");
+    for (String slot : slots) {
+      results.add(
+          new Result(slot, "no_limit", 0, 0, StalledSlot.retained(context.database(), slot)));
+    }
+  }
+
   private static void requirePrivileges(Context context) throws SQLException {
     PostgresDatabase database = context.database();
-    String function = "to_regproc('outbox_cdc_spill')";
+    String function = "to_regprocedure('outbox_cdc_spill_state(text, boolean)')";
     if (!database.holds("SELECT %s IS NOT NULL".formatted(function))) {
       throw CommandException.refused(
           "The outbox schema is older than V19, so it cannot store spilled events",
@@ -115,18 +134,12 @@ public final class SpillCommand extends Subcommand {
       return -1;
     } else if (above.strip().matches("(?i)\\d{1,12}(\\.\\d{1,6})? ?(bytes|[kmg]b)?|\\d{1,6} ?tb")) {
       return database.number("SELECT pg_size_bytes(?)", above.strip());
-    } else if (!above.strip().equalsIgnoreCase("auto")) {
+    } else if (!isAuto()) {
       throw CommandException.usage(
           "--above [%s] is not a size".formatted(above),
           "use a number with the unit kB, MB, GB or TB, such as 10GB, or auto");
     }
-    long limit = StalledSlot.limit(database);
-    if (limit < 0) {
-      throw CommandException.usage(
-          "--above auto needs max_slot_wal_keep_size, which is unlimited on this server",
-          "set it, or give --above a size that the disk can spare, such as 10GB");
-    }
-    return limit / 4;
+    return StalledSlot.limit(database) / 4;
   }
 
   private void plan(Plan plan, StalledSlot slot, long threshold, Duration patience)
@@ -134,7 +147,11 @@ public final class SpillCommand extends Subcommand {
     Context context = plan.context();
     long retained = slot.retained();
     String obstacle = slot.obstacle();
-    if (obstacle != null) {
+    if (obstacle != null && isAuto() && retained <= threshold) {
+      // The chart schedules this for every connector, also for one that can never be spilled.
+      context.output().warning(StalledSlot.refusal(slot.name, obstacle).toLine());
+      results.add(new Result(slot.name, "refused", 0, 0, retained));
+    } else if (obstacle != null) {
       refuse(context, slot, StalledSlot.refusal(slot.name, obstacle));
     } else if (retained <= threshold) {
       plan.note(

@@ -117,8 +117,7 @@ class SpillCommandIT {
     while (written <= 25) { // more than one chunk
       parking.write("outbox_write", type, "a", ++written, 800_000);
     }
-    assertThat(SpillCommand.run(PIPELINE, 2, "--above auto").toString())
-        .contains("max_slot_wal_keep_size");
+    assertThat(outcomes(SpillCommand.run(PIPELINE, 0, "--above auto"))).containsExactly("no_limit");
     assertThat(outcomes(SpillCommand.run(PIPELINE, 0, "--above 1GB")))
         .containsExactly("below_threshold");
     assertThat(spilledEvents()).isEmpty();
