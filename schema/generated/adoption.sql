@@ -504,7 +504,7 @@ AS $function$
   SELECT EXISTS (
     SELECT FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
     WHERE attrelid = adoption.source_table AND attname = adoption.columns ->> 'published_at'
-      AND CASE public.outbox_column_type(attrelid, attname::text)
+      AND CASE public.outbox_column_type(attrelid::regclass, attname::text)
         WHEN 'bool'::regtype THEN attgenerated <> '' OR pg_get_expr(adbin, 0) IS DISTINCT FROM 'true'
         ELSE NOT attnotnull AND (adbin IS NULL OR attgenerated <> '' OR starts_with(pg_get_expr(adbin, 0), 'NULL')) END)
 $function$;
@@ -1034,7 +1034,7 @@ BEGIN
              format('Adopt it if services write events to it. Then run SELECT %s(%L).', $name$public.outbox_end_adoption$name$, source_table)
       FROM pg_class WHERE relkind IN ('r', 'p') AND NOT relispartition AND relname <> ALL (public.outbox_object_names())
         AND ARRAY(SELECT attname::text FROM pg_attribute WHERE attrelid = pg_class.oid) @> public.outbox_adoption_columns(adoption)
-        AND NOT public.outbox_is_outbox(oid) AND (public.outbox_adoption_of(oid)).id IS NULL;
+        AND NOT public.outbox_is_outbox(oid::regclass) AND (public.outbox_adoption_of(oid::regclass)).id IS NULL;
       CONTINUE;
     END IF;
     reads_rows := has_table_privilege(source_table, 'SELECT') AND NOT row_security_active(source_table)
@@ -1307,7 +1307,7 @@ BEGIN
   forwarder := to_regprocedure($name$public.outbox_forward_$name$ || left(adoption.id::text, 8) || '()');
   SELECT * INTO class FROM pg_class WHERE oid = source_table;
   IF FOUND THEN
-    WHILE NOT public.outbox_pause_writers(source_table, '200 ms', deadline, 'ACCESS EXCLUSIVE') LOOP END LOOP;
+    WHILE NOT public.outbox_pause_writers(source_table, '200 ms'::interval, deadline, 'ACCESS EXCLUSIVE'::text) LOOP END LOOP;
     EXECUTE format('REVOKE ALL ON %s FROM %I', source_table, public.outbox_role('housekeeper'::text));
   END IF;
   -- A replaced table can still have the triggers.

@@ -115,7 +115,7 @@ BEGIN
 
     GET DIAGNOSTICS deleted = ROW_COUNT;
     IF deleted <> cardinality(ids) THEN
-      PERFORM public.outbox_refuse_trigger('public.outbox', cardinality(ids), deleted);
+      PERFORM public.outbox_refuse_trigger('public.outbox'::text, cardinality(ids)::bigint, deleted::bigint);
     END IF;
     RETURN ids;
   END;
@@ -346,7 +346,7 @@ BEGIN
     SELECT coalesce(array_agg(inserted.position), '{}') INTO positions FROM inserted;
 
     IF cardinality(positions) <> cardinality(ids) THEN
-      PERFORM public.outbox_refuse_trigger('public.outbox', cardinality(ids), cardinality(positions));
+      PERFORM public.outbox_refuse_trigger('public.outbox'::text, cardinality(ids)::bigint, cardinality(positions)::bigint);
     END IF;
     RETURN positions;
   END;
@@ -630,7 +630,7 @@ BEGIN
 
     GET DIAGNOSTICS deleted = ROW_COUNT;
     IF deleted <> cardinality(ids) THEN
-      PERFORM public.outbox_refuse_trigger('public.outbox', cardinality(ids), deleted);
+      PERFORM public.outbox_refuse_trigger('public.outbox'::text, cardinality(ids)::bigint, deleted::bigint);
     END IF;
     RETURN ids;
   END;
@@ -848,7 +848,7 @@ BEGIN
     SELECT coalesce(array_agg(inserted.position), '{}') INTO positions FROM inserted;
 
     IF cardinality(positions) <> cardinality(ids) THEN
-      PERFORM public.outbox_refuse_trigger('public.outbox', cardinality(ids), cardinality(positions));
+      PERFORM public.outbox_refuse_trigger('public.outbox'::text, cardinality(ids)::bigint, cardinality(positions)::bigint);
     END IF;
     PERFORM public.outbox_flag_fallback('public.outbox'::regclass, positions, ids, aggregate_ids, true);
     RETURN positions;

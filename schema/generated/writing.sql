@@ -233,7 +233,7 @@ BEGIN
     SELECT coalesce(array_agg(inserted.position), '{}') INTO positions FROM inserted;
 
     IF cardinality(positions) <> cardinality(ids) THEN
-      PERFORM public.outbox_refuse_trigger('public.outbox', cardinality(ids), cardinality(positions));
+      PERFORM public.outbox_refuse_trigger('public.outbox'::text, cardinality(ids)::bigint, cardinality(positions)::bigint);
     END IF;
     RETURN positions;
   END;
@@ -1003,10 +1003,10 @@ AS $function$
     SELECT coalesce(array_agg(inserted.position), '{}') INTO positions FROM inserted;
 
     IF cardinality(positions) <> cardinality(ids) THEN
-      PERFORM %3$s(%1$L, cardinality(ids), cardinality(positions));
+      %3$s
     END IF;
     RETURN positions;
-  END;$template$, outbox, events, refuse_trigger)
+  END;$template$, outbox, events, public.outbox_template_refusal(outbox, refuse_trigger, 'cardinality(positions)'::text))
 $function$;
 ALTER ROUTINE outbox_template_append(regclass,text,regproc) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_template_append(regclass,text,regproc) IS 'Part of outbox_create.';
@@ -1106,6 +1106,17 @@ AS $function$
 $function$;
 ALTER ROUTINE outbox_template_events() OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_template_events() IS 'Part of outbox_create.';
+
+CREATE OR REPLACE FUNCTION public.outbox_template_refusal(outbox regclass, refuse_trigger regproc, seen text)
+ RETURNS text
+ LANGUAGE sql
+ STABLE
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+  SELECT format('PERFORM %s(%L::text, cardinality(ids)::bigint, %s::bigint);', refuse_trigger, outbox, seen)
+$function$;
+ALTER ROUTINE outbox_template_refusal(regclass,regproc,text) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_template_refusal(regclass,regproc,text) IS 'Private: part of outbox_regenerate.';
 
 CREATE OR REPLACE FUNCTION public.outbox_template_relay(outbox regclass, slot_names text[], publication_names text[], filters text[], OUT known text, OUT look text)
  RETURNS record
@@ -1223,10 +1234,10 @@ AS $function$
 
     GET DIAGNOSTICS deleted = ROW_COUNT;
     IF deleted <> cardinality(ids) THEN
-      PERFORM %3$s(%1$L, cardinality(ids), deleted);
+      %3$s
     END IF;
     RETURN ids;
-  END;$template$, outbox, events, refuse_trigger)
+  END;$template$, outbox, events, public.outbox_template_refusal(outbox, refuse_trigger, 'deleted'::text))
 $function$;
 ALTER ROUTINE outbox_template_write(regclass,text,regproc) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_template_write(regclass,text,regproc) IS 'Part of outbox_create.';
@@ -1413,7 +1424,7 @@ BEGIN
 
     GET DIAGNOSTICS deleted = ROW_COUNT;
     IF deleted <> cardinality(ids) THEN
-      PERFORM public.outbox_refuse_trigger('public.outbox', cardinality(ids), deleted);
+      PERFORM public.outbox_refuse_trigger('public.outbox'::text, cardinality(ids)::bigint, deleted::bigint);
     END IF;
     RETURN ids;
   END;

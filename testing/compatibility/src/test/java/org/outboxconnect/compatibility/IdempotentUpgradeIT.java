@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +18,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.outboxconnect.schema.SchemaMigrator;
+import org.outboxconnect.schema.SchemaScripts;
 
 /**
  * {@code @Idempotent} derives the ID in the inbox from the record. The current starter must derive
@@ -68,6 +71,29 @@ class IdempotentUpgradeIT {
 
     assertThat(database.column("SELECT value FROM effects"))
         .containsExactlyInAnyOrderElementsOf(sent);
+  }
+
+  @Test
+  void should_start_with_a_role_that_may_not_apply_the_new_migrations() throws Exception {
+    Release.LATEST.assumeBuilt();
+    Servers.broker().createTopic(Listeners.ORDERS, 1);
+    Servers.broker().createTopic(Listeners.PAYMENTS, 1);
+    Servers.postgres().createDatabase("consumer");
+    Database owner = new Database(Servers.postgres().dataSource("consumer"));
+    owner.execute("CREATE TABLE effects (value text)");
+    consume(Listeners.released(Release.LATEST), owner);
+    owner.execute(
+        "CREATE ROLE service LOGIN PASSWORD '%s'".formatted(Database.PASSWORD),
+        "GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO service",
+        "GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA public TO service");
+    send(new ProducerRecord<>(Listeners.ORDERS, "after the upgrade"));
+
+    consume(Listeners.current(), Database.login(Servers.postgres(), "consumer", "service"));
+
+    try (Connection connection = owner.dataSource().getConnection()) {
+      assertThat(SchemaMigrator.versions(connection, SchemaScripts.OUTBOX).values())
+          .containsExactly(Release.LATEST.files("schema/migrations/outbox").size());
+    }
   }
 
   private static ProducerRecord<String, String> withEventId(String value, String id) {

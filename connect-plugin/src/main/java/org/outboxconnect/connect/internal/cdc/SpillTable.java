@@ -72,7 +72,7 @@ final class SpillTable {
       if (findings.activeHomes.contains(home)) {
         State state =
             database.one(
-                "SELECT * FROM %s.outbox_cdc_spill_reader(?::text, nullif(?, '')::uuid, nullif(?, ''), ?)"
+                "SELECT * FROM %s.outbox_cdc_spill_reader(?::text, nullif(?, '')::uuid, nullif(?::text, ''), ?)"
                     .formatted(home),
                 row ->
                     new State(

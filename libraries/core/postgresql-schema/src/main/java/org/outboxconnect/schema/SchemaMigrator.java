@@ -44,7 +44,8 @@ public final class SchemaMigrator {
               "outbox_adoption_warn_order",
               "outbox_discarded",
               "outbox_relay_topics",
-              "outbox_held"),
+              "outbox_held",
+              "outbox_template_refusal"),
           SchemaScripts.INBOX,
           List.of(
               "inbox_consumer_not_blank",

@@ -38,7 +38,8 @@ public enum SchemaScripts {
       "V16__adoption_order.sql",
       "V17__discarded_events.sql",
       "V18__explicit_topics.sql",
-      "V19__held_events.sql"),
+      "V19__held_events.sql",
+      "V20__exact_calls.sql"),
 
   /** Table {@code inbox}, its housekeeping and the tables of the consumer, for its database. */
   INBOX(

@@ -39,7 +39,7 @@ record OutboxTable(
 
   private static final String ALLOW_TOPICS =
       """
-      SELECT %1$s.outbox_allow_topics('{.*}', outbox_table) FROM %1$s.outbox_registry
+      SELECT %1$s.outbox_allow_topics('{.*}'::text[], outbox_table) FROM %1$s.outbox_registry
       WHERE outbox_table::oid = %2$d AND outbox_table NOT IN (SELECT outbox_table FROM %1$s.outbox_relay_topics)
       """;
 

@@ -15,7 +15,7 @@ record AdoptionChecks(PostgresDatabase database, Report report) {
         || !database.holds("SELECT true FROM outbox_adoptions")) {
       return;
     }
-    if (database.holds("SELECT to_regproc('outbox_check_adoptions') IS NULL")) {
+    if (database.holds("SELECT to_regprocedure('outbox_check_adoptions()') IS NULL")) {
       report.warn(
           "schema-outdated",
           database.url().database(),

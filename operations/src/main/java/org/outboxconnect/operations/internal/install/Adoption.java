@@ -141,10 +141,23 @@ final class Adoption {
   private String call(String outbox, String suffix) {
     StringBuilder call =
         new StringBuilder(
-            "CALL outbox_adopt(%s, outbox => %s"
+            "CALL outbox_adopt(%s::regclass, outbox => %s::regclass"
                 .formatted(Sql.literal(requireNonNull(table)), Sql.literal(outbox)));
     arguments.forEach(
-        (name, value) -> call.append(", %s => %s".formatted(name, Sql.literal(value))));
+        (name, value) ->
+            call.append(", %s => %s::%s".formatted(name, Sql.literal(value), typeOf(name))));
     return call + suffix + ");";
+  }
+
+  /** PostgreSQL would prefer another role's overload for an argument without a type. */
+  private static String typeOf(String parameter) {
+    return switch (parameter) {
+      case "columns" -> "jsonb";
+      case "header_columns" -> "text[]";
+      case "send_unpublished", "send_updates", "send_early", "dry_run" -> "boolean";
+      case "sample_rows" -> "integer";
+      case "max_pause", "timeout" -> "interval";
+      default -> "text";
+    };
   }
 }

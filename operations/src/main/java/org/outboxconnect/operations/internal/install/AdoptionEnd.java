@@ -57,7 +57,7 @@ final class AdoptionEnd {
         "Stop forwarding the inserts of %s, and remove its triggers and write functions%s"
             .formatted(source, mark == null ? "" : "; set " + mark + " in its forwarded rows"),
         List.of(
-            "SELECT outbox_end_adoption(%s, mark => %s);"
+            "SELECT outbox_end_adoption(%s::regclass, mark => %s::text);"
                 .formatted(Sql.literal(source), mark == null ? "NULL" : Sql.literal(mark))));
     if (mark == null && tracking.equals("list")) {
       plan.warn(

@@ -137,7 +137,7 @@ final class OutboxSetup {
       prepare(
           "Declare that %s is polled, so that writers keep every row".formatted(names.table()),
           List.of(
-              "SELECT outbox_create_polling(%1$s), outbox_set_relay('polling', outbox => %1$s);"
+              "SELECT outbox_create_polling(%1$s::regclass), outbox_set_relay('polling'::text, outbox => %1$s::regclass);"
                   .formatted(Sql.literal(names.table()))));
     }
     return planRoles(tables, sharesRoles);
@@ -200,7 +200,7 @@ final class OutboxSetup {
     prepare(
         "Let %s accept binary payloads and tombstones, which need a connector with OutboxConverter"
             .formatted(table),
-        List.of("SELECT outbox_allow_binary(%s);".formatted(Sql.literal(table))));
+        List.of("SELECT outbox_allow_binary(%s::regclass);".formatted(Sql.literal(table))));
   }
 
   /** A relay that has registered keeps its own list. */
@@ -209,7 +209,7 @@ final class OutboxSetup {
     prepare(
         "Let %s accept the topics [%s], unless its relay declares others".formatted(table, topics),
         List.of(
-            "SELECT outbox_allow_topics(%s, %s);"
+            "SELECT outbox_allow_topics(%s::text[], %s::regclass);"
                 .formatted(Sql.literal("{" + topics + "}"), Sql.literal(table))));
   }
 
@@ -271,7 +271,7 @@ final class OutboxSetup {
           target.planned().slots().stream()
               .map(
                   slot ->
-                      "SELECT outbox_note_gap(%s, 'its slot or publication did not work at the upgrade');"
+                      "SELECT outbox_note_gap(%s::text, 'its slot or publication did not work at the upgrade'::text);"
                           .formatted(Sql.literal(slot)))
               .toList());
     }

@@ -22,7 +22,7 @@ public final class Registration {
       DELETE FROM outbox_marks WHERE outbox_table = %1$s::regclass;
       DELETE FROM outbox_slots WHERE slot_name IN (%2$s);
       DELETE FROM outbox_heartbeat WHERE slot_name IN (%2$s);
-      SELECT outbox_clear_gap(%1$s);
+      SELECT outbox_clear_gap(%1$s::regclass);
       """;
 
   private Registration() {}
@@ -49,11 +49,11 @@ public final class Registration {
       sql.append(outbox.registration()).append('\n');
       if (outbox.isPolled()) {
         sql.append(
-            "SELECT outbox_set_relay('polling', outbox => %s);\n"
+            "SELECT outbox_set_relay('polling'::text, outbox => %s::regclass);\n"
                 .formatted(Sql.literal(outbox.table())));
       } else if (outbox.usesSlot()) {
         sql.append(
-            "SELECT outbox_slot_made(%s, %s, true, %d);\n"
+            "SELECT outbox_slot_made(%s::name, %s::name, true, %d);\n"
                 .formatted(
                     Sql.literal(outbox.slot()),
                     Sql.literal(outbox.publication()),

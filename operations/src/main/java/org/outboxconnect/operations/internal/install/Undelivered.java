@@ -32,7 +32,7 @@ final class Undelivered {
       """;
   private static final String IN_SLOT =
       """
-      SELECT count(*) FROM outbox_read_slot(?, ?, pg_current_wal_flush_lsn(), current_user, ARRAY[?::regclass::oid])
+      SELECT count(*) FROM outbox_read_slot(?::text, ?::text, pg_current_wal_flush_lsn(), current_user, ARRAY[?::regclass::oid])
       WHERE prefix IS NULL OR prefix = 'outbox.' || array_to_string(parse_ident(?), '.')
       """;
 

@@ -115,7 +115,7 @@ final class Procedure {
         (slot, reason) ->
             plan.step(
                 "Record a possible gap for slot " + slot,
-                () -> database.execute("SELECT outbox_note_gap(?, ?)", slot, reason)));
+                () -> database.execute("SELECT outbox_note_gap(?::text, ?::text)", slot, reason)));
     for (String table : changed) {
       plan.step(
           "Record the change of the publication of %s as a possible gap".formatted(table),

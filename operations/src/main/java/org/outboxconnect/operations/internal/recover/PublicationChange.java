@@ -127,7 +127,7 @@ final class PublicationChange {
     List<String> statements = new ArrayList<>(List.of("BEGIN"));
     for (Outbox outbox : moved) {
       statements.add(
-          "SELECT outbox_create(name[1], name[2], publication_name => %s) FROM parse_ident(%s) AS name"
+          "SELECT outbox_create(name[1], name[2], publication_name => %s::text) FROM parse_ident(%s) AS name"
               .formatted(Sql.literal(replaced(outbox).publication()), Sql.literal(outbox.table())));
       statements.addAll(Sql.files(outbox.table(), "admin/2_publication.sql"));
     }

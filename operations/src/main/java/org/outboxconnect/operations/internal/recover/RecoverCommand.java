@@ -144,7 +144,7 @@ public final class RecoverCommand extends Subcommand {
   private List<Diagnosis> diagnose(Context context) throws SQLException {
     PostgresDatabase database = context.database();
     List<String> tables = outboxOption.all(database).stream().map(Outbox::table).toList();
-    if (!database.holds("SELECT to_regproc('outbox_recovery_slots') IS NOT NULL")) {
+    if (!database.holds("SELECT to_regprocedure('outbox_recovery_slots(regclass)') IS NOT NULL")) {
       throw CommandException.refused(
           "The outbox has an older version", "run `outboxctl install` first");
     }
@@ -180,7 +180,7 @@ public final class RecoverCommand extends Subcommand {
       context
           .database()
           .executeScript(
-              "BEGIN; SET LOCAL ROLE %s; SELECT outbox_recovery_slots(%s); ROLLBACK"
+              "BEGIN; SET LOCAL ROLE %s; SELECT outbox_recovery_slots(%s::regclass); ROLLBACK"
                   .formatted(
                       Roles.find(context.database()).orElse(Roles.SHARED).name("owner"),
                       Sql.literal(diagnosis.outbox.table())));

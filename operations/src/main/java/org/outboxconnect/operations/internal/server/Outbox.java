@@ -208,7 +208,7 @@ public record Outbox(
 
   /** The statement that registers it, or changes its registered names. */
   public String registration() {
-    return "SELECT outbox_create(name[1], name[2], %s, %s, %d) FROM parse_ident(%s) AS name;"
+    return "SELECT outbox_create(name[1], name[2], %s::text, %s::text, %d) FROM parse_ident(%s) AS name;"
         .formatted(Sql.literal(slot), Sql.literal(publication), shards, Sql.literal(table));
   }
 

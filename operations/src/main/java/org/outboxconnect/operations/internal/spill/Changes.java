@@ -40,7 +40,7 @@ final class Changes {
   /** Every slot sees every message. */
   private static final String OF_PREFIX =
       """
-      SELECT CASE WHEN outbox_cdc_messages_until(?, ?, prefix) = '-infinity' THEN -1 ELSE coalesce((
+      SELECT CASE WHEN outbox_cdc_messages_until(?::text, ?::text, prefix) = '-infinity' THEN -1 ELSE coalesce((
         SELECT min(class.oid)::bigint FROM outbox_registry JOIN pg_class AS class ON class.oid = outbox_table
         JOIN pg_namespace AS home ON home.oid = relnamespace WHERE prefix = concat('outbox.', nspname, '.', relname)), 0) END
       FROM (SELECT ?::text) AS message (prefix)

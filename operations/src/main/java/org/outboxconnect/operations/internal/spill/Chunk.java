@@ -49,7 +49,7 @@ final class Chunk {
     this.spilledBefore =
         Queries.one(
             store,
-            "SELECT transaction_id, micros, end_lsn FROM outbox_cdc_spill_state(?, false)",
+            "SELECT transaction_id, micros, end_lsn FROM outbox_cdc_spill_state(?::text, false)",
             row -> new Transaction(row.getLong(1), row.getLong(2), row.getLong(3)),
             slot);
     this.lastSpilled = spilledBefore;
@@ -114,7 +114,7 @@ final class Chunk {
     }
     Queries.run(
         store,
-        "SELECT outbox_cdc_spill(?, ?, ?, ?, ?, ?, ?, ?, ?)",
+        "SELECT outbox_cdc_spill(?::text, ?, ?::text[], ?, ?, ?, ?, ?, ?)",
         slot,
         batch.stream().mapToLong(row -> row.change.outbox()).toArray(),
         batch.stream().map(row -> row.change.id()).toArray(String[]::new),
@@ -146,7 +146,7 @@ final class Chunk {
     flush();
     Queries.run(
         store,
-        "SELECT outbox_cdc_spill_confirm(?, ?, ?::pg_lsn, ?, ?, ?)",
+        "SELECT outbox_cdc_spill_confirm(?::text, ?, ?::pg_lsn, ?, ?, ?)",
         slot,
         senderPid,
         LogSequenceNumber.valueOf(lsn).asString(),

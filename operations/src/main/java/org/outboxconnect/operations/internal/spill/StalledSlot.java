@@ -49,6 +49,10 @@ final class StalledSlot {
     return database.number("SELECT pg_size_bytes(current_setting('max_slot_wal_keep_size'))");
   }
 
+  static long retained(PostgresDatabase database, String slot) throws SQLException {
+    return database.number("SELECT pg_current_wal_lsn() - restart_lsn" + OWN, slot);
+  }
+
   static CommandException refusal(String slot, String obstacle) {
     return CommandException.refused(
         "Slot [%s] was not spilled, because %s".formatted(slot, obstacle),
@@ -56,11 +60,11 @@ final class StalledSlot {
   }
 
   @Nullable String obstacle() throws SQLException {
-    return database.text("SELECT outbox_spill_obstacle(?)", name);
+    return database.text("SELECT outbox_spill_obstacle(?::text)", name);
   }
 
   long retained() throws SQLException {
-    lastRetained = database.number("SELECT pg_current_wal_lsn() - restart_lsn" + OWN, name);
+    lastRetained = retained(database, name);
     return lastRetained;
   }
 
@@ -77,7 +81,8 @@ final class StalledSlot {
   }
 
   private long firstSpilled(boolean isCheck) throws SQLException {
-    return database.number("SELECT first_place FROM outbox_cdc_spill_state(?, ?)", name, isCheck);
+    return database.number(
+        "SELECT first_place FROM outbox_cdc_spill_state(?::text, ?)", name, isCheck);
   }
 
   private boolean isActive() throws SQLException {

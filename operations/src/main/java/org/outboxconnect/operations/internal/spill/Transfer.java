@@ -86,7 +86,7 @@ final class Transfer {
       throws SQLException, InterruptedException {
     // A commit flushes the running-transactions records, and earlier asynchronous commits.
     database.execute(
-        "SELECT set_config('synchronous_commit', 'local', true), outbox_cdc_spill_state(?, true)",
+        "SELECT set_config('synchronous_commit', 'local', true), outbox_cdc_spill_state(?::text, true)",
         slot.name);
     long end = database.number("SELECT pg_current_wal_flush_lsn() - '0/0'");
     long confirmed = slot.confirmedLsn();
@@ -126,7 +126,7 @@ final class Transfer {
   private void confirm(PGReplicationStream stream, long lsn)
       throws SQLException, InterruptedException {
     String stored = database.text("SELECT pg_current_wal_flush_lsn()");
-    String query = "SELECT outbox_cdc_standby_behind(?, ?::pg_lsn)";
+    String query = "SELECT outbox_cdc_standby_behind(?::text, ?::pg_lsn)";
     startWaiting();
     for (String standby; (standby = database.text(query, slot.name, stored)) != null; ) {
       pause(

@@ -31,7 +31,7 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
   private static final String HAS_SPLIT_OWNERS =
       """
       SELECT true FROM pg_class AS class, pg_proc AS list
-      WHERE list.oid = to_regproc('outbox_object_names') AND relnamespace = list.pronamespace AND relkind IN ('r', 'v')
+      WHERE list.oid = to_regprocedure('outbox_object_names()') AND relnamespace = list.pronamespace AND relkind IN ('r', 'v')
         AND relname = ANY (substring(list.prosrc FROM '[{].*[}]')::name[]) AND NOT pg_has_role(list.proowner, relowner, 'USAGE')
         AND NOT EXISTS (SELECT FROM pg_proc WHERE pronamespace = relnamespace AND proname = relname)
       """;
@@ -41,7 +41,7 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
       """
       SELECT format('ALTER SCHEMA %s RENAME TO %s', pronamespace::regnamespace, former[1])
       FROM pg_proc, regexp_match(prosrc, ' entry ("(?:[^"]|"")+"|[a-z0-9_]+)[.]outbox_registry;') AS former
-      WHERE pg_proc.oid = to_regproc('outbox_read_status') AND to_regnamespace(former[1])::oid IS DISTINCT FROM pronamespace
+      WHERE pg_proc.oid = to_regprocedure('outbox_read_status()') AND to_regnamespace(former[1])::oid IS DISTINCT FROM pronamespace
       """;
 
   private static final String OUTBOXES =

@@ -176,7 +176,10 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
 
   @Override
   public void correct(String id, Map<String, String> columns) {
-    if (!database.call(() -> database.holds("SELECT to_regproc('outbox_correct') IS NOT NULL"))) {
+    if (!database.call(
+        () ->
+            database.holds(
+                "SELECT to_regprocedure('outbox_correct(uuid, jsonb, regclass)') IS NOT NULL"))) {
       throw PostgresClient.refused("The outbox schema is too old", "run outboxctl install");
     }
     String[] names = columns.keySet().toArray(String[]::new);

@@ -1,7 +1,9 @@
 package org.outboxconnect.spring.internal.migrations;
 
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Locale;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
@@ -21,6 +23,9 @@ public final class Migrations implements InitializingBean {
   private static final Log LOG = LogFactory.getLog(Migrations.class);
   private static final Pattern DEFAULT_TABLE =
       Pattern.compile("(?:\"?([^\"]+?)\"?\\.)?\"?outbox\"?");
+
+  /** The starter uses nothing that a later version of the outbox schema has added. */
+  private static final int OLDEST_COMPLETE_OUTBOX = 18;
 
   private final DataSource dataSource;
   private final OutboxProperties properties;
@@ -120,6 +125,25 @@ public final class Migrations implements InitializingBean {
     }
   }
 
+  /** Replacing the starter must not need a DBA. */
+  private static boolean worksWithoutUpgrade(
+      DataSource database, SchemaScripts scripts, @Nullable String schema) {
+    if (scripts != SchemaScripts.OUTBOX) {
+      return false;
+    }
+    try (Connection connection = database.getConnection()) {
+      Map<String, Integer> versions = SchemaMigrator.versions(connection, scripts);
+      // The schemas of the search path come first.
+      int installed =
+          schema == null
+              ? versions.values().stream().findFirst().orElse(0)
+              : versions.getOrDefault(schema, 0);
+      return installed >= OLDEST_COMPLETE_OUTBOX;
+    } catch (SQLException unreadable) {
+      return false;
+    }
+  }
+
   /** Returns whether anything was applied. */
   private static boolean migrate(
       DataSource database, SchemaScripts scripts, @Nullable String schema, String schemaProperty) {
@@ -132,7 +156,12 @@ public final class Migrations implements InitializingBean {
       }
       return result.from() != result.to();
     } catch (SQLException e) {
-      if ("55P03".equals(e.getSQLState())) { // a lock timeout, whose message has its own hint
+      if ("42501".equals(e.getSQLState()) && worksWithoutUpgrade(database, scripts, schema)) {
+        LOG.warn(
+            "The role may not upgrade the outbox, which works without that. [Hint: run outboxctl install]");
+        return false;
+      } else if ("55P03"
+          .equals(e.getSQLState())) { // a lock timeout, whose message has its own hint
         throw new IllegalStateException(
             "Cannot migrate the %s. %s".formatted(name, e.getMessage()), e);
       }
