@@ -33,6 +33,8 @@ import picocli.CommandLine.Option;
     })
 public final class SpillCommand extends Subcommand {
 
+  private static final String FUNCTION = "to_regprocedure('outbox_cdc_spill_state(text, boolean)')";
+
   private record Result(
       String slot, String outcome, long events, long releasedBytes, long retainedBytes) {}
 
@@ -74,6 +76,10 @@ public final class SpillCommand extends Subcommand {
       plan.note("No selected outbox uses a replication slot.");
     } else if (isAuto() && StalledSlot.limit(database) < 0) {
       warnOfUnlimitedWal(context, publications.keySet());
+    } else if (isAuto()
+        && !hasSpillFunctions(database)
+        && areAllBelow(publications.keySet(), database)) {
+      context.output().warning(oldSchema().toLine());
     } else {
       requirePrivileges(context);
       long threshold = threshold(database);
@@ -108,15 +114,31 @@ public final class SpillCommand extends Subcommand {
     }
   }
 
+  private static boolean hasSpillFunctions(PostgresDatabase database) throws SQLException {
+    return database.holds("SELECT %s IS NOT NULL".formatted(FUNCTION));
+  }
+
+  private boolean areAllBelow(Set<String> slots, PostgresDatabase database) throws SQLException {
+    for (String slot : slots) {
+      if (StalledSlot.retained(database, slot) > threshold(database)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static CommandException oldSchema() {
+    return CommandException.refused(
+        "The outbox schema is older than V19, so it cannot store spilled events",
+        "run outboxctl install; for a slot that is stalled now, see docs/operations/slot-recovery.md");
+  }
+
   private static void requirePrivileges(Context context) throws SQLException {
     PostgresDatabase database = context.database();
-    String function = "to_regprocedure('outbox_cdc_spill_state(text, boolean)')";
-    if (!database.holds("SELECT %s IS NOT NULL".formatted(function))) {
-      throw CommandException.refused(
-          "The outbox schema is older than V19, so it cannot store spilled events",
-          "run outboxctl install; for a slot that is stalled now, see docs/operations/slot-recovery.md");
+    if (!hasSpillFunctions(database)) {
+      throw oldSchema();
     } else if (!database.holds(
-        "SELECT has_function_privilege(%s, 'EXECUTE')".formatted(function))) {
+        "SELECT has_function_privilege(%s, 'EXECUTE')".formatted(FUNCTION))) {
       throw CommandException.refused(
           "Role [%s] may not store spilled events".formatted(database.url().user()),
           "use the connector's login, or one with REPLICATION, %s and pg_signal_backend"
@@ -147,7 +169,7 @@ public final class SpillCommand extends Subcommand {
     Context context = plan.context();
     long retained = slot.retained();
     String obstacle = slot.obstacle();
-    if (obstacle != null && isAuto() && retained <= threshold) {
+    if (obstacle != null && isAuto() && retained <= threshold && !slot.isLost()) {
       // The chart schedules this for every connector, also for one that can never be spilled.
       context.output().warning(StalledSlot.refusal(slot.name, obstacle).toLine());
       results.add(new Result(slot.name, "refused", 0, 0, retained));

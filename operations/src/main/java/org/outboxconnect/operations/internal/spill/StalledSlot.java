@@ -76,6 +76,11 @@ final class StalledSlot {
     return database.number("SELECT restart_lsn - '0/0'" + OWN, name);
   }
 
+  /** Whether it is missing or invalidated, and so retains nothing. */
+  boolean isLost() throws SQLException {
+    return restartLsn() == 0;
+  }
+
   long confirmedLsn() throws SQLException {
     return database.number("SELECT confirmed_flush_lsn - '0/0'" + OWN, name);
   }

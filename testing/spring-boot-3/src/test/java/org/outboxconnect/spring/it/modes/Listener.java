@@ -11,6 +11,7 @@ import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
 import org.springframework.kafka.listener.BatchListenerFailedException;
 import org.springframework.kafka.listener.ConsumerSeekAware;
 import org.springframework.kafka.support.Acknowledgment;
+import org.springframework.messaging.Message;
 import org.springframework.transaction.annotation.Transactional;
 
 /**
@@ -110,6 +111,15 @@ public class Listener {
     @KafkaListener(id = ID, groupId = GROUP, containerFactory = FACTORY, topics = TOPIC)
     public void on(String value) {
       apply(value);
+    }
+  }
+
+  public static class NeverAcknowledging extends Listener {
+    @Idempotent
+    @Transactional
+    @KafkaListener(id = ID, groupId = GROUP, containerFactory = FACTORY, topics = TOPIC)
+    public void on(Message<String> message) {
+      store(message.getPayload());
     }
   }
 

@@ -226,6 +226,70 @@ class ListenerModesIT {
   }
 
   @Test
+  void should_retry_a_record_whose_callback_throws_before_it_acknowledges() {
+    for (Service service : List.of(plain, strict)) {
+      Listener listener =
+          new Listener.Manual(
+                  (self, value, acknowledgment) ->
+                      afterCommit(
+                          () -> {
+                            if (self.fails(value)) {
+                              throw new IllegalStateException("once");
+                            }
+                            self.store(value);
+                            acknowledgment.acknowledge();
+                          }))
+              .reading(topic);
+
+      finish(listener, service.add(listener, set("ackMode=MANUAL")));
+
+      assertThat(listener.hasFailed).isTrue();
+      assertThat(service.effects(listener.id)).isEqualTo(VALUES);
+    }
+  }
+
+  @Test
+  void should_apply_the_records_before_a_nack_in_a_callback_once() {
+    Listener listener =
+        new Listener.ManualBatch(
+                (self, values, acknowledgment) -> {
+                  int rejected =
+                      values.contains("c") && self.fails("c") ? values.indexOf("c") : values.size();
+                  values.subList(0, rejected).forEach(self::store);
+                  afterCommit(
+                      rejected == values.size()
+                          ? acknowledgment::acknowledge
+                          : () -> acknowledgment.nack(rejected, Duration.ofMillis(20)));
+                })
+            .reading(topic);
+
+    finish(listener, strict.add(listener, set("ackMode=MANUAL")));
+
+    assertThat(listener.hasFailed).isTrue();
+    assertThat(strict.effects(listener.id)).isEqualTo(VALUES);
+  }
+
+  @Test
+  void should_keep_the_rows_of_a_method_that_takes_a_message_and_never_acknowledges() {
+    String repeating = Service.newTopic();
+    plain.send(repeating, List.of("a"));
+    try (Service lenient =
+        new Service(Service.Empty.class, true, Servers.newDatabase().properties())) {
+      Listener listener = new Listener.NeverAcknowledging().reading(repeating);
+      MessageListenerContainer container = lenient.add(listener, set("ackMode=MANUAL"));
+      await()
+          .atMost(Duration.ofSeconds(60))
+          .until(() -> lenient.effects(listener.id), List.of("a")::equals);
+      container.stop();
+
+      container.start();
+
+      lenient.awaitOffset(listener.group, repeating, 1); // the starter acknowledges a duplicate
+      assertThat(lenient.effects(listener.id)).containsExactly("a");
+    }
+  }
+
+  @Test
   void should_keep_the_effects_of_records_that_a_later_acknowledgment_covers() {
     for (Service service : List.of(plain, strict)) {
       List<Acknowledgment> open = new CopyOnWriteArrayList<>();

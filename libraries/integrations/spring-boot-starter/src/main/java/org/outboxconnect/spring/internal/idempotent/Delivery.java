@@ -79,15 +79,19 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
       listener.run();
     } finally {
       CURRENT.set(outer);
+      runAfterCallbacks(); // a callback can throw after the commit, and before it acknowledges
     }
     synchronized (this) {
       isRunning = false;
-      if (afterCallbacks != null) {
-        afterCallbacks.run();
-      }
       if (!isInTransaction) { // otherwise the container has begun it
         sendDeferred();
       }
+    }
+  }
+
+  private synchronized void runAfterCallbacks() {
+    if (afterCallbacks != null) {
+      afterCallbacks.run();
     }
   }
 
@@ -121,7 +125,7 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   }
 
   /**
-   * If the transaction commits and the listener returns, the action runs before the container gets
+   * If the transaction commits, the action runs when the listener ends, before the container gets
    * an acknowledgment. No other thread can acknowledge meanwhile.
    */
   synchronized void afterCallbacks(Runnable action) {

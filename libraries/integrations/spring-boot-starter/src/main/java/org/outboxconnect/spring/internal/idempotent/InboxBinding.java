@@ -77,7 +77,12 @@ record InboxBinding(
         reused,
         new DuplicateRuns(consumer),
         properties.mirroredTopics(),
-        new ManualAcks(method, inbox, method.manager(context), properties.autoStartup()));
+        new ManualAcks(
+            method,
+            inbox,
+            method.manager(context),
+            properties.autoStartup(),
+            context.getBean(OutboxProperties.class).isStrict()));
   }
 
   private static TransactionInbox inbox(

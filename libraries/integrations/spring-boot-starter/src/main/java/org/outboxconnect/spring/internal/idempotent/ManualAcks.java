@@ -10,12 +10,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.spring.internal.DataSources;
 import org.outboxconnect.spring.internal.publish.JdbcInbox;
 import org.outboxconnect.spring.internal.publish.TransactionInbox;
 import org.springframework.core.MethodParameter;
 import org.springframework.core.ResolvableType;
 import org.springframework.dao.DataAccessException;
+import org.springframework.dao.IncorrectUpdateSemanticsDataAccessException;
 import org.springframework.kafka.listener.BatchListenerFailedException;
 import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.messaging.Message;
@@ -53,6 +55,13 @@ final class ManualAcks {
   private final TransactionInbox inbox;
   private final TransactionTemplate ownTransaction;
   private final boolean takesAcknowledgment;
+
+  /**
+   * A method may take the headers for another purpose, never acknowledge, and rely on its rows
+   * alone. So it keeps them, except under {@code outbox.strict}.
+   */
+  private final boolean removesRows;
+
   private volatile boolean isDenied;
   private final AtomicBoolean hasWarned = new AtomicBoolean();
 
@@ -60,16 +69,24 @@ final class ManualAcks {
       IdempotentMethod method,
       TransactionInbox inbox,
       TransactionManager manager,
-      boolean checksPrivilege) {
+      boolean checksPrivilege,
+      boolean isStrict) {
     this.method = method;
     this.inbox = inbox;
     this.ownTransaction = new TransactionTemplate((PlatformTransactionManager) manager);
-    this.takesAcknowledgment =
+    List<MethodParameter> parameters =
         IntStream.range(0, method.method.getParameterCount())
             .mapToObj(index -> new MethodParameter(method.method, index))
-            .anyMatch(ManualAcks::carriesAcknowledgment);
+            .toList();
+    boolean hasParameter =
+        parameters.stream()
+            .map(MethodParameter::getParameterType)
+            .anyMatch(Acknowledgment.class::isAssignableFrom);
+    this.takesAcknowledgment =
+        hasParameter || parameters.stream().anyMatch(ManualAcks::carriesHeaders);
+    this.removesRows = hasParameter || (takesAcknowledgment && isStrict);
     this.isDenied =
-        takesAcknowledgment
+        removesRows
             && checksPrivilege
             && inbox instanceof JdbcInbox table
             && DataSources.router(table.dataSource()).isEmpty()
@@ -77,15 +94,11 @@ final class ManualAcks {
   }
 
   /** Spring Kafka also puts the acknowledgment among the headers of each message. */
-  private static boolean carriesAcknowledgment(MethodParameter parameter) {
+  private static boolean carriesHeaders(MethodParameter parameter) {
     ResolvableType type = ResolvableType.forMethodParameter(parameter);
     Class<?> single = type.asCollection().getGeneric().resolve(type.toClass());
     return parameter.hasParameterAnnotation(Headers.class)
-        || Stream.of(
-                Acknowledgment.class,
-                Message.class,
-                MessageHeaders.class,
-                MessageHeaderAccessor.class)
+        || Stream.of(Message.class, MessageHeaders.class, MessageHeaderAccessor.class)
             .anyMatch(carrier -> carrier.isAssignableFrom(single));
   }
 
@@ -108,6 +121,13 @@ final class ManualAcks {
   void omitUnacknowledged(Delivery delivery, List<List<UUID>> ids) {
     int acknowledged = delivery.acknowledged();
     if (acknowledged >= ids.size() || obstacle().isPresent()) {
+      return;
+    } else if (!removesRows) {
+      if (!mayAcknowledgeInCallback() && !hasWarned.getAndSet(true)) {
+        LOG.warn(
+            method
+                + " has returned without acknowledging a record, which keeps its inbox row and is skipped when it is redelivered. This is logged once. [Hint: to have it applied again, add an Acknowledgment parameter or set outbox.strict=true]");
+      }
       return;
     }
     if (!mayAcknowledgeInCallback()) {
@@ -144,13 +164,15 @@ final class ManualAcks {
 
   /** Runs when the transaction has committed, and its callbacks have had their turn. */
   private void removeAfterCallbacks(Delivery delivery, List<List<UUID>> ids) {
-    int acknowledged = delivery.acknowledged();
+    // A nack in a callback comes too late for a rollback, so the records before it stay applied.
+    int acknowledged = Math.max(delivery.acknowledged(), delivery.beforeRejected().size());
     if (acknowledged >= ids.size()) {
       return;
     }
     warnOnce();
     try {
-      ownTransaction.executeWithoutResult(status -> remove(between(ids, acknowledged, ids.size())));
+      ownTransaction.executeWithoutResult(
+          status -> removeExisting(between(ids, acknowledged, ids.size())));
       recordIfAcknowledgedLater(delivery, ids, acknowledged);
     } catch (RuntimeException e) {
       LOG.error(
@@ -161,6 +183,14 @@ final class ManualAcks {
                   e.getClass().getName(),
                   between(ids, acknowledged, ids.size())));
     }
+  }
+
+  /** With a routing data source, the tenant of the method's transaction may no longer be set. */
+  private void removeExisting(List<UUID> ids) {
+    if (!ids.isEmpty() && !inbox.record(ids).contains(InboxOutcome.DUPLICATE)) {
+      throw new IncorrectUpdateSemanticsDataAccessException("The rows are in another database");
+    }
+    remove(ids);
   }
 
   private void recordIfAcknowledgedLater(

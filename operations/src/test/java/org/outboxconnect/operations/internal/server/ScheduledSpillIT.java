@@ -1,0 +1,67 @@
+package org.outboxconnect.operations.internal.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.sql.SQLException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.outboxconnect.operations.internal.Ctl;
+import org.outboxconnect.operations.internal.Installation;
+
+/** The chart runs {@code spill --above auto} every minute, so it may fail only at a real risk. */
+@Tag("ci")
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class ScheduledSpillIT {
+
+  @RegisterExtension final Installation shop = new Installation();
+
+  @BeforeEach
+  void install() throws SQLException {
+    shop.installSchema();
+  }
+
+  @AfterEach
+  void removeLimit() throws SQLException {
+    limitWal("-1");
+  }
+
+  @Test
+  void should_warn_while_nothing_limits_the_wal() {
+    assertThat(spill().exits(0).text()).contains("max_slot_wal_keep_size", "no_limit");
+  }
+
+  @Test
+  void should_warn_about_a_slot_that_cannot_be_spilled_and_fail_when_it_is_lost()
+      throws SQLException {
+    limitWal("4GB");
+    assertThat(spill().exits(0).text()).contains("was not spilled");
+
+    shop.run("SELECT pg_drop_replication_slot('outbox')");
+
+    spill().exits(1);
+  }
+
+  @Test
+  void should_warn_about_a_schema_that_cannot_store_spilled_events() throws SQLException {
+    limitWal("4GB");
+    shop.run("DROP FUNCTION outbox_cdc_spill_state");
+
+    assertThat(spill().exits(0).text()).contains("older than V19");
+  }
+
+  private void limitWal(String size) throws SQLException {
+    shop.run(
+        "ALTER SYSTEM SET max_slot_wal_keep_size = '%s'".formatted(size),
+        "SELECT pg_reload_conf()");
+    shop.await("SELECT current_setting('max_slot_wal_keep_size') = '%s'".formatted(size));
+  }
+
+  private Ctl.Result spill() {
+    return shop.ctl().withoutConnect().withoutKafka().run("spill", "--above", "auto", "--yes");
+  }
+}
