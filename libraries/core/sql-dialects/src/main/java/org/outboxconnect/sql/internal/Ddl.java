@@ -3,6 +3,7 @@ package org.outboxconnect.sql.internal;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.outboxconnect.sql.SqlFailure;
@@ -10,6 +11,7 @@ import org.outboxconnect.sql.SqlFailure;
 /** Runs the statements of a migration beside writers and other migrations. */
 final class Ddl {
 
+  private static final Semaphore H2_TURN = new Semaphore(1);
   private static final int ATTEMPTS = 5;
 
   /** For a long transaction, or for another instance that is building the same index. */
@@ -23,11 +25,21 @@ final class Ddl {
     int timeout = SqlDatabase.networkTimeout(sql.connection());
     SqlDatabase.setNetworkTimeout(sql.connection(), 0); // building an index reads the whole table
     try (Sql.Step network = () -> SqlDatabase.setNetworkTimeout(sql.connection(), timeout);
-        Sql.Step locks = shortenLockWaits(sql)) {
+        Sql.Step locks = shortenLockWaits(sql);
+        Sql.Step turn = awaitTurn(sql)) {
       for (String statement : statements) {
         apply(sql, statement, hasWriters);
       }
     }
+  }
+
+  /** H2 can lose a table that two sessions alter at once. Its sessions are normally in one JVM. */
+  private static Sql.Step awaitTurn(Sql sql) {
+    if (!(sql.dialect() instanceof H2Dialect)) {
+      return () -> {};
+    }
+    H2_TURN.acquireUninterruptibly();
+    return H2_TURN::release;
   }
 
   private static Sql.Step shortenLockWaits(Sql sql) throws SQLException {
