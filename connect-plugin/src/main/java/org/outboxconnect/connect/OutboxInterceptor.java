@@ -26,6 +26,10 @@ public final class OutboxInterceptor implements ProducerInterceptor<byte[], byte
 
   @Override
   public ProducerRecord<byte[], byte[]> onSend(ProducerRecord<byte[], byte[]> record) {
+    ProducerLink configured = link;
+    if (configured != null) {
+      configured.sending(record.topic());
+    }
     return record;
   }
 

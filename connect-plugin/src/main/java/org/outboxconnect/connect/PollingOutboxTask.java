@@ -228,7 +228,7 @@ public final class PollingOutboxTask extends SourceTask {
   public void commit() {
     Delivery started = delivery;
     if (started != null) {
-      started.gate().committed();
+      started.committed();
     }
   }
 

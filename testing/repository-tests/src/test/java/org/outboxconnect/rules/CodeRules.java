@@ -32,7 +32,7 @@ final class CodeRules {
   static final ArchRule NO_DEBEZIUM =
       noClasses()
           .that()
-          .resideOutsideOfPackage("org.outboxconnect.connect.internal.cdc.fast")
+          .resideOutsideOfPackage("org.outboxconnect.connect.internal.cdc.reader.fast")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("io.debezium..")

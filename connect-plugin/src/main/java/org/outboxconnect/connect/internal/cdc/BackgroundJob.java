@@ -2,6 +2,7 @@ package org.outboxconnect.connect.internal.cdc;
 
 import java.sql.SQLException;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -14,20 +15,24 @@ final class BackgroundJob implements AutoCloseable {
     void run() throws SQLException, InterruptedException;
   }
 
-  private final ThreadPoolExecutor thread;
+  private final ExecutorService thread;
   private volatile @Nullable Exception failure;
   private volatile boolean isClosed;
 
-  BackgroundJob(String name) {
-    thread =
-        new ThreadPoolExecutor(
-            1,
-            1,
-            0,
-            TimeUnit.SECONDS,
-            new ArrayBlockingQueue<>(1),
-            Daemons.named(name),
-            new ThreadPoolExecutor.DiscardOldestPolicy());
+  BackgroundJob(ExecutorService thread) {
+    this.thread = thread;
+  }
+
+  /** A thread with room for one waiting request, which a newer one replaces. */
+  static ExecutorService newThread(String name) {
+    return new ThreadPoolExecutor(
+        1,
+        1,
+        0,
+        TimeUnit.SECONDS,
+        new ArrayBlockingQueue<>(1),
+        Daemons.named(name),
+        new ThreadPoolExecutor.DiscardOldestPolicy());
   }
 
   /** Runs it after the work in progress, and instead of work that still waits. */

@@ -8,13 +8,27 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.source.SourceTask;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.TaskMetrics;
+import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
+import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
+import org.outboxconnect.connect.internal.cdc.change.PayloadFormats;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.config.Problem;
+import org.outboxconnect.connect.internal.cdc.config.Remedies;
+import org.outboxconnect.connect.internal.cdc.hold.Parking;
+import org.outboxconnect.connect.internal.cdc.hold.Triage;
+import org.outboxconnect.connect.internal.cdc.postgres.CdcConnection;
+import org.outboxconnect.connect.internal.cdc.postgres.PostgresCdcStore;
+import org.outboxconnect.connect.internal.cdc.postgres.QuarantinedEvents;
+import org.outboxconnect.connect.internal.cdc.reader.DebeziumStream;
+import org.outboxconnect.connect.internal.cdc.reader.DirectStream;
+import org.outboxconnect.connect.internal.cdc.reader.FastPath;
 import org.outboxconnect.connect.internal.delivery.Delivery;
 import org.outboxconnect.connect.internal.delivery.Feedback;
 import org.outboxconnect.connect.internal.delivery.ProducerLink;
@@ -24,17 +38,20 @@ import org.outboxconnect.connect.internal.delivery.TopicWatch;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.postgresql.internal.Connections;
 import org.outboxconnect.postgresql.internal.Reports;
+import org.outboxconnect.relay.internal.engine.Ticker;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.outboxconnect.smt.internal.plugin.SingleRelease;
 import org.outboxconnect.smt.internal.row.GuardHost;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The task of {@code OutboxCdcSource}: opens sessions, and decides whether to retry or to fail. */
+/**
+ * The task of {@code OutboxCdcSource}: connects a {@link Relay} to the worker and to PostgreSQL.
+ * Connect stores this class's name in each task's configuration, so it cannot move.
+ */
 public final class CdcTask extends SourceTask {
 
   private static final Logger LOG = LoggerFactory.getLogger(CdcTask.class);
-  private static final Duration FIRST_BACKOFF = Duration.ofMillis(250);
   private static final long GATE_WAIT_MILLIS = 200;
 
   private final ProducerLink.Claim producer = ProducerLink.claimNext();
@@ -46,16 +63,11 @@ public final class CdcTask extends SourceTask {
   private ChangeInspector inspector;
   private ConnectorModel connector;
   private Remedies remedies;
-  private Holding.@Nullable Parts parking;
+  private boolean parks;
   private volatile @Nullable String rerouted;
   private boolean mayReroute;
-  private Session.Reader reader;
   private volatile @Nullable Delivery delivery;
-  private volatile @Nullable Session session;
-  private Duration backoff = FIRST_BACKOFF;
-  private long nextAttempt = System.nanoTime();
-  private @Nullable Long blockedSince;
-  private String lastFailure = "";
+  private volatile @Nullable Relay relay;
 
   /** Called by Connect. */
   public CdcTask() {}
@@ -77,28 +89,34 @@ public final class CdcTask extends SourceTask {
     inspector = new ChangeInspector(settings);
     connector = new ConnectorModel(config.given());
     remedies = new Remedies(connector);
-    reader = reader();
+    PostgresCdcStore.Reader reader = reader();
     TaskMetrics.register(progress.counters, context);
     Connections connections = () -> connect(config);
-    delivery =
-        new Delivery(
-            settings,
-            0,
-            context,
-            producer,
-            inspector,
-            Feedback.of(
-                new Reports(connections, config.slot()),
-                new RestartChannel(settings, connections)));
-    parking = connector.parks() ? parking(delivery) : null;
-    mayReroute = parking != null && !connector.hasOnlyKnownSmts();
+    Feedback feedback =
+        Feedback.of(
+            new Reports(connections, config.slot()), new RestartChannel(settings, connections));
+    Delivery started = new Delivery(settings, 0, context, producer, inspector, feedback);
+    delivery = started;
+    parks = connector.parks();
+    mayReroute = parks && !connector.hasOnlyKnownSmts();
+    Relay created =
+        new Relay(
+            new TaskServices(
+                config,
+                () -> new PostgresCdcStore(config, reader),
+                this::storedOffset,
+                BackgroundJob::newThread,
+                Ticker.SYSTEM,
+                started.gate(),
+                progress,
+                parks ? parking(started) : null));
+    relay = created;
     GuardHost.setForThread(
-        new GuardHost(
-            parking != null, new QuarantinedEvents(config)::keep, remedies.afterViolation()));
-    connect();
+        new GuardHost(parks, new QuarantinedEvents(config)::keep, remedies.afterViolation()));
+    created.connect();
   }
 
-  private Holding.Parts parking(Delivery started) {
+  private Parking parking(Delivery started) {
     TopicWatch topics = started.topics();
     if (topics == null) {
       throw new Problem.Blocked(
@@ -107,17 +125,22 @@ public final class CdcTask extends SourceTask {
               "park needs OutboxInterceptor, which the task's producer has not loaded",
               "list it in producer.override.interceptor.classes"));
     }
-    return new Holding.Parts(
-        new Triage(connector, topics, inspector), started.gate(), progress, formats::note);
+    return new Parking(new Triage(connector, topics, inspector, formats), progress.parking);
   }
 
-  private Session.Reader reader() {
+  private PostgresCdcStore.Reader reader() {
     if (config.isDirect()) {
       LOG.info("Slot [{}] is read by the direct reader", config.slot());
-      return (database, origin) -> DirectStream.start(config, database, origin);
+      return (database, catalog, origin) -> DirectStream.start(config, catalog, origin);
     }
     boolean fast = FastPath.isUsable(config);
-    return (database, origin) -> DebeziumStream.start(config, fast, context, database, origin);
+    return (database, catalog, origin) ->
+        DebeziumStream.start(config, fast, context, database, origin);
+  }
+
+  private Position storedOffset() {
+    Map<String, Object> offset = context.offsetStorageReader().offset(config.sourcePartition());
+    return offset == null ? Position.NONE : Position.of(offset);
   }
 
   @Override
@@ -131,113 +154,28 @@ public final class CdcTask extends SourceTask {
     if (!gate.awaitOpen(GATE_WAIT_MILLIS)) {
       return List.of();
     }
-    if (gate.isEmpty()) {
-      List<SourceRecord> records = withoutBlockingTestEvents(read(gate), started);
-      if (parking == null) {
-        records.forEach(formats::note);
-      }
-      gate.add(records);
-      if (!records.isEmpty()) {
-        progress.sent = (Position) records.get(records.size() - 1).sourceOffset();
-      }
+    Relay current = relay;
+    if (current != null && gate.isEmpty()) {
+      current.fillGate(records -> admit(records, started));
     }
     List<SourceRecord> released = gate.release();
     linger.polled(released.size());
     return started.handOver(released, refused -> remedies.afterRefusal());
   }
 
-  private List<SourceRecord> withoutBlockingTestEvents(List<SourceRecord> records, Delivery started)
+  /** Omits a test event that would block all others. */
+  private List<SourceRecord> admit(List<SourceRecord> records, Delivery started)
       throws InterruptedException {
-    List<SourceRecord> kept = new ArrayList<>(records.size());
+    List<SourceRecord> admitted = new ArrayList<>(records.size());
     for (SourceRecord record : records) {
       if (!ChangeInspector.isTestEvent(record) || started.admitsTestEvent(record)) {
-        kept.add(record);
-      } else if (record instanceof Flag.FlaggedRecord flagged) {
-        progress.acknowledged.add(flagged.flag);
+        admitted.add(record);
       }
     }
-    return kept;
-  }
-
-  private List<SourceRecord> read(SendGate gate) throws InterruptedException {
-    Session current = session;
-    if (current == null) {
-      // Under exactly-once, the stored offset has to include the previous session's records.
-      if (System.nanoTime() - nextAttempt >= 0 && gate.settled() == gate.added()) {
-        connect();
-      } else {
-        TimeUnit.MILLISECONDS.sleep(50);
-      }
-      return List.of();
+    if (!parks) { // otherwise the rules have needed that earlier
+      admitted.forEach(formats::note);
     }
-    try {
-      List<SourceRecord> records = current.poll();
-      if (!records.isEmpty()) {
-        backoff = FIRST_BACKOFF;
-        blockedSince = null;
-        lastFailure = "";
-      }
-      return records;
-    } catch (SQLException | RuntimeException e) {
-      retryOrFail(e);
-      return List.of();
-    }
-  }
-
-  private void connect() {
-    try {
-      Session opened = new Session(config, context, progress, requireNonNull(delivery).gate());
-      session = opened;
-      opened.start(reader, parking);
-      progress.sessions.increment();
-    } catch (SQLException | RuntimeException e) {
-      retryOrFail(e);
-    }
-  }
-
-  private void retryOrFail(Exception failure) {
-    Session failed = session;
-    session = null;
-    if (failed != null) {
-      failed.abort(failure);
-    }
-    ConnectException error = describe(failure);
-    Duration wait = backoff.compareTo(config.maxBackoff()) < 0 ? backoff : config.maxBackoff();
-    if (Failures.isTransient(failure)) {
-      blockedSince = null;
-      backoff = wait.multipliedBy(2);
-    } else if (error instanceof Problem.Blocked && !hasBeenBlockedTooLong()) {
-      wait = FIRST_BACKOFF.multipliedBy(2);
-    } else {
-      throw error;
-    }
-    String message = String.valueOf(error.getMessage());
-    if (!message.equals(lastFailure)) {
-      LOG.warn("Reconnecting to {}. {}", config.address(), message);
-      lastFailure = message;
-    }
-    nextAttempt = System.nanoTime() + wait.toNanos();
-  }
-
-  /**
-   * An operator may be in the middle of a repair, and {@link RecoveryWatch} has to see the cause.
-   */
-  private boolean hasBeenBlockedTooLong() {
-    if (blockedSince == null) {
-      blockedSince = System.nanoTime();
-    }
-    return System.nanoTime() - blockedSince
-        > config.heartbeatInterval().multipliedBy(2).plusSeconds(1).toNanos();
-  }
-
-  private ConnectException describe(Exception failure) {
-    return Failures.sqlCause(failure)
-        .<ConnectException>map(sql -> new Problem.Blocked(Problem.of(sql, config)))
-        .orElseGet(
-            () ->
-                failure instanceof ConnectException own
-                    ? own
-                    : new ConnectException("Cannot relay the outbox", failure));
+    return admitted;
   }
 
   @Override
@@ -246,12 +184,9 @@ public final class CdcTask extends SourceTask {
     if (metadata == null && !started.gate().isInFlight(record)) {
       return; // already reported as dropped
     }
-    if (record instanceof Flag.FlaggedRecord flagged) {
-      progress.acknowledged.add(flagged.flag);
-    }
     if (mayReroute
         && metadata != null
-        && !ChangeFilter.isHeartbeat(record)
+        && !ChangeEvents.isHeartbeat(record)
         && !metadata.topic().equals(inspector.topic(record))) {
       rerouted = remedies.rerouted(inspector.describe(record), metadata.topic());
     }
@@ -262,11 +197,9 @@ public final class CdcTask extends SourceTask {
   @Override
   public void commit() {
     Delivery started = delivery;
-    if (started != null) {
-      started.gate().committed();
-    }
-    Session current = session;
-    if (current != null) {
+    Relay current = relay;
+    if (started != null && current != null) {
+      started.committed();
       current.commit();
     }
   }
@@ -274,8 +207,8 @@ public final class CdcTask extends SourceTask {
   @Override
   public synchronized void stop() {
     Delivery started = delivery;
-    Session current = session;
-    session = null;
+    Relay current = relay;
+    relay = null;
     GuardHost.setForThread(null);
     if (started != null) {
       started.restartIfKafkaFailedTask(

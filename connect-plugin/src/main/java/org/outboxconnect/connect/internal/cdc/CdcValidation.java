@@ -11,9 +11,14 @@ import org.apache.kafka.common.config.Config;
 import org.apache.kafka.common.config.ConfigValue;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.outboxconnect.connect.internal.JdbcDriver;
-import org.outboxconnect.contract.internal.ExplicitTopics;
-import org.outboxconnect.contract.internal.Hinted;
-import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.config.Chain;
+import org.outboxconnect.connect.internal.cdc.config.DirectSettings;
+import org.outboxconnect.connect.internal.cdc.config.OwnedSettings;
+import org.outboxconnect.connect.internal.cdc.config.Problem;
+import org.outboxconnect.connect.internal.cdc.postgres.CdcConnection;
+import org.outboxconnect.connect.internal.cdc.postgres.DatabaseCheck;
+import org.outboxconnect.connect.internal.cdc.reader.DebeziumStream;
 import org.outboxconnect.records.internal.guard.UnknownKeys;
 import org.outboxconnect.smt.internal.plugin.SingleRelease;
 
@@ -83,47 +88,16 @@ public final class CdcValidation {
 
   private static List<Problem> databaseProblems(CdcConfig config) {
     try (CdcConnection database = CdcConnection.open(config)) {
-      Findings findings = Findings.of(database, config);
-      List<Problem> problems = new ArrayList<>(findings.problems);
-      problems.addAll(OwnedSettings.filterProblems(config.given(), findings.outboxes));
+      DatabaseCheck check = DatabaseCheck.of(database, config);
+      List<Problem> problems = new ArrayList<>(check.problems);
+      problems.addAll(OwnedSettings.filterProblems(config.given(), check.outboxes));
       if (problems.isEmpty()) {
-        problems.addAll(harmfulChanges(database, config, findings));
+        problems.addAll(check.harmfulChanges(database, config));
       }
       return problems.stream().distinct().toList();
     } catch (SQLException e) {
       return List.of(Problem.of(e, config));
     }
-  }
-
-  /**
-   * What a file from Git would undo. A task does not check these, so that it can always restart.
-   */
-  private static List<Problem> harmfulChanges(
-      CdcConnection database, CdcConfig config, Findings findings) throws SQLException {
-    ConnectorModel connector = new ConnectorModel(config.given());
-    String topicsKey = connector.ruleKey(ExplicitTopics.KEY);
-    List<Problem> problems = new ArrayList<>();
-    for (String home : database.homesWith("outbox_cdc_hold")) {
-      if (!connector.parks()
-          && !HeldTable.aggregates(database, home, config.slot(), Long.MIN_VALUE, 1).isEmpty()) {
-        problems.add(
-            new Problem(
-                connector.ruleKey("on.violation"),
-                "events of this slot are held, and only park releases them",
-                "keep park until they are delivered; outboxctl status says what they wait for"));
-      }
-      List<String> topics =
-          database.query(
-              "SELECT DISTINCT unnest(%1$s.outbox_explicit_topics(outbox_table)) FROM %1$s.outbox_registry JOIN pg_class ON pg_class.oid = outbox_table JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE nspname || '.' || relname = ANY (?::text[]) ORDER BY 1"
-                  .formatted(home),
-              row -> row.getString(1),
-              (Object) findings.outboxes.toArray(String[]::new));
-      if (!topics.isEmpty() && !config.given().containsKey(topicsKey)) {
-        Hinted omitted = ExplicitTopics.omitted(topics);
-        problems.add(new Problem(topicsKey, omitted.problem(), omitted.hint()));
-      }
-    }
-    return problems;
   }
 
   /**

@@ -9,6 +9,11 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.connect.storage.OffsetStorageReader;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.JdbcDriver;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.config.Problem;
+import org.outboxconnect.connect.internal.cdc.postgres.CdcConnection;
+import org.outboxconnect.connect.internal.cdc.postgres.DatabaseCheck;
+import org.outboxconnect.connect.internal.cdc.postgres.Failures;
 import org.outboxconnect.contract.internal.Daemons;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,7 +68,7 @@ public final class RecoveryWatch implements AutoCloseable {
       if (database == null) {
         database = CdcConnection.open(config);
       }
-      update(Findings.of(database, config).problems.stream().findFirst().orElse(null));
+      update(DatabaseCheck.of(database, config).problems.stream().findFirst().orElse(null));
     } catch (SQLException | RuntimeException e) {
       LOG.debug("Cannot check {}", config.address(), e);
       isTokenRejected = e instanceof JdbcDriver.RejectedToken;

@@ -5,16 +5,31 @@ import static java.util.Objects.requireNonNull;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.apache.kafka.connect.source.SourceTaskContext;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.connect.internal.delivery.SendGate;
-import org.outboxconnect.contract.internal.ExplicitTopics;
-import org.outboxconnect.contract.internal.connector.ConnectorModel;
-import org.outboxconnect.contract.internal.postgresql.SessionSettings;
+import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
+import org.outboxconnect.connect.internal.cdc.change.Flag;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.hold.HeldSince;
+import org.outboxconnect.connect.internal.cdc.hold.Holding;
+import org.outboxconnect.connect.internal.cdc.hold.Parking;
+import org.outboxconnect.connect.internal.cdc.postgres.Failures;
+import org.outboxconnect.connect.internal.cdc.read.ChangeDecoder;
+import org.outboxconnect.connect.internal.cdc.read.FallbackRows;
+import org.outboxconnect.connect.internal.cdc.read.Merge;
+import org.outboxconnect.connect.internal.cdc.read.SpillTable;
+import org.outboxconnect.connect.internal.cdc.read.SpilledStream;
+import org.outboxconnect.connect.internal.cdc.slot.Heartbeats;
+import org.outboxconnect.connect.internal.cdc.slot.Slot;
+import org.outboxconnect.connect.internal.cdc.store.CdcStore;
+import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
+import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
+import org.outboxconnect.connect.internal.cdc.store.Findings;
+import org.outboxconnect.connect.internal.delivery.Receipt;
+import org.outboxconnect.contract.internal.postgresql.PgOutput;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,31 +41,15 @@ final class Session implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Session.class);
 
-  /** PostgreSQL 14 lacks the column, and has no shards. */
-  private static final String IS_SHARD =
-      """
-      SELECT EXISTS (SELECT FROM pg_catalog.pg_publication_tables AS entry
-        WHERE pubname = ? AND to_jsonb(entry) ->> 'rowfilter' LIKE '%aggregate_id%')
-      """;
-
-  /** Starts the reader that the connector is configured for. */
-  interface Reader {
-    ChangeStream start(CdcConnection database, Position.Origin origin) throws SQLException;
-  }
-
   private final String id = UUID.randomUUID().toString();
+  private final TaskServices services;
   private final CdcConfig config;
-  private final SourceTaskContext context;
   private final Progress progress;
-  private final SendGate gate;
-  private final CdcConnection database;
-  private final Probes probes;
-  private final Slot slot;
+  private final CdcStore store;
   private final FallbackRows fallback;
   private final Heartbeats heartbeats;
   private final BackgroundJob checks;
   private final BackgroundJob confirmations;
-  private final ServerWatch watch;
   private final AtomicReference<@Nullable ChangeStream> stream = new AtomicReference<>();
   private volatile @Nullable Findings findings;
   private volatile boolean mayConfirm;
@@ -59,133 +58,131 @@ final class Session implements AutoCloseable {
   private @Nullable SpilledStream spilled;
   private long startLsn;
 
-  Session(CdcConfig config, SourceTaskContext context, Progress progress, SendGate gate)
-      throws SQLException {
-    this.config = config;
-    this.context = context;
-    this.progress = progress;
-    this.gate = gate;
-    this.database = CdcConnection.open(config);
-    this.probes = new Probes(database, config);
-    this.slot = new Slot(database, probes, config);
-    this.fallback = new FallbackRows(database, slot, config);
-    this.heartbeats = new Heartbeats(database, config, gate);
-    this.checks = new BackgroundJob("outbox-heartbeat-" + config.slot());
-    this.confirmations = new BackgroundJob("outbox-confirm-" + config.slot());
-    this.watch = new ServerWatch(config);
+  /** Connects. */
+  Session(TaskServices services) throws SQLException {
+    this.services = services;
+    this.config = services.config();
+    this.progress = services.progress();
+    this.store = services.database().connect();
+    this.fallback = new FallbackRows(store, services.ticker());
+    this.heartbeats = new Heartbeats(config.heartbeatInterval(), services.ticker());
+    this.checks = new BackgroundJob(services.threads().apply("outbox-heartbeat-" + config.slot()));
+    this.confirmations =
+        new BackgroundJob(services.threads().apply("outbox-confirm-" + config.slot()));
   }
 
-  /**
-   * Starts streaming.
-   *
-   * @param parking null unless the task parks events
-   */
-  void start(Reader reader, Holding.@Nullable Parts parking) throws SQLException {
-    Findings checked = checkAndRegister();
-    probes.beginRound();
-    slot.idlePosition(); // or this would end the session that is reading it
-    Position stored = storedOffset();
-    SpillTable spills = SpillTable.declare(database, config, checked, id, stored).orElse(null);
+  /** Decides where to resume, and starts streaming. */
+  void start() throws SQLException, InterruptedException {
+    Findings checked = store.register();
+    findings = checked;
+    store.probes().beginRound();
+    // This throws unless the slot is idle. Taking the spilled changes would end a session that
+    // reads it.
+    store.slot().idlePosition();
+    Position stored = services.storedOffset().get();
+    SpillTable spills = store.takeSpilled(checked, id, stored).map(SpillTable::new).orElse(null);
+    Slot slot = new Slot(store.slot(), config);
+    Parking parking = services.parking();
+    if (parking != null) {
+      stored = unlessHeldEventsDiffer(stored, slot, checked);
+      if (!progress.sent.isEmpty()
+          && HeldSince.of(progress.sent, store, checked, id) != HeldSince.NOTHING) {
+        progress.sent = Position.NONE;
+      }
+    }
     Position delivered =
         spills == null ? slot.resume(stored) : spills.resume(slot, config, stored, progress.sent);
-    startLsn = slot.idlePosition();
-    holding = parking == null ? null : new Holding(database, config, id, parking);
+    startLsn = store.slot().idlePosition();
+    if (parking != null) {
+      holding = new Holding(store, config, id, parking, progress.flags, services.ticker());
+    }
     Position.Origin origin = new Position.Origin(Position.source(config), id, startLsn);
-    ChangeStream started = reader.start(database, origin);
-    stream.set(started);
+    ChangeStream changes = store.stream(origin);
+    stream.set(changes);
     if (spills != null) {
       // Without a session, so that the offsets of spilled changes are never confirmed.
-      PgOutput decoder =
-          new PgOutput(config, database, new Position.Origin(origin.source(), "", 0));
-      spilled = new SpilledStream(started, spills, decoder, gate, progress);
-      started = spilled;
+      ChangeDecoder decoder =
+          new ChangeDecoder(config, store.catalog(), new Position.Origin(origin.source(), "", 0));
+      spilled = new SpilledStream(changes, spills, decoder, services.ticker(), progress.unspilled);
+      changes = spilled;
     }
-    watch.start(database, this::closeStream);
-    merge =
-        new Merge(
-            database,
-            started,
-            new ChangeFilter(database, config),
-            fallback,
-            probes,
-            origin,
-            delivered);
+    store.onShutdown(this::closeStream);
+    merge = new Merge(store, config, changes, fallback, origin, delivered);
     mayConfirm = true;
     LOG.info(
         "Streaming slot [{}] of {} from LSN {}",
         config.slot(),
         config.address(),
-        CdcConnection.lsnText(startLsn));
+        PgOutput.lsnText(startLsn));
   }
 
-  private Findings checkAndRegister() throws SQLException {
-    Findings checked = Findings.of(database, config).orThrow();
-    findings = checked;
-    ConnectorModel connector = new ConnectorModel(config.given());
-    for (String home : checked.activeHomes) {
-      database.run(
-          "SELECT %s.outbox_cdc_register(?::text, ?::text, ?, ?) FROM %s"
-              .formatted(home, SessionSettings.DECLARE_TOPICS),
-          config.slot(),
-          config.publication(),
-          new Chain(config.given()).readsMessages(),
-          connector.hasOutboxConverter(),
-          new ExplicitTopics(ConnectorModel.split(connector.explicitTopics())).toString());
+  private Position unlessHeldEventsDiffer(Position offset, Slot slot, Findings checked)
+      throws SQLException {
+    if (offset.isEmpty() || !offset.isFrom(config)) {
+      return offset;
     }
-    if (!connector.explicitTopics().isEmpty()
-        && database.one(IS_SHARD, row -> row.getBoolean(1), config.publication())) {
-      LOG.warn(
-          "Records for topics [{}] keep their order only per key, because shards divide the keys. Those of different keys, or without a key, can overtake each other within a partition. [Hint: if consumers rely on that order, use one shard]",
-          connector.explicitTopics());
-    }
-    return checked;
+    return switch (HeldSince.of(offset, store, checked, id)) {
+      case NOTHING -> offset;
+      // Under exactly-once, no session begins before the offsets of earlier ones are stored.
+      case APPENDED -> config.requiresExactlyOnce() ? offset : Position.NONE;
+      case UNDONE -> slot.reject(offset);
+    };
   }
 
-  private Position storedOffset() {
-    Map<String, Object> offset = context.offsetStorageReader().offset(config.sourcePartition());
-    return offset == null ? Position.NONE : Position.of(offset);
-  }
-
-  /** The caller adds the records to the gate. A task that is not polled writes no heartbeat. */
+  /**
+   * The caller adds the records to the gate, and calls {@link #sent}. A task that is not polled
+   * writes no heartbeat.
+   */
   List<SourceRecord> poll() throws SQLException, InterruptedException {
-    watch.throwIfFailed();
+    store.throwIfShutDown();
     checks.throwIfFailed();
     confirmations.throwIfFailed();
-    deleteAcknowledged();
-    probes.endRoundIfDue(startLsn);
+    deleteFallbackRows();
+    store.probes().endRoundIfDue(startLsn);
     if (heartbeats.isDue()) {
-      String acknowledged = heartbeats.begin();
-      checks.request(() -> heartbeat(acknowledged));
+      long acknowledgedMicros = heartbeats.begin();
+      checks.request(() -> heartbeat(acknowledgedMicros));
     }
     try {
       Findings checked = requireNonNull(findings);
-      List<SourceRecord> records =
-          holding == null
-              ? requireNonNull(merge).next(checked.outboxes)
-              : holding.next(requireNonNull(merge), checked);
-      heartbeats.read(records);
-      return records;
+      return holding == null
+          ? requireNonNull(merge).next(checked.installationOfOutbox().keySet())
+          : holding.next(requireNonNull(merge), checked);
     } catch (RuntimeException e) {
-      watch.throwIfFailed(); // it has closed the stream
+      store.throwIfShutDown(); // that has closed the stream
       throw e;
     }
   }
 
-  private void heartbeat(String acknowledged) throws SQLException {
-    Findings checked = checkAndRegister();
-    if (config.isDirect()) { // Debezium connects in its own time
-      slot.observe(); // the server has given up on a connection that is silent here
+  /** Gives the receipt for the last poll's records to all that wait for an acknowledgment. */
+  void sent(List<SourceRecord> records, Receipt receipt) {
+    for (SourceRecord record : records) {
+      if (record instanceof Flag.FlaggedRecord flagged) {
+        progress.flags.add(flagged.flag, receipt.upTo(record));
+      } else if (ChangeEvents.isHeartbeat(record) && services.gate().tracksOutcomes()) {
+        heartbeats.sent(Position.of(record), receipt.upTo(record));
+      }
     }
-    progress.report(checked);
-    SpillTable.declare(database, config, checked, null, Position.NONE);
-    probes.beginRound();
-    heartbeats.write(checked.heartbeatHomes, acknowledged);
+    if (holding == null) {
+      requireNonNull(merge).sent(receipt);
+    } else {
+      holding.sent(receipt, requireNonNull(merge));
+    }
   }
 
-  private void deleteAcknowledged() throws SQLException {
-    if (!progress.acknowledged.isEmpty()) {
-      progress.fallbackRows.add(fallback.deleteAcknowledged(progress.acknowledged));
+  private void heartbeat(long acknowledgedMicros) throws SQLException {
+    Findings checked = store.register();
+    findings = checked;
+    if (config.isDirect()) { // Debezium connects in its own time
+      store.fallbackRows().observe(); // the server has given up on a connection that is silent here
     }
+    progress.report(checked);
+    store.probes().beginRound();
+    store.writeHeartbeat(checked, acknowledgedMicros);
+  }
+
+  private void deleteFallbackRows() throws SQLException {
+    progress.fallbackRows.add(fallback.deleteDelivered(progress.flags));
   }
 
   /** Call it only before {@link #close}. */
@@ -206,10 +203,10 @@ final class Session implements AutoCloseable {
 
   /** Only this session's offsets are confirmed. An earlier one may be another server's. */
   private synchronized void confirm() throws SQLException, InterruptedException {
-    Position stored = mayConfirm ? storedOffset() : Position.NONE;
+    Position stored = mayConfirm ? services.storedOffset().get() : Position.NONE;
     ChangeStream current = stream.get();
     if (mayConfirm && current != null && stored.isFromSession(id)) {
-      slot.recordConfirmation(stored.commitLsn());
+      store.slot().recordConfirmation(stored.commitLsn());
       current.confirm(stored);
     }
   }
@@ -217,13 +214,14 @@ final class Session implements AutoCloseable {
   /** Ends the session after a failure, and confirms nothing more. */
   void abort(Exception failure) {
     mayConfirm = false;
-    try (database) {
+    try (store) {
       boolean isUndecodable =
           Failures.isUndecodable(failure)
-              || (failure instanceof Slot.InactiveException && streamEndedUndecodable());
+              || (failure instanceof FallbackStore.InactiveSlotException
+                  && streamEndedUndecodable());
       stop();
       if (isUndecodable) {
-        slot.recordUndecodable();
+        store.slot().recordUndecodable();
       }
     } catch (SQLException e) {
       LOG.debug("Cannot record that the slot is undecodable", e);
@@ -233,9 +231,9 @@ final class Session implements AutoCloseable {
   /** The slot can become inactive before the stream has reported why. */
   private boolean streamEndedUndecodable() {
     ChangeStream ended = stream.get();
-    long deadline = System.nanoTime() + Duration.ofSeconds(2).toNanos();
+    long deadline = services.ticker().nanos() + Duration.ofSeconds(2).toNanos();
     try {
-      while (ended != null && System.nanoTime() - deadline < 0) {
+      while (ended != null && services.ticker().nanos() - deadline < 0) {
         ended.poll();
       }
     } catch (InterruptedException e) {
@@ -248,10 +246,10 @@ final class Session implements AutoCloseable {
 
   @Override
   public void close() {
-    try (database) {
+    try (store) {
       confirmLast();
       stop();
-      deleteAcknowledged();
+      deleteFallbackRows();
       if (holding != null) {
         holding.deleteAcknowledged();
       }
@@ -276,7 +274,6 @@ final class Session implements AutoCloseable {
   private void stop() {
     checks.close();
     confirmations.close();
-    watch.close();
     closeStream();
   }
 

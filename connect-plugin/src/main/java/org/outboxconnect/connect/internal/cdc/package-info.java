@@ -1,14 +1,11 @@
 /**
- * Internals of {@link org.outboxconnect.connect.OutboxCdcSource}; not API.
+ * The task of {@link org.outboxconnect.connect.OutboxCdcSource}; not API.
  *
- * <p>{@code CdcTask} opens one {@code Session} per connection to the database. A session checks the
- * {@code Database}, decides where to resume ({@code Slot}), and starts a {@code ChangeStream}:
- * Debezium's task or the direct reader. {@code Merge} combines its changes with the {@code
- * FallbackRows}. {@code Probes} checks that the slot skips no outbox. Debezium is used only through
- * Connect's API, except in {@code fast}.
- *
- * <p>Keeping fallback rows in order costs one query per batch while the relay is caught up, and
- * none per batch during a backlog.
+ * <p>{@code CdcTask} is the only class that Connect calls. Its {@code Relay} opens one {@code
+ * Session} per connection, which passes each event through {@code read} and {@code hold} to the
+ * gate in {@code delivery}, and uses {@code slot} to resume. Those packages decide about order and
+ * durability. They reach the database only through the interfaces of {@code store}, so a simulation
+ * can run them. docs/development/architecture.md has the diagram and the invariant.
  */
 @NullMarked
 package org.outboxconnect.connect.internal.cdc;

@@ -19,7 +19,7 @@ final class Batch extends AbstractList<SourceRecord> {
   private final List<SourceRecord> records;
   private final Runnable afterSend;
   private final IntConsumer takeBack;
-  private @Nullable SourceRecord current;
+  private volatile @Nullable SourceRecord current;
   private volatile @Nullable Refusal refusal;
   private boolean split;
 
@@ -49,7 +49,7 @@ final class Batch extends AbstractList<SourceRecord> {
     return was;
   }
 
-  /** The record that Connect has taken and not got past. Call it on the task's thread. */
+  /** The record that Connect has taken and not got past. */
   @Nullable SourceRecord unfinished() {
     return current;
   }

@@ -44,8 +44,7 @@ final class Culprits {
   }
 
   /** Applies what the previous task has found. */
-  Culprits after(RestartRequest previous) {
-    long now = System.currentTimeMillis();
+  Culprits after(RestartRequest previous, long now) {
     if (previous.isRecent(Reason.MISSING_TOPIC, now, RECENT_MILLIS)) {
       topics.notCreated(previous.topicList());
     }

@@ -21,6 +21,7 @@ import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.records.internal.guard.ExistingTopics;
 import org.outboxconnect.relay.internal.engine.Refusal;
+import org.outboxconnect.relay.internal.engine.Ticker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,7 +47,7 @@ public final class Delivery implements AutoCloseable {
   private final EventInspector inspector;
   private final Feedback reports;
   private final Set<String> quarantineTopics;
-  private final boolean hadMetrics;
+  private final ConnectWorker worker;
   private final boolean hasInterceptor;
   private final RestartRequest previous;
   private final ProducerMetrics producer;
@@ -56,7 +57,6 @@ public final class Delivery implements AutoCloseable {
   private final @Nullable TopicWatch topics;
   private final @Nullable Culprits culprits;
   private final ScheduledExecutorService threads;
-  private volatile @Nullable Batch batch;
   private volatile @Nullable StallWatch stallWatch;
 
   /**
@@ -85,17 +85,15 @@ public final class Delivery implements AutoCloseable {
                   previous.topics(),
                   settings.get("name")));
     }
-    this.link = claim.link();
-    // The metrics under a client ID that the worker gives to all producers may be another task's.
-    String ownClientId = ProducerMetrics.clientId(settings, task);
-    this.producer = ProducerMetrics.ofClient(ownClientId);
+    this.worker = new ConnectWorker(claim.link(), ProducerMetrics.clientId(settings, task));
+    this.link = worker.link;
+    this.producer = worker.metrics;
     this.restarts = new TaskRestarts(previous, reports, link);
     this.hasInterceptor = connector.hasOutboxInterceptor();
-    this.hadMetrics = !Double.isNaN(producer.errors());
-    if (!hadMetrics) {
+    if (!worker.hadMetrics) {
       LOG.warn(
           "Producer [{}] has no JMX metrics of its own, so the task detects stalls later, mistakes a quota's long pause for one, and may not count a refused event as a publish error. [Hint: add org.apache.kafka.common.metrics.JmxReporter to the worker's producer.metric.reporters, and do not set its producer.client.id]",
-          link == null ? ownClientId : link.clientId());
+          worker.clientId);
     }
     // With this boundary, Connect reports outcomes only once per interval.
     boolean enabled =
@@ -104,11 +102,16 @@ public final class Delivery implements AutoCloseable {
     this.topics =
         link == null || connector.onViolation().equals("fail")
             ? null
-            : new TopicWatch(link, connector.isPredictable(), gate::forgetAcceptedSize);
+            : new TopicWatch(
+                link,
+                link.topics()::facts,
+                Ticker.SYSTEM,
+                connector.isPredictable(),
+                gate::forgetAcceptedSize);
     this.culprits =
         link != null && topics != null && connector.parks()
             ? new Culprits(gate, inspector, link, topics, connector.heartbeatTopic())
-                .after(previous)
+                .after(previous, System.currentTimeMillis())
             : null;
     ExistingTopics.setForThread(topics != null ? topics : link == null ? null : link.topics());
     this.threads =
@@ -131,15 +134,14 @@ public final class Delivery implements AutoCloseable {
   }
 
   private void watch(SourceTaskContext context) {
-    // Connect reads its offsets topic to the end before it answers.
-    Runnable probe = () -> context.offsetStorageReader().offset(Map.of("outbox", "probe"));
     StallWatch watch =
         new StallWatch(
             gate,
             inspector,
             producer,
             previous,
-            () -> CompletableFuture.runAsync(probe, threads),
+            () -> CompletableFuture.runAsync(() -> ConnectWorker.probeKafka(context), threads),
+            worker::isWaitingForTopic,
             restarts::request,
             reports::error);
     stallWatch = watch;
@@ -150,7 +152,7 @@ public final class Delivery implements AutoCloseable {
     }
     Culprits search = culprits;
     if (search != null) {
-      repeat(1, () -> search.ofBlockedTask(watch::isWaitingForTopic).ifPresent(this::restart));
+      repeat(1, () -> search.ofBlockedTask(worker::isWaitingForTopic).ifPresent(this::restart));
     }
   }
 
@@ -183,29 +185,22 @@ public final class Delivery implements AutoCloseable {
    */
   public void reportDropped(Consumer<SourceRecord> commitRecord) {
     WriterTrace.leave(); // the rest of a split batch does not
+    worker.beginPoll();
     List<SourceRecord> unreported = gate.beginPoll();
-    Batch last = batch;
     // A task that is paused in a split batch commits before it has sent the rest.
-    if (last == null || !last.wasSplit()) {
+    if (!worker.hasSplitBatch()) {
       unreported.forEach(commitRecord);
     }
   }
 
-  /**
-   * Call it from {@code commitRecord} for a record without metadata. Without the producer's error,
-   * only a small record that the broker has refused counts as an outage.
-   */
+  /** Call it from {@code commitRecord} for a record without metadata. */
   public Refusal refusal(SourceRecord record) {
-    boolean isTaskThread = Thread.currentThread().equals(gate.taskThread());
-    Refusal refusal =
-        link != null
-            ? link.refusal(isTaskThread)
-            : new Refusal(!isTaskThread && inspector.size(record) <= TopicLimits.SMALL);
-    Batch last = batch;
-    if (last != null) {
-      last.refused(refusal);
-    }
-    return refusal;
+    return worker.refusal(inspector.size(record) <= TopicLimits.SMALL);
+  }
+
+  /** Call it from {@code commit}. */
+  public void committed() {
+    worker.committed(gate);
   }
 
   /** Call it from {@code commitRecord}. */
@@ -228,9 +223,6 @@ public final class Delivery implements AutoCloseable {
     if (released.isEmpty()) {
       return released;
     }
-    if (link != null) {
-      link.beginBatch();
-    }
     SourceRecord first = released.get(0);
     double errors = gate.alone() == null ? Double.NaN : producer.errors();
     Runnable afterSend =
@@ -246,7 +238,7 @@ public final class Delivery implements AutoCloseable {
           }
         };
     Batch next = new Batch(released, afterSend, gate::takeBack);
-    batch = next;
+    worker.follow(next);
     return next;
   }
 
@@ -296,10 +288,9 @@ public final class Delivery implements AutoCloseable {
    * @param park gets a record that Kafka has refused, and the cause
    */
   public void restartIfKafkaFailedTask(BiConsumer<SourceRecord, String> park) {
-    Batch last = batch;
     if (!restarts.isRequested() && culprits != null) {
       culprits
-          .ofFailedTask(last == null ? null : last.unfinished(), park)
+          .ofFailedTask(worker.unfinished(), park)
           .ifPresentOrElse(this::restart, restarts::requestLaterIfOutageFailedTask);
     }
   }
@@ -330,9 +321,7 @@ public final class Delivery implements AutoCloseable {
   /** Connect stops a failed task like any other, so the failure has to be inferred. */
   private void reportFailure(@Nullable SourceRecord oldest) {
     double errors = producer.errors();
-    Batch last = batch;
-    SourceRecord unfinished = last == null ? null : last.unfinished();
-    boolean wasCancelled = hadMetrics && Double.isNaN(errors); // Connect has closed the producer
+    SourceRecord unfinished = worker.unfinished();
     boolean hasErrors = errors > reports.refusals();
     boolean isOutage = hasErrors && link != null && link.refused() == null;
     if (oldest != null && hasErrors && !isOutage) {
@@ -345,7 +334,7 @@ public final class Delivery implements AutoCloseable {
       // A worker that loses its group coordinator stops its tasks before a stall would count.
       reports.error(
           "The task stopped while Kafka was not acknowledging records. Check the brokers and the producer's credentials: a worker that cannot reach Kafka stops its tasks.");
-    } else if (unfinished != null && !wasCancelled) {
+    } else if (unfinished != null && !worker.hasClosedProducer()) {
       reports.error(
           "The task failed at event [%s], in OutboxGuard, another SMT, a converter or the producer. The task's status in Kafka Connect has the cause."
               .formatted(inspector.eventId(unfinished)));

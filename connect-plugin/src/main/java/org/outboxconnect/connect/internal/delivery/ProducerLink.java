@@ -1,11 +1,13 @@
 package org.outboxconnect.connect.internal.delivery;
 
 import java.util.Map;
+import java.util.Set;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.internal.engine.Refusal;
 import org.outboxconnect.relay.internal.kafka.TopicAdmin;
+import org.outboxconnect.relay.internal.kafka.TopicFacts;
 
 /**
  * What {@code OutboxInterceptor} learns from a task's producer. Connect gives a task no access to
@@ -38,6 +40,7 @@ public final class ProducerLink implements AutoCloseable {
   private final String clientId;
   private final TopicAdmin topics;
   private final boolean compresses;
+  private volatile @Nullable String lastTopic;
   private volatile @Nullable Refused refused;
   private volatile @Nullable Unexplained unexplained;
   private volatile @Nullable Exception unreported;
@@ -65,6 +68,24 @@ public final class ProducerLink implements AutoCloseable {
       claim.link = link;
     }
     return link;
+  }
+
+  /** Takes the topic of a record, after all SMTs and before the producer waits for its metadata. */
+  public void sending(String topic) {
+    lastTopic = topic;
+  }
+
+  /** Asks Kafka about the topic of the last record. Without an answer, it is not missing. */
+  boolean isLastTopicMissing() {
+    String topic = lastTopic;
+    try {
+      return topic != null
+          && topics.facts(Set.of(topic)).getOrDefault(topic, TopicFacts.UNKNOWN).access()
+              == TopicFacts.Access.MISSING;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
   }
 
   /** Takes the error of a send, on the thread that runs the send's callback. */

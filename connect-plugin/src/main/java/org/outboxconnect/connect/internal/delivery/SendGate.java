@@ -63,7 +63,6 @@ public final class SendGate {
   private long added;
   private long polls;
   private @Nullable Entry alone;
-  private @Nullable Thread taskThread;
   private boolean transactionEnded;
   private boolean transactional;
 
@@ -88,30 +87,26 @@ public final class SendGate {
     limits.assumeNothing(facts, refusing);
   }
 
-  /** Appends records to the queue. */
-  public void add(List<SourceRecord> records) {
-    List<Entry> entries = new ArrayList<>(records.size());
-    long number = added();
-    for (SourceRecord record : records) {
-      entries.add(new Entry(record, number++, limits.shapeOf(record, inspector)));
-    }
+  /** Appends records to the queue. The caller must not change the list afterwards. */
+  public Receipt add(List<SourceRecord> records) {
+    List<Shape> shapes = new ArrayList<>(records.size());
+    records.forEach(record -> shapes.add(limits.shapeOf(record, inspector)));
     synchronized (this) {
-      waiting.addAll(entries);
-      added = number;
+      for (int i = 0; i < shapes.size(); i++) {
+        waiting.add(new Entry(records.get(i), added++, shapes.get(i)));
+      }
+      return new Receipt(this, added, records);
     }
   }
 
-  /** How many records have been added. */
-  public synchronized long added() {
-    return added;
+  /** Whether none of the first records that were added is waiting or in flight. */
+  synchronized boolean hasSettled(long records) {
+    Entry first = inFlight.isEmpty() ? waiting.peekFirst() : inFlight.getFirst();
+    return first == null || first.number >= records;
   }
 
-  /** How many records were added before the first one that is waiting or in flight. */
-  public synchronized long settled() {
-    if (!inFlight.isEmpty()) {
-      return inFlight.getFirst().number;
-    }
-    return waiting.isEmpty() ? added : waiting.getFirst().number;
+  synchronized boolean awaitSettled(long records, long maxMillis) throws InterruptedException {
+    return await(() -> hasSettled(records), maxMillis);
   }
 
   /** If false, records are settled only once per transaction interval. */
@@ -130,7 +125,6 @@ public final class SendGate {
    * @return the records that are still in flight although their transaction has ended
    */
   synchronized List<SourceRecord> beginPoll() {
-    taskThread = Thread.currentThread();
     polls++;
     if (!transactionEnded) {
       return List.of();
@@ -148,11 +142,6 @@ public final class SendGate {
    */
   public synchronized boolean awaitOpen(long maxMillis) throws InterruptedException {
     return await(() -> alone == null && (waiting.isEmpty() || mayReleaseFirst()), maxMillis);
-  }
-
-  /** Returns whether every record is settled, after waiting for that. */
-  public synchronized boolean awaitIdle(long maxMillis) throws InterruptedException {
-    return await(() -> inFlight.isEmpty() && waiting.isEmpty(), maxMillis);
   }
 
   /** Takes the records that can be sent now from the head of the queue. */
@@ -232,12 +221,9 @@ public final class SendGate {
     limits.forgetAccepted(topic);
   }
 
-  /**
-   * Call it from {@code commit}. Between polls, only an exactly-once worker calls that on the
-   * task's thread, at the end of each transaction.
-   */
-  public synchronized void committed() {
-    transactionEnded |= Thread.currentThread().equals(taskThread);
+  /** Call it when an exactly-once worker has committed a transaction. */
+  synchronized void endTransaction() {
+    transactionEnded = true;
   }
 
   /** The record that is in flight alone. */
@@ -258,11 +244,6 @@ public final class SendGate {
   /** Whether Connect may still owe the outcome of dropped records. */
   synchronized boolean hasTransactionEnded() {
     return transactionEnded;
-  }
-
-  /** The thread that polls the task, and that Connect sends the records on. */
-  synchronized @Nullable Thread taskThread() {
-    return taskThread;
   }
 
   /** Whether the worker is known to send in transactions. */

@@ -4,6 +4,7 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -25,7 +26,8 @@ import org.slf4j.LoggerFactory;
  * <p>It also counts a stall as a publish error, whether or not Kafka is reachable. The pause that a
  * quota imposes is not a stall.
  *
- * <p>Checked once a second, by one thread at a time.
+ * <p>It only decides: {@link ConnectWorker} supplies what it knows about the worker. Checked once a
+ * second, by one thread at a time.
  */
 final class StallWatch {
 
@@ -53,6 +55,7 @@ final class StallWatch {
   private final Throttle throttle;
   private final RestartRequest previous;
   private final Supplier<CompletableFuture<?>> probeKafka;
+  private final BooleanSupplier isWaitingForTopic;
   private final Consumer<RestartRequest> restart;
   private final Consumer<String> error;
 
@@ -79,6 +82,7 @@ final class StallWatch {
       ProducerMetrics producer,
       RestartRequest previous,
       Supplier<CompletableFuture<?>> probeKafka,
+      BooleanSupplier isWaitingForTopic,
       Consumer<RestartRequest> restart,
       Consumer<String> error) {
     this.gate = gate;
@@ -87,6 +91,7 @@ final class StallWatch {
     this.throttle = new Throttle(producer);
     this.previous = previous;
     this.probeKafka = probeKafka;
+    this.isWaitingForTopic = isWaitingForTopic;
     this.restart = restart;
     this.error = error;
   }
@@ -195,7 +200,7 @@ final class StallWatch {
     boolean isRepeat =
         previous.isRecent(Reason.STALLED, suspectSinceMillis, REPEAT_MILLIS)
             && previous.topics().equals(topic);
-    boolean waitsForTopic = isWaitingForTopic();
+    boolean waitsForTopic = isWaitingForTopic.getAsBoolean();
     // Without metrics, only a smaller window can rule out splitting.
     if (Double.isNaN(splits) && !waitsForTopic && !isRepeat && canShrink(topic)) {
       onSplitting(nowMillis);
@@ -222,14 +227,6 @@ final class StallWatch {
   private boolean canShrink(String topic) {
     return previous.windows().getOrDefault(topic, FIRST_WINDOW) > TopicLimits.SMALL
         && gate.bytesInFlight().getOrDefault(topic, 0L) > 2 * TopicLimits.SMALL;
-  }
-
-  /** An offline partition does not block here, because its topic is in the metadata. */
-  boolean isWaitingForTopic() {
-    Thread thread = gate.taskThread();
-    return thread != null
-        && Stream.of(thread.getStackTrace())
-            .anyMatch(frame -> frame.getMethodName().equals("waitOnMetadata"));
   }
 
   /** Under exactly-once, the oldest record may only be waiting for the commit. */

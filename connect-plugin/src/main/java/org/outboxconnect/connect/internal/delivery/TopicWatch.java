@@ -14,7 +14,7 @@ import org.outboxconnect.contract.internal.Utf8;
 import org.outboxconnect.records.internal.guard.ExistingTopics;
 import org.outboxconnect.records.internal.guard.Rule;
 import org.outboxconnect.records.internal.guard.Violation;
-import org.outboxconnect.relay.internal.kafka.TopicAdmin;
+import org.outboxconnect.relay.internal.engine.Ticker;
 import org.outboxconnect.relay.internal.kafka.TopicFacts;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Settings;
@@ -39,15 +39,23 @@ public final class TopicWatch implements ExistingTopics.Source {
 
   private record Known(TopicFacts facts, long askedNanos, boolean hasExisted) {}
 
-  private final TopicAdmin admin;
+  /** Asks Kafka with the producer's login. */
+  interface Describer {
+    /** Omits the topics about which Kafka does not answer. */
+    Map<String, TopicFacts> facts(Set<String> topics) throws InterruptedException;
+  }
+
+  private final ExistingTopics.Source admin;
+  private final Describer describer;
+  private final Ticker ticker;
   private final boolean predicts;
   private final boolean compresses;
   private final Consumer<String> onChange;
   private final Map<String, Known> known = new ConcurrentHashMap<>();
   private final Set<String> notCreated = ConcurrentHashMap.newKeySet();
   private final AtomicLong returns = new AtomicLong();
-  private volatile long expiredNanos = System.nanoTime();
-  private volatile long silentUntilNanos = System.nanoTime();
+  private volatile long expiredNanos;
+  private volatile long silentUntilNanos;
 
   /**
    * Does not connect yet.
@@ -55,7 +63,16 @@ public final class TopicWatch implements ExistingTopics.Source {
    * @param predicts whether records reach the producer as the rules see them
    * @param onChange gets each topic whose facts have changed
    */
-  TopicWatch(ProducerLink link, boolean predicts, Consumer<String> onChange) {
+  TopicWatch(
+      ProducerLink link,
+      Describer describer,
+      Ticker ticker,
+      boolean predicts,
+      Consumer<String> onChange) {
+    this.describer = describer;
+    this.ticker = ticker;
+    this.expiredNanos = ticker.nanos();
+    this.silentUntilNanos = ticker.nanos();
     this.admin = link.topics();
     this.compresses = link.compresses();
     this.predicts = predicts;
@@ -82,7 +99,7 @@ public final class TopicWatch implements ExistingTopics.Source {
 
   /** Call it when an operator may have changed a topic. */
   public void expire() {
-    expiredNanos = System.nanoTime();
+    expiredNanos = ticker.nanos();
   }
 
   @Override
@@ -105,7 +122,7 @@ public final class TopicWatch implements ExistingTopics.Source {
     boolean isFresh =
         last != null
             && last.askedNanos - expiredNanos > 0
-            && System.nanoTime() - last.askedNanos < FRESH_NANOS;
+            && ticker.nanos() - last.askedNanos < FRESH_NANOS;
     return refusal(
         topic, (isFresh ? facts(topic) : ask(topic)).settings(), format, value, original);
   }
@@ -177,7 +194,7 @@ public final class TopicWatch implements ExistingTopics.Source {
       returns.incrementAndGet(); // the held topics have to be described again
     }
     known.putIfAbsent(topic, new Known(TopicFacts.UNKNOWN, expiredNanos, false));
-    if (System.nanoTime() - silentUntilNanos >= 0) {
+    if (ticker.nanos() - silentUntilNanos >= 0) {
       describe(Set.of(topic));
     }
     return known.getOrDefault(topic, new Known(TopicFacts.UNKNOWN, 0, false)).facts;
@@ -190,10 +207,10 @@ public final class TopicWatch implements ExistingTopics.Source {
   }
 
   private void describe(Set<String> topics) {
-    long askedNanos = System.nanoTime();
+    long askedNanos = ticker.nanos();
     try {
-      Map<String, TopicFacts> answers = admin.facts(topics);
-      silentUntilNanos = System.nanoTime() + (answers.isEmpty() ? SILENCE_NANOS : 0);
+      Map<String, TopicFacts> answers = describer.facts(topics);
+      silentUntilNanos = ticker.nanos() + (answers.isEmpty() ? SILENCE_NANOS : 0);
       answers.forEach((topic, facts) -> update(topic, facts, askedNanos));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

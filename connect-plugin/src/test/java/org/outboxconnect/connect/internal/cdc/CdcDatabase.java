@@ -16,7 +16,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 
 /** An installed database for one test, on a server that ends with the JVM. */
-final class CdcDatabase implements AutoCloseable {
+public final class CdcDatabase implements AutoCloseable {
 
   private static final Map<String, PostgresServer> SERVERS = new HashMap<>();
   private static final AtomicInteger NUMBER = new AtomicInteger();
@@ -28,7 +28,7 @@ final class CdcDatabase implements AutoCloseable {
   private final PostgresServer server;
   private Connection admin;
 
-  CdcDatabase() throws SQLException {
+  public CdcDatabase() throws SQLException {
     this(Integer.getInteger("cdc.postgres", 18));
   }
 
@@ -82,7 +82,7 @@ final class CdcDatabase implements AutoCloseable {
   }
 
   /** The settings of outbox-cdc.json that the connector reads, with short intervals. */
-  Map<String, String> settings(String... keysAndValues) {
+  public Map<String, String> settings(String... keysAndValues) {
     Map<String, String> settings = new HashMap<>();
     settings.put("database.hostname", server.host());
     settings.put("database.port", Integer.toString(server.port()));
@@ -123,7 +123,7 @@ final class CdcDatabase implements AutoCloseable {
     return !has("SELECT 1 FROM %s WHERE published_at IS NULL".formatted(outbox));
   }
 
-  void run(String... statements) throws SQLException {
+  public void run(String... statements) throws SQLException {
     run(admin, statements);
   }
 

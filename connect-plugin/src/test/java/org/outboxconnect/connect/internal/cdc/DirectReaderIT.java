@@ -10,6 +10,13 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.postgres.Failures;
+import org.outboxconnect.connect.internal.cdc.postgres.PostgresCdcStore;
+import org.outboxconnect.connect.internal.cdc.reader.DirectStream;
+import org.outboxconnect.connect.internal.cdc.store.CdcStore;
+import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
 import org.outboxconnect.stack.net.TcpProxy;
 import org.outboxconnect.stack.process.Wait;
 
@@ -123,9 +130,9 @@ class DirectReaderIT {
           new CdcConfig(
               database.settings(
                   "database.port", "" + proxy.port(), "status.update.interval.ms", "100"));
-      try (CdcConnection catalog = CdcConnection.open(new CdcConfig(database.settings()));
+      try (CdcStore store = new PostgresCdcStore(new CdcConfig(database.settings()), null);
           ChangeStream stream =
-              DirectStream.start(config, catalog, new Position.Origin("", "", 0))) {
+              DirectStream.start(config, store.catalog(), new Position.Origin("", "", 0))) {
         Wait.require(
             "full buffers",
             DrivenCdcTask.TIMEOUT,

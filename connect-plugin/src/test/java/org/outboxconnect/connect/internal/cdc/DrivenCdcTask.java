@@ -17,15 +17,16 @@ import org.apache.kafka.common.metrics.internals.PluginMetricsImpl;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.source.SourceTaskContext;
 import org.apache.kafka.connect.storage.OffsetStorageReader;
+import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
 import org.outboxconnect.smt.OutboxMessage;
 import org.outboxconnect.smt.internal.message.ConvertedMessage;
 
 /** Runs the task as a worker does, on the test's thread, with the offset in a field. */
-final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, OffsetStorageReader {
+public final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, OffsetStorageReader {
 
   static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  final List<SourceRecord> events = new ArrayList<>();
+  public final List<SourceRecord> events = new ArrayList<>();
   final List<Integer> payloads = new ArrayList<>();
   int heartbeats;
   int messages;
@@ -44,7 +45,7 @@ final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, OffsetSto
   private final Map<String, String> settings;
   private final CdcTask task = new CdcTask();
 
-  DrivenCdcTask(Map<String, String> settings) {
+  public DrivenCdcTask(Map<String, String> settings) {
     this(settings, null);
   }
 
@@ -60,7 +61,7 @@ final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, OffsetSto
   }
 
   /** Returns all payloads so far, once there are this many and a later heartbeat has arrived. */
-  List<Integer> await(int count) throws Exception {
+  public List<Integer> await(int count) throws Exception {
     pollUntil(() -> payloads.size() >= count);
     int before = heartbeats;
     pollUntil(() -> heartbeats > before);

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.stack.process.Wait;
 
 /** All other tests of the CDC task run on the fast path. */
@@ -29,7 +30,7 @@ class FastPathIT {
   @ValueSource(booleans = {true, false})
   void should_deliver_and_confirm_on_either_path(boolean fast) throws Exception {
     try (DrivenCdcTask task =
-        new DrivenCdcTask(database.settings(FastPath.KEY, String.valueOf(fast)))) {
+        new DrivenCdcTask(database.settings(CdcConfig.FAST_PATH, String.valueOf(fast)))) {
       database.write("outbox_write", 1, 1000);
       String end = database.texts("SELECT pg_current_wal_lsn()").get(0);
 

@@ -26,6 +26,9 @@ import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
+import org.outboxconnect.connect.internal.cdc.change.CheckedStruct;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.smt.IsOutboxInsert;
 import org.outboxconnect.smt.OutboxGuard;
 import org.outboxconnect.smt.OutboxHeaders;
@@ -179,7 +182,8 @@ class ReadersAgreeIT {
 
   /** Without the field that only the fast path has. */
   private static List<String> sources(CdcDatabase database, boolean fast) throws Exception {
-    List<SourceRecord> changes = changes(database, "outbox", FastPath.KEY, String.valueOf(fast));
+    List<SourceRecord> changes =
+        changes(database, "outbox", CdcConfig.FAST_PATH, String.valueOf(fast));
     List<Object> sources =
         changes.stream().map(change -> ChangeInspector.field(change.value(), "source")).toList();
     assertThat(

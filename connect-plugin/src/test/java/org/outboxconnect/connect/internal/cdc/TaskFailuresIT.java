@@ -11,6 +11,7 @@ import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.stack.net.TcpProxy;
 import org.outboxconnect.stack.process.Wait;
 

@@ -130,10 +130,13 @@ class SendGateTest {
     add("t", 5_000, 10);
     gate.beginPoll();
     SourceRecord dropped = releaseOne();
+    ConnectWorker worker = new ConnectWorker(null, "producer");
+    worker.beginPoll();
 
-    CompletableFuture.runAsync(gate::committed, work -> new Thread(work).start()).get();
+    CompletableFuture.runAsync(() -> worker.committed(gate), work -> new Thread(work).start())
+        .get();
     assertThat(gate.beginPoll()).as("after an at-least-once offset commit").isEmpty();
-    gate.committed();
+    worker.committed(gate);
     assertThat(gate.beginPoll()).containsExactly(dropped);
   }
 
@@ -143,7 +146,7 @@ class SendGateTest {
 
     gate.beginPoll();
     assertThat(gate.release()).hasSize(64);
-    gate.committed();
+    gate.endTransaction();
     gate.beginPoll();
     assertThat(gate.release()).hasSize(64);
 

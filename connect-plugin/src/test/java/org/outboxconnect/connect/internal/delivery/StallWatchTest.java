@@ -28,6 +28,7 @@ class StallWatchTest {
   private final Map<String, Double> metrics = new HashMap<>(Map.of("batch-split-total", 0.0));
   private CompletableFuture<?> probe = CompletableFuture.completedFuture("answer");
   private StallWatch watch = after(RestartRequest.NONE);
+  private boolean isWaitingForTopic;
   private long now = 1_000_000;
 
   @Test
@@ -89,12 +90,11 @@ class StallWatchTest {
 
   @Test
   void should_restart_once_and_then_fail_if_the_topic_is_still_missing() {
-    gate.beginPoll();
     send("t", 200);
-    waitOnMetadata();
+    waitForTopic();
     watch = after(requests.get(0));
     metrics.clear();
-    waitOnMetadata();
+    waitForTopic();
 
     assertThat(requests)
         .extracting(RestartRequest::reason)
@@ -157,8 +157,8 @@ class StallWatchTest {
     assertThat(requests).extracting(RestartRequest::windows).containsExactly(Map.of("t", 4_096L));
   }
 
-  /** Named like the producer's method, so that the task's thread is seen in it. */
-  private void waitOnMetadata() {
+  private void waitForTopic() {
+    isWaitingForTopic = true;
     pass(STALL);
   }
 
@@ -169,6 +169,7 @@ class StallWatchTest {
         name -> metrics.getOrDefault(name, Double.NaN),
         RestartRequest.parse(request.text()),
         () -> probe,
+        () -> isWaitingForTopic,
         requests::add,
         errors::add);
   }

@@ -1,12 +1,10 @@
 package org.outboxconnect.operations.internal.spill;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import java.nio.ByteBuffer;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,10 +12,13 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.contract.internal.postgresql.OutboxChanges;
+import org.outboxconnect.contract.internal.postgresql.PgOutput;
 
 /**
- * Selects the messages of pgoutput that may be events. It drops only what is certainly not one,
- * because the connector applies its own filters to the rest.
+ * Selects the messages of pgoutput that may be events, by the connector's own {@link
+ * OutboxChanges}. The connector decides about the rest when it reads them, such as the rows of a
+ * backup table, which can still be registered before then.
  */
 final class Changes {
 
@@ -25,15 +26,15 @@ final class Changes {
   private static final Pattern ID =
       Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
   private static final int MAX_CACHED = 10_000;
-  private static final int MAX_PREFIX = 200; // longer than that of any table
   private static final long DROPPED = -1;
+  private static final long UNREGISTERED = 0;
 
-  /** The events of an adopted table arrive through its outbox. */
+  /** The connector knows a registered outbox by its name, which another table may have by now. */
   private static final String OF_TABLE =
       """
-      SELECT CASE WHEN given = 'outbox_heartbeat'::regclass OR given IN (SELECT outbox_table FROM outbox_registry) THEN given::oid::bigint
-        WHEN NOT ? OR EXISTS (SELECT FROM pg_trigger WHERE tgrelid = given AND tgname = 'outbox_forward') THEN -1 ELSE 0 END,
-        given = 'outbox_heartbeat'::regclass
+      SELECT given = 'outbox_heartbeat'::regclass, given IN (SELECT outbox_table FROM outbox_registry),
+        EXISTS (SELECT FROM outbox_registry JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS namespace ON namespace.oid = relnamespace
+                WHERE nspname = ?::name AND relname = ?::name)
       FROM (SELECT ?::oid::regclass) AS relation (given)
       """;
 
@@ -42,7 +43,7 @@ final class Changes {
       """
       SELECT CASE WHEN outbox_cdc_messages_until(?::text, ?::text, prefix) = '-infinity' THEN -1 ELSE coalesce((
         SELECT min(class.oid)::bigint FROM outbox_registry JOIN pg_class AS class ON class.oid = outbox_table
-        JOIN pg_namespace AS home ON home.oid = relnamespace WHERE prefix = concat('outbox.', nspname, '.', relname)), 0) END
+        JOIN pg_namespace AS namespace ON namespace.oid = relnamespace WHERE prefix = concat('outbox.', nspname, '.', relname)), 0) END
       FROM (SELECT ?::text) AS message (prefix)
       """;
 
@@ -57,7 +58,12 @@ final class Changes {
       long outbox, String id, boolean isEvent, byte @Nullable [] relation, byte[] message) {}
 
   @SuppressWarnings("ArrayRecordComponent")
-  private record Table(long outbox, boolean isHeartbeat, List<String> columns, byte[] relation) {}
+  private record Table(long outbox, boolean isHeartbeat, List<String> columns, byte[] relation) {
+    @Nullable String valueOf(String column, @Nullable String[] values) {
+      int index = columns.indexOf(column);
+      return index < 0 ? null : values[index];
+    }
+  }
 
   private final Connection store;
   private final String slot;
@@ -72,77 +78,63 @@ final class Changes {
   }
 
   /** Null unless the message has to be stored. */
-  @Nullable Change select(ByteBuffer message) throws SQLException {
-    ByteBuffer fields = message.duplicate();
-    return switch (fields.get()) {
-      case 'I' -> insert(message, fields);
-      case 'M' -> logicalMessage(message, fields);
-      case 'R' -> {
-        relation(message, fields);
-        yield null;
-      }
-      default -> null; // update, delete, truncate, type, origin
-    };
+  @Nullable Change select(PgOutput.Message parsed, ByteBuffer message) throws SQLException {
+    if (parsed instanceof PgOutput.Insert insert) {
+      return insert(insert, message);
+    } else if (parsed instanceof PgOutput.Emitted emitted) {
+      return logicalMessage(emitted.prefix(), message);
+    } else if (parsed instanceof PgOutput.Relation relation) {
+      tables.put(relation.oid(), classify(relation, bytes(message)));
+    }
+    return null;
   }
 
-  private void relation(ByteBuffer message, ByteBuffer fields) throws SQLException {
-    int oid = fields.getInt();
-    name(fields); // schema
-    name(fields); // table
-    fields.get(); // replica identity
-    List<String> columns = new ArrayList<>();
-    for (int left = fields.getShort(); left > 0; left--) {
-      fields.get(); // flags
-      columns.add(name(fields));
-      fields.getLong(); // type and modifier
-    }
-    byte[] relation = bytes(message, message.remaining());
-    tables.put(
-        oid,
+  private Table classify(PgOutput.Relation relation, byte[] message) throws SQLException {
+    record Found(boolean isHeartbeat, boolean isRegistered, boolean hasRegisteredName) {}
+    long oid = Integer.toUnsignedLong(relation.oid());
+    Found found =
         Queries.one(
             store,
             OF_TABLE,
-            row -> new Table(row.getLong(1), row.getBoolean(2), columns, relation),
-            columns.contains("aggregate_type"),
-            Integer.toUnsignedLong(oid)));
+            row -> new Found(row.getBoolean(1), row.getBoolean(2), row.getBoolean(3)),
+            relation.schema(),
+            relation.table(),
+            oid);
+    List<String> columns = List.copyOf(relation.columnTypes().keySet());
+    if (found.isHeartbeat || found.isRegistered) {
+      return new Table(oid, found.isHeartbeat, columns, message);
+    }
+    boolean mayHaveEvents =
+        found.hasRegisteredName
+            || OutboxChanges.mayBeOutbox(
+                store, publication, relation.schema(), relation.table(), columns);
+    return new Table(mayHaveEvents ? UNREGISTERED : DROPPED, false, columns, message);
   }
 
-  private @Nullable Change insert(ByteBuffer message, ByteBuffer fields) {
-    Table table = requireNonNull(tables.get(fields.getInt()), "an insert without a relation");
+  private @Nullable Change insert(PgOutput.Insert insert, ByteBuffer message) {
+    Table table = requireNonNull(tables.get(insert.relationOid()), "an insert without a relation");
     if (table.outbox == DROPPED) {
       return null;
+    } else if (table.isHeartbeat) {
+      return new Change(table.outbox, NO_ID, false, null, bytes(message));
     }
-    fields.position(fields.position() + 3); // a new row, and the number of its columns
-    Map<String, String> values = new HashMap<>();
-    for (String column : table.columns) {
-      int length = fields.get() == 't' ? fields.getInt() : 0;
-      if (column.equals("id") || column.endsWith("_type")) {
-        values.put(column, new String(bytes(fields, length), UTF_8));
-      } else {
-        fields.position(fields.position() + length);
-      }
-    }
-    if ("outbox-probe".equals(values.get("aggregate_type"))
-        && "org.outboxconnect.Probe".equals(values.get("event_type"))) {
+    @Nullable String[] values = insert.values();
+    if (OutboxChanges.isProbe(
+        table.valueOf("aggregate_type", values), table.valueOf("event_type", values))) {
       return null;
     }
-    String id = values.getOrDefault("id", "");
+    String id = table.valueOf("id", values);
+    boolean hasId = id != null && ID.matcher(id).matches();
     return new Change(
-        table.outbox,
-        ID.matcher(id).matches() ? id : NO_ID,
-        !table.isHeartbeat,
-        table.isHeartbeat ? null : table.relation,
-        bytes(message, message.remaining()));
+        table.outbox, hasId ? requireNonNull(id) : NO_ID, true, table.relation, bytes(message));
   }
 
-  private @Nullable Change logicalMessage(ByteBuffer message, ByteBuffer fields)
+  private @Nullable Change logicalMessage(String wholePrefix, ByteBuffer message)
       throws SQLException {
-    fields.position(fields.position() + 9); // flags and LSN
-    String prefix = name(fields);
-    if (!prefix.regionMatches(true, 0, "outbox.", 0, "outbox.".length())) {
+    if (!OutboxChanges.isMeantForOutbox(wholePrefix)) {
       return null;
     }
-    prefix = prefix.substring(0, Math.min(prefix.length(), MAX_PREFIX));
+    String prefix = OutboxChanges.significantPart(wholePrefix);
     Long outbox = prefixes.get(prefix);
     if (outbox == null) {
       outbox = Queries.one(store, OF_PREFIX, row -> row.getLong(1), slot, publication, prefix);
@@ -150,23 +142,12 @@ final class Changes {
         prefixes.put(prefix, outbox);
       }
     }
-    return outbox == DROPPED
-        ? null
-        : new Change(outbox, NO_ID, true, null, bytes(message, message.remaining()));
+    return outbox == DROPPED ? null : new Change(outbox, NO_ID, true, null, bytes(message));
   }
 
-  /** Reads a text that ends with a zero byte. */
-  private static String name(ByteBuffer fields) {
-    int length = 0;
-    while (fields.get(fields.position() + length) != 0) {
-      length++;
-    }
-    return new String(bytes(fields, length + 1), 0, length, UTF_8);
-  }
-
-  private static byte[] bytes(ByteBuffer buffer, int length) {
-    byte[] bytes = new byte[length];
-    buffer.get(bytes);
+  private static byte[] bytes(ByteBuffer message) {
+    byte[] bytes = new byte[message.remaining()];
+    message.duplicate().get(bytes);
     return bytes;
   }
 }

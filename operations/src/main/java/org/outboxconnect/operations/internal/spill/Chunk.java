@@ -6,12 +6,12 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.contract.internal.postgresql.PgOutput;
 import org.postgresql.replication.LogSequenceNumber;
 
 /** Stores the changes of a slot that its connector needs, in one database transaction at a time. */
 final class Chunk {
 
-  private static final long POSTGRES_EPOCH_MICROS = 946_684_800_000_000L;
   private static final long BATCH_BYTES = 2 << 20;
 
   /** What a row takes besides its change, roughly. */
@@ -57,22 +57,17 @@ final class Chunk {
 
   /** Takes the next message of pgoutput, protocol version 1. */
   void read(ByteBuffer message, long lsn) throws SQLException {
-    int start = message.position();
-    switch (message.get(start)) {
-      case 'B' -> { // where the commit record starts, the commit time, and the ID
-        long micros = message.getLong(start + 9) + POSTGRES_EPOCH_MICROS;
-        current = new Transaction(Integer.toUnsignedLong(message.getInt(start + 17)), micros, 0);
-        hasStoredCurrent = false;
-      }
-      case 'C' -> { // flags, where the commit record starts, and where it ends
-        end(new Transaction(current.id, current.micros, message.getLong(start + 10)));
-        current = NONE;
-      }
-      default -> {
-        Changes.Change change = changes.select(message);
-        if (change != null) {
-          add(new Row(change, lsn, current));
-        }
+    PgOutput.Message parsed = PgOutput.parse(message);
+    if (parsed instanceof PgOutput.Begin begin) {
+      current = new Transaction(begin.transactionId(), begin.commitMicros(), 0);
+      hasStoredCurrent = false;
+    } else if (parsed instanceof PgOutput.Commit commit) {
+      end(new Transaction(current.id, current.micros, commit.endLsn()));
+      current = NONE;
+    } else {
+      Changes.Change change = changes.select(parsed, message);
+      if (change != null) {
+        add(new Row(change, lsn, current));
       }
     }
   }

@@ -4,15 +4,18 @@ import java.nio.ByteBuffer;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.outboxconnect.contract.internal.postgresql.PgOutput;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
-import org.outboxconnect.internal.standby.SynchronousStandbys;
+import org.outboxconnect.internal.standby.Standbys;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Progress;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import org.outboxconnect.operations.internal.server.Registry;
 import org.postgresql.PGConnection;
 import org.postgresql.replication.LogSequenceNumber;
 import org.postgresql.replication.PGReplicationStream;
@@ -27,10 +30,6 @@ final class Transfer {
   private static final long CHUNK_BYTES = 16 << 20;
 
   private static final Duration MAX_WAIT = Duration.ofMinutes(5);
-
-  /** These determine the text of values, and are those of the connector's direct reader. */
-  private static final SessionSettings SESSION =
-      SessionSettings.BASE.with("bytea_output", "hex").with("TimeZone", "UTC");
 
   private final Context context;
   private final PostgresDatabase database;
@@ -50,13 +49,9 @@ final class Transfer {
     ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     try (Connection store = database.dataSource().getConnection();
         Connection replication = database.connectForReplication()) {
-      SESSION.apply(replication);
+      PgOutput.SESSION.apply(replication);
       senderPid = replication.unwrap(PGConnection.class).getBackendPID();
-      // This stream may count as a standby, and would then wait for itself.
-      boolean isLocal =
-          new SynchronousStandbys(String.valueOf(database.text("SHOW synchronous_standby_names")))
-              .matchesConnector();
-      SessionSettings.BASE.with("synchronous_commit", isLocal ? "local" : "on").apply(store);
+      SessionSettings.BASE.with("synchronous_commit", Standbys.commitLevel(store)).apply(store);
       store.setAutoCommit(false);
       slot.logRunningTransactions();
       PGReplicationStream stream = slot.take(replication);
@@ -88,7 +83,7 @@ final class Transfer {
     database.execute(
         "SELECT set_config('synchronous_commit', 'local', true), outbox_cdc_spill_state(?::text, true)",
         slot.name);
-    long end = database.number("SELECT pg_current_wal_flush_lsn() - '0/0'");
+    long end = Standbys.flushedLsn(database.connection());
     long confirmed = slot.confirmedLsn();
     long reached = confirmed;
     long received = 0;
@@ -125,12 +120,11 @@ final class Transfer {
 
   private void confirm(PGReplicationStream stream, long lsn)
       throws SQLException, InterruptedException {
-    String stored = database.text("SELECT pg_current_wal_flush_lsn()");
-    String query = "SELECT outbox_cdc_standby_behind(?::text, ?::pg_lsn)";
-    startWaiting();
-    for (String standby; (standby = database.text(query, slot.name, stored)) != null; ) {
-      pause(
-          "the standby of slot [%s] has not received the stored events".formatted(standby),
+    Optional<String> behind =
+        new Standbys(database.connection(), Registry.home(database), slot.name).await(MAX_WAIT);
+    if (behind.isPresent()) {
+      throw overdue(
+          "the standby of slot [%s] has not received the stored events".formatted(behind.get()),
           "a failover would lose them, so check that standby");
     }
     stream.setFlushedLSN(LogSequenceNumber.valueOf(lsn));
@@ -156,11 +150,15 @@ final class Transfer {
 
   private void pause(String problem, String hint) throws InterruptedException {
     if (isOverdue()) {
-      throw CommandException.refused(
-          "Slot [%s] was not spilled to its end, because for %d minutes %s. No event is lost"
-              .formatted(slot.name, MAX_WAIT.toMinutes(), problem),
-          hint);
+      throw overdue(problem, hint);
     }
     Thread.sleep(2);
+  }
+
+  private CommandException overdue(String problem, String hint) {
+    return CommandException.refused(
+        "Slot [%s] was not spilled to its end, because for %d minutes %s. No event is lost"
+            .formatted(slot.name, MAX_WAIT.toMinutes(), problem),
+        hint);
   }
 }

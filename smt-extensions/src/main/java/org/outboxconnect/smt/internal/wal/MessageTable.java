@@ -1,6 +1,7 @@
 package org.outboxconnect.smt.internal.wal;
 
 import java.util.Optional;
+import org.outboxconnect.contract.internal.postgresql.OutboxChanges;
 
 /**
  * The outbox that a message was written for. Its name comes from the message's prefix, which
@@ -18,7 +19,7 @@ public record MessageTable(String schema, String table) {
 
   /** Tells whether it is ours; in any case, because Debezium's lists of prefixes ignore case. */
   public static boolean isMeantBy(String prefix) {
-    return prefix.regionMatches(true, 0, PREFIX, 0, PREFIX.length());
+    return OutboxChanges.isMeantForOutbox(prefix);
   }
 
   /**

@@ -1,7 +1,7 @@
 package org.outboxconnect.relay.internal.engine;
 
-/** The engine's time, which a test can simulate. */
-interface Ticker {
+/** A relay's time, which a test can simulate. */
+public interface Ticker {
   Ticker SYSTEM = System::nanoTime;
 
   long nanos();
@@ -9,5 +9,13 @@ interface Ticker {
   /** How long to block for a wait of this length. A simulation advances its time instead. */
   default long blockFor(long millis) {
     return millis;
+  }
+
+  /** Lets this much time pass. */
+  default void sleep(long millis) throws InterruptedException {
+    long blocked = blockFor(millis);
+    if (blocked > 0) {
+      Thread.sleep(blocked);
+    }
   }
 }

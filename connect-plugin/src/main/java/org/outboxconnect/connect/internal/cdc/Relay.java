@@ -1,0 +1,166 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.apache.kafka.connect.errors.RetriableException;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.config.Problem;
+import org.outboxconnect.connect.internal.cdc.postgres.Failures;
+import org.outboxconnect.connect.internal.delivery.Receipt;
+import org.outboxconnect.relay.internal.engine.Ticker;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fills a task's gate from one {@link Session} after another, and decides after each failure
+ * whether to retry or to fail the task. It does no I/O of its own, and starts no thread.
+ */
+final class Relay {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Relay.class);
+  private static final Duration FIRST_BACKOFF = Duration.ofMillis(250);
+
+  /** The last step before the gate. */
+  interface Admission {
+    /** Returns the records to send, in their order. The others count as delivered. */
+    List<SourceRecord> admit(List<SourceRecord> records) throws InterruptedException;
+  }
+
+  private final TaskServices services;
+  private final CdcConfig config;
+  private final Ticker ticker;
+  private volatile @Nullable Session session;
+  private Receipt lastReceipt = Receipt.NOTHING;
+  private Duration backoff = FIRST_BACKOFF;
+  private long nextAttempt;
+  private @Nullable Long blockedSince;
+  private String lastFailure = "";
+
+  Relay(TaskServices services) {
+    this.services = services;
+    this.config = services.config();
+    this.ticker = services.ticker();
+    this.nextAttempt = ticker.nanos();
+  }
+
+  /** Call it when the gate is empty. It adds the next records, or none after a short wait. */
+  void fillGate(Admission admission) throws InterruptedException {
+    Session current = session;
+    if (current == null) {
+      // Under exactly-once, the stored offset has to include the previous session's records.
+      if (ticker.nanos() - nextAttempt >= 0 && lastReceipt.isAcknowledged()) {
+        connect();
+      } else {
+        ticker.sleep(50);
+      }
+      return;
+    }
+    List<SourceRecord> records;
+    try {
+      records = current.poll();
+    } catch (SQLException | RuntimeException e) {
+      retryOrFail(e);
+      return;
+    }
+    if (!records.isEmpty()) {
+      backoff = FIRST_BACKOFF;
+      blockedSince = null;
+      lastFailure = "";
+    }
+    List<SourceRecord> admitted = admission.admit(records);
+    lastReceipt = services.gate().add(admitted);
+    if (!admitted.isEmpty()) {
+      services.progress().sent = Position.of(admitted.get(admitted.size() - 1));
+    }
+    current.sent(records, lastReceipt);
+  }
+
+  /** Opens a session, or leaves that to a later poll. */
+  void connect() {
+    try {
+      Session opened = new Session(services);
+      session = opened;
+      opened.start();
+      services.progress().sessions.increment();
+    } catch (SQLException | RuntimeException e) {
+      retryOrFail(e);
+    } catch (InterruptedException e) {
+      retryOrFail(new RetriableException("Interrupted while connecting", e));
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void retryOrFail(Exception failure) {
+    Session failed = session;
+    session = null;
+    if (failed != null) {
+      failed.abort(failure);
+    }
+    ConnectException error = describe(failure);
+    Duration wait = backoff.compareTo(config.maxBackoff()) < 0 ? backoff : config.maxBackoff();
+    if (Failures.isTransient(failure)) {
+      blockedSince = null;
+      backoff = wait.multipliedBy(2);
+    } else if (error instanceof Problem.Blocked && !hasBeenBlockedTooLong()) {
+      wait = FIRST_BACKOFF.multipliedBy(2);
+    } else {
+      throw error;
+    }
+    String message = String.valueOf(error.getMessage());
+    if (!message.equals(lastFailure)) {
+      LOG.warn("Reconnecting to {}. {}", config.address(), message);
+      lastFailure = message;
+    }
+    nextAttempt = ticker.nanos() + wait.toNanos();
+  }
+
+  /**
+   * An operator may be in the middle of a repair, and {@link RecoveryWatch} has to see the cause.
+   */
+  private boolean hasBeenBlockedTooLong() {
+    if (blockedSince == null) {
+      blockedSince = ticker.nanos();
+    }
+    return ticker.nanos() - blockedSince
+        > config.heartbeatInterval().multipliedBy(2).plusSeconds(1).toNanos();
+  }
+
+  private ConnectException describe(Exception failure) {
+    return Failures.sqlCause(failure)
+        .<ConnectException>map(sql -> new Problem.Blocked(Problem.of(sql, config)))
+        .orElseGet(
+            () ->
+                failure instanceof ConnectException own
+                    ? own
+                    : new ConnectException("Cannot relay the outbox", failure));
+  }
+
+  /** Call it when Connect has stored offsets. Any thread may. */
+  void commit() {
+    Session current = session;
+    if (current != null) {
+      current.commit();
+    }
+  }
+
+  /** Parks a record that Kafka has refused. Without a session, the next task is refused again. */
+  void parkRefused(SourceRecord record, String cause) {
+    Session current = session;
+    if (current != null) {
+      current.parkRefused(record, cause);
+    }
+  }
+
+  void close() {
+    Session current = session;
+    session = null;
+    if (current != null) {
+      current.close();
+    }
+  }
+}

@@ -1,0 +1,37 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import java.sql.SQLException;
+import java.util.concurrent.ExecutorService;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.hold.Parking;
+import org.outboxconnect.connect.internal.cdc.store.CdcStore;
+import org.outboxconnect.connect.internal.delivery.SendGate;
+import org.outboxconnect.relay.internal.engine.Ticker;
+
+/**
+ * All that a {@link Relay} needs from outside. {@link CdcTask} supplies PostgreSQL, the worker and
+ * the system's time; a simulation supplies its own.
+ *
+ * @param storedOffset reads what Connect has stored, as {@link Position#NONE} if that is nothing
+ * @param threads creates an executor with one thread, and the given name
+ * @param parking null unless the policy is {@code park}
+ */
+record TaskServices(
+    CdcConfig config,
+    Database database,
+    Supplier<Position> storedOffset,
+    Function<String, ExecutorService> threads,
+    Ticker ticker,
+    SendGate gate,
+    Progress progress,
+    @Nullable Parking parking) {
+
+  /** The address of the primary. Each connection may reach another server. */
+  interface Database {
+    CdcStore connect() throws SQLException;
+  }
+}

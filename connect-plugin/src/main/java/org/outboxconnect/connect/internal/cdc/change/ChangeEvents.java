@@ -1,0 +1,229 @@
+package org.outboxconnect.connect.internal.cdc.change;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.connect.data.Field;
+import org.apache.kafka.connect.data.Schema;
+import org.apache.kafka.connect.data.SchemaBuilder;
+import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+
+/**
+ * Creates the part of Debezium's change events that the SMTs read, for fallback rows and for the
+ * direct reader, so that the chain gives the same bytes.
+ */
+public final class ChangeEvents {
+
+  private static final Schema SOURCE =
+      SchemaBuilder.struct()
+          .name("io.debezium.connector.postgresql.Source")
+          .field("connector", Schema.STRING_SCHEMA)
+          .field("name", Schema.STRING_SCHEMA)
+          .field("ts_ms", Schema.INT64_SCHEMA)
+          .field("db", Schema.STRING_SCHEMA)
+          .field("schema", Schema.STRING_SCHEMA)
+          .field("table", Schema.STRING_SCHEMA)
+          .field("txId", Schema.OPTIONAL_INT64_SCHEMA)
+          .field("lsn", Schema.OPTIONAL_INT64_SCHEMA)
+          .build();
+
+  private static final Schema CONTENT =
+      SchemaBuilder.struct()
+          .name("io.debezium.connector.postgresql.Message")
+          .field("prefix", Schema.STRING_SCHEMA)
+          .field("content", Schema.BYTES_SCHEMA)
+          .build();
+
+  private static final Schema MESSAGE =
+      SchemaBuilder.struct()
+          .name("io.debezium.connector.postgresql.MessageValue")
+          .field("message", CONTENT)
+          .field("source", SOURCE)
+          .field("op", Schema.STRING_SCHEMA)
+          .field("ts_ms", Schema.OPTIONAL_INT64_SCHEMA)
+          .build();
+
+  private static final Schema HEARTBEAT_KEY =
+      SchemaBuilder.struct()
+          .name("io.debezium.connector.common.ServerNameKey")
+          .version(1)
+          .field("serverName", Schema.STRING_SCHEMA)
+          .build();
+  private static final Schema HEARTBEAT_VALUE =
+      SchemaBuilder.struct()
+          .name("io.debezium.connector.common.Heartbeat")
+          .version(1)
+          .field("ts_ms", Schema.INT64_SCHEMA)
+          .build();
+
+  /** The SMTs cache by the identity of a schema, so keep it while the table is unchanged. */
+  public record Table(
+      String schema, String name, List<ColumnType> types, String topic, Schema envelope) {}
+
+  private final Map<String, String> partition;
+  private final String topicPrefix;
+  private final String heartbeatTopic;
+  private final String database;
+
+  public ChangeEvents(CdcConfig config) {
+    this.partition = config.sourcePartition();
+    this.topicPrefix = config.topicPrefix();
+    this.heartbeatTopic = config.heartbeatTopic();
+    this.database = config.database();
+  }
+
+  /**
+   * Describes a table.
+   *
+   * @param types in the order of a row's values
+   */
+  public Table table(
+      String schema, String name, Map<String, ColumnType> types, Map<String, Column> columns) {
+    Map<String, Schema> schemas = new LinkedHashMap<>();
+    types.forEach(
+        (column, type) ->
+            schemas.put(column, columns.getOrDefault(column, Column.UNKNOWN).schema(type)));
+    return table(schema, name, List.copyOf(types.values()), schemas);
+  }
+
+  public Table table(
+      String schema, String name, List<ColumnType> types, Map<String, Schema> columns) {
+    String topic = String.join(".", topicPrefix, schema, name).replaceAll("[^\\w.-]", "_");
+    SchemaBuilder fields = SchemaBuilder.struct().name(topic + ".Value").optional();
+    columns.forEach(fields::field);
+    Schema row = fields.build();
+    Schema envelope =
+        SchemaBuilder.struct()
+            .name(topic + ".Envelope")
+            .version(2)
+            .field("before", row)
+            .field("after", row)
+            .field("source", SOURCE)
+            .field("op", Schema.STRING_SCHEMA)
+            .field("ts_ms", Schema.OPTIONAL_INT64_SCHEMA)
+            .build();
+    return new Table(schema, name, types, topic, envelope);
+  }
+
+  /** A streamed row. */
+  public SourceRecord insert(Table table, @Nullable Object[] values, Position position) {
+    return row(table, values, streamed(table.schema, table.name, position), position);
+  }
+
+  /** A row that was read from its table, and has no position of its own. */
+  public SourceRecord fallbackRow(Table table, @Nullable Object[] values, Position previous) {
+    return row(
+        table, values, source(table.schema, table.name, System.currentTimeMillis()), previous);
+  }
+
+  public SourceRecord message(String prefix, byte[] content, Position position) {
+    Struct message = new CheckedStruct(CONTENT).put("prefix", prefix).put("content", content);
+    Struct change = new Struct(MESSAGE).put("message", message).put("op", "m");
+    return record(topicPrefix + ".message", change, streamed("", "", position), position);
+  }
+
+  @SuppressWarnings("ReferenceEquality") // only this class has that schema
+  public static boolean isHeartbeat(SourceRecord record) {
+    return record.valueSchema() == HEARTBEAT_VALUE;
+  }
+
+  /** The record that Debezium's own heartbeat would be. */
+  public SourceRecord heartbeat(Position position) {
+    return new SourceRecord(
+        partition,
+        position,
+        heartbeatTopic,
+        0,
+        HEARTBEAT_KEY,
+        new Struct(HEARTBEAT_KEY).put("serverName", topicPrefix),
+        HEARTBEAT_VALUE,
+        new Struct(HEARTBEAT_VALUE).put("ts_ms", System.currentTimeMillis()));
+  }
+
+  /**
+   * Debezium makes every column optional if it cannot find the table. This returns the envelope
+   * that it would have given the outbox, or the same one if the table was found.
+   */
+  public static Schema withOutboxColumns(Schema envelope) {
+    Schema row = envelope.field("after").schema();
+    if (row.field("id") == null || !row.field("id").schema().isOptional()) {
+      return envelope;
+    }
+    SchemaBuilder fields = SchemaBuilder.struct().name(row.name()).optional();
+    for (Field field : row.fields()) {
+      Column column = Column.OF_AN_OUTBOX.get(field.name());
+      ColumnType type = ColumnType.of(field.schema());
+      fields.field(
+          field.name(),
+          column == null || type == ColumnType.OTHER ? field.schema() : column.schema(type));
+    }
+    Schema restored = fields.build();
+    SchemaBuilder changed =
+        SchemaBuilder.struct().name(envelope.name()).version(envelope.version());
+    envelope
+        .fields()
+        .forEach(f -> changed.field(f.name(), f.schema().equals(row) ? restored : f.schema()));
+    return changed.build();
+  }
+
+  /** The same insert, with an envelope from {@link #withOutboxColumns}. */
+  public static SourceRecord withEnvelope(SourceRecord insert, Schema envelope) {
+    return insert.newRecord(
+        insert.topic(),
+        insert.kafkaPartition(),
+        insert.keySchema(),
+        insert.key(),
+        envelope,
+        copy((Struct) insert.value(), envelope),
+        insert.timestamp());
+  }
+
+  private static Struct copy(Struct original, Schema schema) {
+    Struct copy = new CheckedStruct(schema);
+    for (Field field : schema.fields()) {
+      Object value = original.getWithoutDefault(field.name());
+      if (value != null) {
+        copy.put(field, value instanceof Struct inner ? copy(inner, field.schema()) : value);
+      }
+    }
+    return copy;
+  }
+
+  private SourceRecord row(
+      Table table, @Nullable Object[] values, Struct source, Position position) {
+    Field after = table.envelope.field("after");
+    List<Field> columns = after.schema().fields();
+    Struct row = new CheckedStruct(after.schema());
+    for (int i = 0; i < values.length; i++) {
+      if (values[i] != null) {
+        row.put(columns.get(i), values[i]);
+      }
+    }
+    return record(
+        table.topic, new Struct(table.envelope).put(after, row).put("op", "c"), source, position);
+  }
+
+  private Struct streamed(String schema, String table, Position position) {
+    Struct source =
+        source(schema, table, position.commitMicros() / 1_000).put("lsn", position.lsn());
+    return position.transactionId() == 0 ? source : source.put("txId", position.transactionId());
+  }
+
+  private Struct source(String schema, String table, long millis) {
+    return new CheckedStruct(SOURCE)
+        .put("connector", "postgresql")
+        .put("name", topicPrefix)
+        .put("ts_ms", millis)
+        .put("db", database)
+        .put("schema", schema)
+        .put("table", table);
+  }
+
+  private SourceRecord record(String topic, Struct change, Struct source, Position position) {
+    change.put("source", source).put("ts_ms", System.currentTimeMillis());
+    return new SourceRecord(partition, position, topic, change.schema(), change);
+  }
+}

@@ -1,0 +1,202 @@
+package org.outboxconnect.connect.internal.cdc.change;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.delivery.EventInspector;
+import org.outboxconnect.contract.internal.Envelope;
+import org.outboxconnect.contract.internal.Limits;
+import org.outboxconnect.contract.internal.PayloadFormat;
+import org.outboxconnect.contract.internal.TopicNaming;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.contract.internal.connector.Plugin;
+import org.outboxconnect.records.internal.header.Envelopes;
+import org.outboxconnect.records.internal.header.SendTimes;
+import org.outboxconnect.smt.internal.plugin.PayloadMarker;
+import org.outboxconnect.smt.internal.plugin.RecordHeaders;
+import org.outboxconnect.smt.internal.wal.LogicalMessage;
+import org.outboxconnect.smt.internal.wal.MessageRow;
+
+/** Describes Debezium's rows and logical decoding messages, which no SMT has validated yet. */
+public final class ChangeInspector implements EventInspector {
+
+  private static final List<String> SENT_COLUMNS = List.of("aggregate_id", "event_type", "headers");
+
+  /** For a message that {@code ChangeFilter} has left to the SMT, which parses all of it. */
+  private static final Pattern MESSAGE_START =
+      Pattern.compile("\\{\"id\":\"([^\"]*)\",\"aggregate_type\":\"([^\"]*)\"");
+
+  private static final int MESSAGE_START_BYTES = 320;
+
+  /** A message's ID, member names and punctuation. */
+  private static final int MESSAGE_FRAME_BYTES = 121;
+
+  private static final Pattern NOT_IN_NAMES = Pattern.compile("[^\\w.-]");
+  private static final int MAX_NAME = Limits.TOPIC_LENGTH;
+  private static final int MAX_CACHED = 10_000;
+
+  private record Parsed(SourceRecord record, @Nullable Envelope envelope) {}
+
+  private volatile @Nullable Parsed last;
+  private final String routeColumn;
+  private final ConnectorModel connector;
+  private final Map<String, String> topicsByRoute = new ConcurrentHashMap<>();
+
+  public ChangeInspector(Map<String, String> settings) {
+    this.connector = new ConnectorModel(settings);
+    this.routeColumn =
+        connector
+            .transform(Plugin.ROUTER)
+            .map(router -> router.setting("route.by.field", "aggregate_type"))
+            .orElse("aggregate_type");
+  }
+
+  @Override
+  public long size(SourceRecord record) {
+    Object row = field(record.value(), "after");
+    PayloadFormat format = PayloadMarker.inRecord(record.headers());
+    Envelope envelope = envelopeOf(record);
+    if (row == null) {
+      return envelope != null
+          ? envelope.size()
+          : format.valueBytes(
+              Math.max(0, EventInspector.sizeOf(content(record)) - MESSAGE_FRAME_BYTES));
+    }
+    long size =
+        envelope != null
+            ? envelope.size()
+            : format.valueBytes(EventInspector.sizeOf(field(row, "payload")));
+    for (String column : SENT_COLUMNS) {
+      size += EventInspector.sizeOf(field(row, column));
+    }
+    return size;
+  }
+
+  @Override
+  public String topic(SourceRecord record) {
+    Envelope envelope = envelopeOf(record);
+    if (envelope != null) {
+      return envelope.topic();
+    }
+    String route = text(record, routeColumn, 2);
+    if (route == null) {
+      return name(record.topic());
+    } else if (topicsByRoute.size() > MAX_CACHED) {
+      topicsByRoute.clear();
+    }
+    return route.length() > MAX_NAME
+        ? topicOf(name(route))
+        : topicsByRoute.computeIfAbsent(route, same -> topicOf(name(route)));
+  }
+
+  @Override
+  public boolean isKeyless(SourceRecord record) {
+    Envelope envelope = envelopeOf(record);
+    return envelope != null && envelope.original() != null && envelope.original().key() == null;
+  }
+
+  @Override
+  public @Nullable Long timestamp(SourceRecord record) {
+    Envelope envelope = envelopeOf(record);
+    return envelope == null || envelope.original() == null
+        ? null
+        : SendTimes.timestamp(envelope.original(), new RecordHeaders(record.headers()));
+  }
+
+  /** Null until the task has noted the record's format. */
+  @SuppressWarnings("ReferenceEquality") // comparing records costs more than parsing one
+  @Nullable Envelope envelopeOf(SourceRecord record) {
+    PayloadFormat format = PayloadMarker.inRecord(record.headers());
+    if (format != PayloadFormat.BYTES) {
+      return null;
+    }
+    Parsed known = last;
+    if (known == null || known.record != record) {
+      known = new Parsed(record, parse(record, format));
+      last = known;
+    }
+    return known.envelope;
+  }
+
+  private static @Nullable Envelope parse(SourceRecord record, PayloadFormat format) {
+    return Envelopes.read(
+        format,
+        field(field(record.value(), "after"), "payload") instanceof String payload
+            ? payload
+            : LogicalMessage.forOutbox(record)
+                .flatMap(LogicalMessage::row)
+                .map(MessageRow::payload)
+                .orElse(null));
+  }
+
+  private String topicOf(String route) {
+    try {
+      return name(connector.topicOf(route));
+    } catch (IllegalArgumentException invalidRouter) {
+      return route; // the router itself reports its settings
+    }
+  }
+
+  /** A malformed message is none, however it begins: the guard must see it. */
+  public static boolean isTestEvent(SourceRecord record) {
+    return TopicNaming.TEST_TYPE.equals(text(record, "aggregate_type", 2))
+        && LogicalMessage.forOutbox(record).map(message -> message.row().isPresent()).orElse(true);
+  }
+
+  @Override
+  public String eventId(SourceRecord record) {
+    String id = text(record, "id", 1);
+    return id == null ? "none" : name(id);
+  }
+
+  @Override
+  public @Nullable String table(SourceRecord record) {
+    if (field(field(record.value(), "message"), "prefix") instanceof String prefix) {
+      return prefix.length() > MAX_NAME ? null : prefix.substring(prefix.indexOf('.') + 1);
+    }
+    Object source = field(record.value(), "source");
+    return field(source, "schema") + "." + field(source, "table");
+  }
+
+  private static @Nullable String text(SourceRecord record, String column, int messageGroup) {
+    Object value = field(field(record.value(), "after"), column);
+    if (value != null) {
+      return value.toString();
+    }
+    Object content = content(record);
+    ByteBuffer start =
+        content instanceof ByteBuffer buffer
+            ? buffer.slice()
+            : ByteBuffer.wrap(content instanceof byte[] bytes ? bytes : new byte[0]);
+    start.limit(Math.min(start.limit(), MESSAGE_START_BYTES));
+    Matcher members = MESSAGE_START.matcher(StandardCharsets.ISO_8859_1.decode(start));
+    return members.lookingAt() ? members.group(messageGroup) : null;
+  }
+
+  private static @Nullable Object content(SourceRecord record) {
+    return field(field(record.value(), "message"), "content");
+  }
+
+  /** The table of a row's change, as {@code schema.table}. */
+  public static String tableOf(Struct change) {
+    Struct source = change.getStruct("source");
+    return source.getString("schema") + "." + source.getString("table");
+  }
+
+  public static @Nullable Object field(@Nullable Object value, String name) {
+    return value instanceof Struct struct ? LogicalMessage.fieldOf(struct, name) : null;
+  }
+
+  private static String name(String text) {
+    return NOT_IN_NAMES
+        .matcher(text.substring(0, Math.min(text.length(), MAX_NAME)))
+        .replaceAll("_");
+  }
+}

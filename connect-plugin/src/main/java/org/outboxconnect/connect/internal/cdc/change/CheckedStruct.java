@@ -1,0 +1,16 @@
+package org.outboxconnect.connect.internal.cdc.change;
+
+import org.apache.kafka.connect.data.Schema;
+import org.apache.kafka.connect.data.Struct;
+
+/** Each put has validated its value. A plain struct repeats that when it is put into another. */
+public final class CheckedStruct extends Struct {
+
+  /** Has no values yet. */
+  public CheckedStruct(Schema schema) {
+    super(schema);
+  }
+
+  @Override
+  public void validate() {}
+}

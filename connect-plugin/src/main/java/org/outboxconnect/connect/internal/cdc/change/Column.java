@@ -1,0 +1,40 @@
+package org.outboxconnect.connect.internal.cdc.change;
+
+import java.util.Map;
+import org.apache.kafka.connect.data.Schema;
+import org.apache.kafka.connect.data.SchemaBuilder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What Debezium puts into a column's schema besides its type. A converter with schemas writes it
+ * into each record, and the key's bytes select the partition, so every route must agree on it.
+ *
+ * @param defaultSql the default expression, as the catalog prints it
+ */
+public record Column(boolean isRequired, @Nullable String defaultSql) {
+
+  public static final Column UNKNOWN = new Column(false, null);
+
+  private static final Column REQUIRED = new Column(true, null);
+
+  /** Stands in for the definition of an outbox that was renamed or dropped. */
+  public static final Map<String, Column> OF_AN_OUTBOX =
+      Map.of(
+          "id", REQUIRED,
+          "aggregate_type", REQUIRED,
+          "aggregate_id", REQUIRED,
+          "event_type", REQUIRED,
+          "payload", REQUIRED,
+          "headers", new Column(true, "'{}'::jsonb"),
+          "created_at", new Column(true, "now()"),
+          "position", REQUIRED);
+
+  public Schema schema(ColumnType type) {
+    SchemaBuilder schema = type.schema();
+    if (!isRequired) {
+      schema.optional();
+    }
+    Object value = defaultSql == null ? null : type.defaultOf(defaultSql);
+    return (value == null ? schema : schema.defaultValue(value)).build();
+  }
+}

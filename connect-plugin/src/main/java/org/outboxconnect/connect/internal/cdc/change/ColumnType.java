@@ -1,0 +1,180 @@
+package org.outboxconnect.connect.internal.cdc.change;
+
+import java.nio.ByteBuffer;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeFormatterBuilder;
+import java.util.HexFormat;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.kafka.connect.data.Schema;
+import org.apache.kafka.connect.data.SchemaBuilder;
+import org.jspecify.annotations.Nullable;
+
+/** The column types that the connector converts itself, into the values that Debezium gives. */
+public enum ColumnType {
+  TEXT,
+  UUID,
+  JSON,
+  TIMESTAMPTZ,
+  BOOLEAN,
+  SMALLINT,
+  INTEGER,
+  BIGINT,
+  BYTEA,
+
+  /** No outbox column has another type. Its value is PostgreSQL's text, unlike Debezium's. */
+  OTHER;
+
+  private static final String WHOLE_SECOND = "0000-00-00T00:00:00.000000Z";
+  private static final String UTC = "+00";
+
+  private static final DateTimeFormatter MICROSECONDS =
+      new DateTimeFormatterBuilder().appendInstant(6).toFormatter(Locale.ROOT);
+  private static final Pattern QUOTED = Pattern.compile("'((?:[^']++|'')*+)'");
+  private static final Pattern COMPUTED =
+      Pattern.compile("(?i)\\(?[\\w.]+\\(|(current_time|current_date|localtime)\\w*$");
+
+  /** A new builder, of a required value without a default. */
+  SchemaBuilder schema() {
+    return switch (this) {
+      case TEXT, OTHER -> SchemaBuilder.string();
+      case UUID -> named("io.debezium.data.Uuid");
+      case JSON -> named("io.debezium.data.Json");
+      case TIMESTAMPTZ -> named("io.debezium.time.ZonedTimestamp");
+      case BOOLEAN -> SchemaBuilder.bool();
+      case SMALLINT -> SchemaBuilder.int16();
+      case INTEGER -> SchemaBuilder.int32();
+      case BIGINT -> SchemaBuilder.int64();
+      case BYTEA -> SchemaBuilder.bytes();
+    };
+  }
+
+  private static SchemaBuilder named(String name) {
+    return SchemaBuilder.string().name(name).version(1);
+  }
+
+  /**
+   * The default that Debezium derives from an expression, without evaluating it: a placeholder for
+   * a function call, otherwise the first quoted text or the whole expression.
+   */
+  @Nullable Object defaultOf(String sql) {
+    if (sql.startsWith("NULL::")) {
+      return null;
+    }
+    Matcher quoted = QUOTED.matcher(sql);
+    String literal = quoted.find() ? quoted.group(1).replace("''", "'") : sql;
+    boolean isComputed = COMPUTED.matcher(sql).lookingAt();
+    try {
+      return switch (this) {
+        case TEXT -> isComputed ? "" : literal;
+        case UUID -> isComputed ? "00000000-0000-0000-0000-000000000000" : literal;
+        case JSON -> isComputed ? "{}" : literal;
+        case TIMESTAMPTZ -> isoTime(isComputed ? "1970-01-01 00:00:00" + UTC : literal);
+        case BOOLEAN -> Boolean.valueOf(literal);
+        case SMALLINT, INTEGER, BIGINT -> parse(isComputed ? "0" : literal);
+        case BYTEA, OTHER -> null;
+      };
+    } catch (NumberFormatException notALiteral) {
+      return null;
+    }
+  }
+
+  public static ColumnType withOid(int oid) {
+    return switch (oid) {
+      case 25, 1042, 1043 -> TEXT;
+      case 2950 -> UUID;
+      case 114, 3802 -> JSON;
+      case 1184 -> TIMESTAMPTZ;
+      case 16 -> BOOLEAN;
+      case 21 -> SMALLINT;
+      case 23 -> INTEGER;
+      case 20 -> BIGINT;
+      case 17 -> BYTEA;
+      default -> OTHER;
+    };
+  }
+
+  /** The type that has this schema, apart from whether it is optional or has a default. */
+  public static ColumnType of(Schema schema) {
+    return Stream.of(values())
+        .filter(type -> type.schema().type() == schema.type())
+        .filter(type -> Objects.equals(type.schema().name(), schema.name()))
+        .findFirst()
+        .orElse(OTHER);
+  }
+
+  /** By the driver's name for it. */
+  public static ColumnType withName(String name) {
+    return switch (name) {
+      case "text", "bpchar", "varchar" -> TEXT;
+      case "uuid" -> UUID;
+      case "json", "jsonb" -> JSON;
+      case "timestamptz" -> TIMESTAMPTZ;
+      case "bool" -> BOOLEAN;
+      case "int2", "smallserial" -> SMALLINT;
+      case "int4", "serial" -> INTEGER;
+      case "int8", "bigserial" -> BIGINT;
+      case "bytea" -> BYTEA;
+      default -> OTHER;
+    };
+  }
+
+  /** Converts the text of a session that has the time zone UTC and hexadecimal bytes. */
+  public Object parse(String text) {
+    return switch (this) {
+      case TEXT, UUID, JSON, OTHER -> text;
+      case TIMESTAMPTZ -> isoTime(text);
+      case BOOLEAN -> text.equals("t");
+      case SMALLINT -> Short.valueOf(text);
+      case INTEGER -> Integer.valueOf(text);
+      case BIGINT -> Long.valueOf(text);
+      case BYTEA -> HexFormat.of().parseHex(text, 2, text.length());
+    };
+  }
+
+  /** The text from which {@link #parse} gives this value again. */
+  public static String textOf(Object value) {
+    if (value instanceof ByteBuffer buffer) {
+      byte[] bytes = new byte[buffer.remaining()];
+      buffer.duplicate().get(bytes);
+      return textOf(bytes);
+    } else if (value instanceof Boolean truth) {
+      return truth ? "t" : "f";
+    }
+    return value instanceof byte[] bytes
+        ? "\\x" + HexFormat.of().formatHex(bytes)
+        : value.toString();
+  }
+
+  /** Infinity and years outside 1 to 9999 stay as they are, and the guard rejects them. */
+  private static String isoTime(String text) {
+    int space = WHOLE_SECOND.indexOf('T');
+    if (!text.endsWith(UTC) || text.indexOf(' ') != space) {
+      return text;
+    }
+    char[] iso = WHOLE_SECOND.toCharArray();
+    text.getChars(0, text.length() - UTC.length(), iso, 0);
+    iso[space] = 'T';
+    return new String(iso);
+  }
+
+  /** Reads a column of a query's result. */
+  public @Nullable Object read(ResultSet row, int column) throws SQLException {
+    return switch (this) {
+      case TEXT, UUID, JSON, OTHER -> row.getString(column);
+      case TIMESTAMPTZ -> {
+        OffsetDateTime time = row.getObject(column, OffsetDateTime.class);
+        yield time == null ? null : MICROSECONDS.format(time.toInstant());
+      }
+      case SMALLINT -> row.getObject(column, Short.class);
+      case BOOLEAN, INTEGER, BIGINT, BYTEA -> row.getObject(column);
+    };
+  }
+}

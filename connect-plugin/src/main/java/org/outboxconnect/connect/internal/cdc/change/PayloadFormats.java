@@ -1,0 +1,79 @@
+package org.outboxconnect.connect.internal.cdc.change;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.config.Chain;
+import org.outboxconnect.contract.internal.Envelope;
+import org.outboxconnect.contract.internal.PayloadFormat;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.records.internal.header.CloudEvents;
+import org.outboxconnect.records.internal.header.HeaderSet;
+import org.outboxconnect.records.internal.header.SendTimes;
+import org.outboxconnect.smt.internal.plugin.PayloadMarker;
+import org.outboxconnect.smt.internal.wal.LogicalMessage;
+import org.outboxconnect.smt.internal.wal.MessageRow;
+
+/**
+ * Notes in each record whether its event is binary or a tombstone, the CloudEvents source, and when
+ * its timestamp expires. See {@link PayloadMarker}.
+ */
+public final class PayloadFormats {
+
+  private final boolean carriesBytes;
+  private final String cloudEventsSource;
+  private final ChangeInspector inspector;
+  private final SendTimes sendTimes;
+
+  public PayloadFormats(Map<String, String> settings, SendTimes sendTimes) {
+    this.sendTimes = sendTimes;
+    this.carriesBytes = new ConnectorModel(settings).hasOutboxConverter();
+    this.cloudEventsSource = new Chain(settings).cloudEventsSource();
+    this.inspector = new ChangeInspector(settings);
+  }
+
+  /** Throws for an event that the connector's converter would publish as its stored text. */
+  public void note(SourceRecord record) {
+    String headers = headersOf(record);
+    PayloadFormat format = HeaderSet.formatOf(headers);
+    if (format != PayloadFormat.JSON && !carriesBytes) {
+      throw PayloadMarker.unsupported("event [%s]".formatted(inspector.eventId(record)), format);
+    }
+    PayloadMarker.addTo(record.headers(), format);
+    if (format == PayloadFormat.BYTES && headers != null && headers.contains(Envelope.SENT_AT)) {
+      noteExpiry(record, headers);
+    }
+    // The guard cannot see the settings of OutboxHeaders, but has to count what that SMT adds.
+    if (!cloudEventsSource.isEmpty() && ChangeInspector.field(record.value(), "source") != null) {
+      record.headers().addString(CloudEvents.SOURCE, cloudEventsSource);
+    }
+  }
+
+  private void noteExpiry(SourceRecord record, String headers) {
+    Envelope envelope = inspector.envelopeOf(record);
+    long expiry = sendTimes.expiry(envelope == null ? null : envelope.original(), headers);
+    if (expiry != SendTimes.NEVER) {
+      record.headers().addString(SendTimes.EXPIRY_NOTE, Long.toString(expiry));
+    }
+  }
+
+  /** The column, unless it is known to name no format. */
+  private static @Nullable String headersOf(SourceRecord record) {
+    if (ChangeInspector.field(record.value(), "after") instanceof Struct row) {
+      return ChangeInspector.field(row, "headers") instanceof String headers ? headers : null;
+    }
+    return LogicalMessage.forOutbox(record)
+        .filter(PayloadFormats::mayHaveMarker)
+        .flatMap(LogicalMessage::row)
+        .map(MessageRow::headers)
+        .orElse(null);
+  }
+
+  /** Much cheaper than parsing the message, which the SMT does again. */
+  private static boolean mayHaveMarker(LogicalMessage message) {
+    return new String(message.content(), StandardCharsets.ISO_8859_1)
+        .contains(PayloadFormat.MARKER);
+  }
+}

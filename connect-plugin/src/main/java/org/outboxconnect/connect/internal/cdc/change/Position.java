@@ -1,0 +1,274 @@
+package org.outboxconnect.connect.internal.cdc.change;
+
+import java.util.AbstractMap;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+
+/**
+ * Where a change is in the stream, which is also its record's offset. That has Debezium's format
+ * with a few more keys, so each reader can continue from another's offset. A missing number reads
+ * as 0. Connect reads few offsets, so the entries are created only then.
+ *
+ * <p>Changes of a transaction can share an LSN: the rows of a {@code COPY}, and the one message
+ * that ends where they start. PostgreSQL may decode the message before or after them, so the two
+ * kinds are counted separately.
+ */
+public final class Position extends AbstractMap<String, Object> {
+
+  public static final String INSERT = "INSERT";
+  public static final String MESSAGE = "MESSAGE";
+  public static final Position NONE = of(Map.of());
+
+  private static final String LSN = "lsn";
+  private static final String COMMIT_LSN = "lsn_commit";
+  private static final String TRANSACTION = "txId";
+  private static final String MICROS = "ts_usec";
+  private static final String TYPE = "messageType";
+  private static final String SOURCE = "outbox_source";
+  private static final String SESSION = "outbox_session";
+  private static final String DEBEZIUM_ROW = "lsn_events_processed";
+  private static final String OWN_ROW = "outbox_row";
+  private static final String OWN_MESSAGE = "outbox_message";
+  private static final String LAST_HELD = "outbox_held.";
+
+  /**
+   * Who has read a change.
+   *
+   * @param source the slot and the publication
+   * @param startLsn where the slot was when the session began
+   */
+  public record Origin(String source, String session, long startLsn) {}
+
+  /**
+   * The transaction of a change.
+   *
+   * @param id 0 for a message outside a transaction
+   * @param previousCommit every transaction that committed before this LSN was streamed earlier
+   */
+  public record Transaction(long id, long commitMicros, long previousCommit) {}
+
+  /** What Debezium or Connect has supplied; empty for the direct reader. */
+  private final Map<String, ?> given;
+
+  private final Transaction transaction;
+  private final long lsn;
+  private final @Nullable Object type;
+
+  /** How many rows with this LSN the transaction has had, including this change. */
+  private final long rows;
+
+  /** Whether it has had the message with this LSN, including this change. */
+  private final boolean hasMessage;
+
+  private final @Nullable Origin origin;
+  private volatile Map<String, Long> lastHeld = Map.of();
+  private volatile @Nullable Set<Map.Entry<String, Object>> entries;
+
+  private Position(
+      Map<String, ?> given,
+      Transaction transaction,
+      long lsn,
+      @Nullable Object type,
+      long rows,
+      boolean hasMessage,
+      @Nullable Origin origin) {
+    this.given = given;
+    this.transaction = transaction;
+    this.lsn = lsn;
+    this.type = type;
+    this.rows = rows;
+    this.hasMessage = hasMessage;
+    this.origin = origin;
+  }
+
+  /** Reads a stored offset. */
+  public static Position of(Map<String, ?> offset) {
+    return new Position(
+        offset,
+        transactionOf(offset),
+        number(offset, LSN),
+        offset.get(TYPE),
+        number(offset, OWN_ROW),
+        MESSAGE.equals(offset.get(TYPE)) || Boolean.TRUE.equals(offset.get(OWN_MESSAGE)),
+        null);
+  }
+
+  /** The position of a record that a stream has returned. */
+  public static Position of(SourceRecord record) {
+    return (Position) record.sourceOffset();
+  }
+
+  /** The position after a transaction, whose commit record ends at {@code endLsn}. */
+  public static Position endOf(long transactionId, long commitMicros, long endLsn) {
+    return of(Map.of(TRANSACTION, transactionId, MICROS, commitMicros, COMMIT_LSN, endLsn));
+  }
+
+  /** The position of the stream's next change, which has this offset from Debezium. */
+  public Position next(Map<String, ?> offset, Origin reader) {
+    return next(offset, transactionOf(offset), number(offset, LSN), offset.get(TYPE), reader);
+  }
+
+  /** The position of the stream's next change, an {@link #INSERT} or a {@link #MESSAGE}. */
+  public Position next(Transaction within, long changeLsn, String changeType, Origin reader) {
+    return next(Map.of(), within, changeLsn, changeType, reader);
+  }
+
+  /** Streaming starts at the beginning of a transaction, so a row always gets the same number. */
+  private Position next(
+      Map<String, ?> offset,
+      Transaction within,
+      long changeLsn,
+      @Nullable Object changeType,
+      Origin reader) {
+    boolean sharesLsn = lsn == changeLsn && isIn(within);
+    return new Position(
+        offset,
+        within,
+        changeLsn,
+        changeType,
+        (sharesLsn ? rows : 0) + (INSERT.equals(changeType) ? 1 : 0),
+        MESSAGE.equals(changeType) || (sharesLsn && hasMessage),
+        reader);
+  }
+
+  /** The same position with another origin. It confirms at least that origin's start. */
+  public Position from(Origin reader) {
+    return new Position(given, transaction, lsn, type, rows, hasMessage, reader);
+  }
+
+  private static Transaction transactionOf(Map<String, ?> offset) {
+    return new Transaction(
+        number(offset, TRANSACTION), number(offset, MICROS), number(offset, COMMIT_LSN));
+  }
+
+  private static long number(Map<String, ?> offset, String key) {
+    return offset.get(key) instanceof Number number ? number.longValue() : 0;
+  }
+
+  /** Where the change is in the WAL. Changes arrive in commit order, so this can decrease. */
+  public long lsn() {
+    return lsn;
+  }
+
+  /** Every transaction that committed before this LSN was streamed before the change. */
+  public long commitLsn() {
+    return Math.max(transaction.previousCommit, origin == null ? 0 : origin.startLsn);
+  }
+
+  public long transactionId() {
+    return transaction.id;
+  }
+
+  public long commitMicros() {
+    return transaction.commitMicros;
+  }
+
+  /** The same text whenever the slot repeats the change. */
+  public String identity() {
+    return transaction.id + "/" + lsn + "/" + (MESSAGE.equals(type) ? 0 : rows);
+  }
+
+  /** Whether this change is {@code later}, or was streamed before it in the same transaction. */
+  public boolean isCoveredBy(Position later) {
+    if (!isIn(later.transaction) || "BEGIN".equals(later.type)) {
+      return false;
+    } else if (lsn != later.lsn) {
+      return lsn < later.lsn;
+    } else if (MESSAGE.equals(type)) {
+      return later
+          .hasMessage; // an offset from another release may not say, which costs a duplicate
+    } else if (later.rows > 0 || later.hasMessage) {
+      return rows <= later.rows;
+    }
+    // Debezium's own offset. Older versions do not number a row, but it is at least the first.
+    return INSERT.equals(later.type) && rows <= Math.max(1, number(later.given, DEBEZIUM_ROW));
+  }
+
+  private boolean isIn(Transaction other) {
+    return transaction.id != 0
+        && transaction.id == other.id
+        && transaction.commitMicros == other.commitMicros;
+  }
+
+  /**
+   * Notes, before Connect gets the record, which held events this offset relies on.
+   *
+   * @param byInstallation the sequence number of the last event that was held
+   */
+  public void relyOnHeld(Map<String, Long> byInstallation) {
+    lastHeld = byInstallation;
+    entries = null;
+  }
+
+  /** The number from {@link #relyOnHeld}, or 0. */
+  public long lastHeld(String installation) {
+    return number(this, LAST_HELD + installation);
+  }
+
+  public boolean isFromDebezium() {
+    return !containsKey(SOURCE);
+  }
+
+  /** Progress in another slot or publication says nothing about this one. */
+  public boolean isFrom(CdcConfig config) {
+    return isFromDebezium() || source(config).equals(get(SOURCE));
+  }
+
+  public boolean isFromSession(String session) {
+    return session.equals(get(SESSION));
+  }
+
+  public static String source(CdcConfig config) {
+    return config.slot() + "/" + config.publication();
+  }
+
+  @Override
+  public Set<Map.Entry<String, Object>> entrySet() {
+    Set<Map.Entry<String, Object>> known = entries;
+    if (known == null) {
+      known = Collections.unmodifiableMap(toMap()).entrySet();
+      entries = known;
+    }
+    return known;
+  }
+
+  /**
+   * With exactly-once, Connect hashes every record, which would create the entries. Equal positions
+   * have equal hashes, but an equal map of another class does not; the task's records have none.
+   */
+  @Override
+  public int hashCode() {
+    return 31 * Long.hashCode(lsn) + Long.hashCode(rows);
+  }
+
+  private Map<String, Object> toMap() {
+    Map<String, Object> offset = new HashMap<>(given);
+    if (given.isEmpty() && type != null) {
+      offset.putAll(
+          Map.of(LSN, lsn, "lsn_proc", lsn, TYPE, type, MICROS, transaction.commitMicros));
+      if (transaction.id != 0) {
+        offset.put(TRANSACTION, transaction.id);
+      }
+      if (rows > 0) {
+        offset.put(DEBEZIUM_ROW, rows);
+      }
+    }
+    if (origin != null) {
+      offset.putAll(
+          Map.of(COMMIT_LSN, commitLsn(), SOURCE, origin.source, SESSION, origin.session));
+    }
+    if (rows > 0) {
+      offset.put(OWN_ROW, rows);
+    }
+    if (hasMessage) {
+      offset.put(OWN_MESSAGE, true);
+    }
+    lastHeld.forEach((installation, sequence) -> offset.put(LAST_HELD + installation, sequence));
+    return offset;
+  }
+}

@@ -1,0 +1,306 @@
+package org.outboxconnect.connect.internal.cdc.config;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Properties;
+import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigDef.Importance;
+import org.apache.kafka.common.config.ConfigDef.Range;
+import org.apache.kafka.common.config.ConfigDef.Validator;
+import org.apache.kafka.common.config.ConfigDef.Width;
+import org.apache.kafka.common.config.ConfigException;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.records.internal.header.SendTimes;
+
+/** The keys that the connector reads itself or gives another default than Debezium. */
+public final class CdcConfig {
+
+  static final String HOST = "database.hostname";
+  static final String DATABASE = "database.dbname";
+  public static final String USER = "database.user";
+  public static final String PASSWORD = "database.password";
+  public static final String CONNECTION_FACTORY = "database.connection.factory.class";
+  static final String SLOT = "slot.name";
+  public static final String PUBLICATION = "publication.name";
+  static final String MAX_BACKOFF = "retriable.restart.connector.wait.ms";
+  static final String HEARTBEAT_INTERVAL = "heartbeat.interval.ms";
+  public static final String FAST_PATH = "fast.path.enabled";
+  public static final String DEBEZIUM_CONNECTOR =
+      "io.debezium.connector.postgresql.PostgresConnector";
+  private static final String READER = "reader";
+  private static final String DIRECT = "direct";
+  private static final String STATUS_INTERVAL = "status.update.interval.ms";
+  private static final String BATCH_RECORDS = "max.batch.size";
+  private static final String BATCH_BYTES = "max.queue.size.in.bytes";
+  private static final long MAX_BATCH_BYTES = 16 << 20;
+  private static final String PROBES = "probes.enabled";
+  private static final String PORT = "database.port";
+  private static final String TOPIC_PREFIX = "topic.prefix";
+  private static final Object REQUIRED = ConfigDef.NO_DEFAULT_VALUE;
+
+  private final Map<String, String> given = new HashMap<>();
+  private final AbstractConfig parsed;
+
+  /**
+   * Parses the settings.
+   *
+   * @throws ConfigException if a value is invalid, or would drop or alter events
+   */
+  public CdcConfig(Map<String, String> settings) {
+    given.putAll(settings);
+    given.values().removeIf(value -> value == null);
+    parsed = new AbstractConfig(definition(), given, false);
+  }
+
+  /** Returns a new definition, because Connect may add to it. */
+  public static ConfigDef definition() {
+    Validator text = new ConfigDef.NonEmptyString();
+    Group database = new Group(new ConfigDef(), "Database", Importance.HIGH);
+    database.add(
+        HOST, ConfigDef.Type.STRING, REQUIRED, text, "Host of the primary server, not a pooler.");
+    database.add(PORT, ConfigDef.Type.INT, 5432, Range.between(1, 65_535), "Port of the server.");
+    database.add(
+        DATABASE,
+        ConfigDef.Type.STRING,
+        REQUIRED,
+        matching("[^/?%+]+", "a name without / ? % +, which Debezium does not escape in its URL"),
+        "Database of the outboxes.");
+    database.add(
+        USER,
+        ConfigDef.Type.STRING,
+        REQUIRED,
+        text,
+        "Login role with REPLICATION, a member of the outbox's relay role.");
+    database.add(
+        PASSWORD,
+        ConfigDef.Type.PASSWORD,
+        null,
+        null,
+        "Password of that role. A [token login](../guides/security.md#token-logins) uses `driver.*` keys instead.");
+    database.add(SLOT, ConfigDef.Type.STRING, "outbox", text, "Replication slot. It must exist.");
+    database.add(
+        PUBLICATION,
+        ConfigDef.Type.STRING,
+        "outbox",
+        matching(
+            "[^A-Z\\s,'\"\\\\]+",
+            "a name without capitals, whitespace, commas, quotes or backslashes, because Debezium sends it unquoted"),
+        "Publication of the outboxes and heartbeats.");
+    database.add(
+        TOPIC_PREFIX,
+        ConfigDef.Type.STRING,
+        REQUIRED,
+        text,
+        "Names the stored offset and the heartbeat topic, not the event topics.");
+
+    Group tuning = new Group(database.keys, "Tuning", Importance.LOW);
+    tuning.add(
+        READER,
+        ConfigDef.Type.STRING,
+        "debezium",
+        ConfigDef.ValidString.in("debezium", DIRECT),
+        "What decodes the WAL: Debezium's connector, or the [direct reader](../guides/connectors.md#the-direct-reader).");
+    tuning.add(
+        HEARTBEAT_INTERVAL,
+        ConfigDef.Type.INT,
+        5_000,
+        Range.atLeast(100),
+        "How often the connector repeats its checks and writes a heartbeat row.");
+    tuning.add(
+        STATUS_INTERVAL,
+        ConfigDef.Type.INT,
+        10_000,
+        Range.atLeast(1),
+        "How often the reader tells the server that it is alive.");
+    tuning.add(
+        MAX_BACKOFF,
+        ConfigDef.Type.LONG,
+        10_000L,
+        Range.atLeast(1),
+        "Longest backoff between reconnects.");
+    tuning.add(
+        FAST_PATH,
+        ConfigDef.Type.BOOLEAN,
+        true,
+        null,
+        "Whether to use the fast path where it is available.");
+    tuning.add(
+        PROBES,
+        ConfigDef.Type.BOOLEAN,
+        true,
+        null,
+        "Whether to check with probe rows that the slot carries the rows of each outbox. Turn it off if another program reads the outbox from the WAL and cannot ignore them.");
+    tuning.add(
+        "poll.interval.ms",
+        ConfigDef.Type.LONG,
+        75L,
+        Range.atLeast(1),
+        "Without the fast path: how long Debezium waits when no change is available. Lower values use more idle CPU.");
+    tuning.add(
+        BATCH_RECORDS,
+        ConfigDef.Type.INT,
+        8,
+        Range.atLeast(1),
+        "The maximum number of events in a batch. The fast path and the direct reader raise it to at least 1,024. Without the fast path, a smaller batch waits for `poll.interval.ms`.");
+    tuning.add(
+        BATCH_BYTES,
+        ConfigDef.Type.LONG,
+        134_217_728L,
+        Range.atLeast(0),
+        "Limits the memory of Debezium's queue while Kafka is slow. The fast path and the direct reader use at most 16 MiB.");
+    tuning.add(
+        "extended.headers.enabled",
+        ConfigDef.Type.BOOLEAN,
+        false,
+        null,
+        "Whether Debezium adds its `__debezium.context.*` headers to streamed events.");
+
+    OwnedSettings.addTo(new Group(database.keys, "Owned by the connector", Importance.LOW));
+    return SendTimes.addTo(database.keys);
+  }
+
+  /** Adds keys to one group of a definition. */
+  record Group(ConfigDef keys, String name, Importance importance) {
+    void add(
+        String key,
+        ConfigDef.Type type,
+        @Nullable Object fallback,
+        @Nullable Validator valid,
+        String doc) {
+      int order = keys.names().size();
+      keys.define(key, type, fallback, valid, importance, doc, name, order, Width.MEDIUM, key);
+    }
+  }
+
+  /** Accepts a missing value, too. */
+  static Validator matching(String pattern, String expected) {
+    return ConfigDef.LambdaValidator.with(
+        (key, value) -> {
+          if (value != null && !value.toString().matches(pattern)) {
+            throw new ConfigException(key, value, "expected " + expected);
+          }
+        },
+        () -> expected);
+  }
+
+  /** The settings as the user wrote them. */
+  public Map<String, String> given() {
+    return given;
+  }
+
+  /** The settings for Debezium's connector and task. */
+  public Map<String, String> forDebezium() {
+    Map<String, String> settings = new HashMap<>(given);
+    parsed
+        .values()
+        .forEach(
+            (key, value) -> {
+              if (value != null && !key.equals(PASSWORD) && !key.equals(USER)) {
+                settings.put(key, value.toString());
+              }
+            });
+    OwnedSettings.apply(settings);
+    return settings;
+  }
+
+  public String jdbcUrl() {
+    return "jdbc:postgresql://" + address();
+  }
+
+  public String address() {
+    return "%s:%d/%s".formatted(parsed.getString(HOST), parsed.getInt(PORT), database());
+  }
+
+  /** Debezium passes both prefixes to the driver, so the connector's own connection does too. */
+  public Properties driverProperties() {
+    Properties properties = new Properties();
+    properties.setProperty("tcpKeepAlive", "true");
+    properties.setProperty("loginTimeout", "10");
+    for (String prefix : new String[] {"database.", "driver."}) {
+      parsed
+          .originalsWithPrefix(prefix)
+          .forEach((key, value) -> properties.setProperty(key, value.toString()));
+    }
+    properties.setProperty("ApplicationName", "outbox-cdc");
+    return properties;
+  }
+
+  public String database() {
+    return parsed.getString(DATABASE);
+  }
+
+  public String slot() {
+    return parsed.getString(SLOT);
+  }
+
+  public String publication() {
+    return parsed.getString(PUBLICATION);
+  }
+
+  public String topicPrefix() {
+    return parsed.getString(TOPIC_PREFIX);
+  }
+
+  /** Debezium's source partition, so that either connector class reads the other's offset. */
+  public Map<String, String> sourcePartition() {
+    return Map.of("server", topicPrefix());
+  }
+
+  public String heartbeatTopic() {
+    return new ConnectorModel(given).heartbeatTopic();
+  }
+
+  public Duration heartbeatInterval() {
+    return Duration.ofMillis(parsed.getInt(HEARTBEAT_INTERVAL));
+  }
+
+  public Duration maxBackoff() {
+    return Duration.ofMillis(parsed.getLong(MAX_BACKOFF));
+  }
+
+  public boolean isDirect() {
+    return isDirect(given);
+  }
+
+  public static boolean isDirect(Map<String, String> settings) {
+    return String.valueOf(settings.get(READER)).strip().equals(DIRECT);
+  }
+
+  public Duration statusInterval() {
+    return Duration.ofMillis(parsed.getInt(STATUS_INTERVAL));
+  }
+
+  /** For a reader that hands over a batch as soon as the socket is empty, as are the next two. */
+  public int batchRecords() {
+    return Math.max(1_024, parsed.getInt(BATCH_RECORDS));
+  }
+
+  public long batchBytes() {
+    long limit = parsed.getLong(BATCH_BYTES);
+    return limit == 0 ? MAX_BATCH_BYTES : Math.min(limit, MAX_BATCH_BYTES);
+  }
+
+  /** The longest that a poll waits for a change. */
+  public Duration idleWait() {
+    return Duration.ofMillis(Math.min(500, heartbeatInterval().toMillis() / 4));
+  }
+
+  public SendTimes sendTimes() {
+    return SendTimes.of(parsed);
+  }
+
+  public boolean wantsFastPath() {
+    return parsed.getBoolean(FAST_PATH);
+  }
+
+  public boolean wantsProbes() {
+    return parsed.getBoolean(PROBES);
+  }
+
+  public boolean requiresExactlyOnce() {
+    return "required".equalsIgnoreCase(given.getOrDefault("exactly.once.support", "").strip());
+  }
+}

@@ -1,0 +1,129 @@
+package org.outboxconnect.connect.internal.cdc.config;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.outboxconnect.contract.internal.ExplicitTopics;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.contract.internal.connector.Plugin;
+import org.outboxconnect.records.internal.header.HeaderSelection;
+
+/** The connector's SMTs, as far as delivery depends on them. */
+public final class Chain {
+
+  private static final String KEY = "transforms";
+  private static final String MESSAGE = "OutboxMessage";
+  private static final List<String> OWN_MESSAGE =
+      List.of(MESSAGE, "org.outboxconnect.smt." + MESSAGE);
+  private static final String HEADERS = "OutboxHeaders";
+  private static final String ROUTER = Plugin.ROUTER;
+  private static final String GUARD = "OutboxGuard";
+  private static final String RECORD = "OutboxRecord";
+  private static final List<String> ORDER = List.of(MESSAGE, GUARD, HEADERS, ROUTER, RECORD);
+
+  private final ConnectorModel connector;
+  private final List<Plugin> smts;
+
+  public Chain(Map<String, String> settings) {
+    this.connector = new ConnectorModel(settings);
+    this.smts = connector.transforms();
+  }
+
+  public boolean readsMessages() {
+    return smts.stream().anyMatch(smt -> smt.type().equals(MESSAGE));
+  }
+
+  /** Whether another SMT, or a predicate, gets to see a message before it is converted. */
+  public boolean needsRawMessages() {
+    return readsMessages()
+        && !(OWN_MESSAGE.contains(smts.get(0).setting("type", ""))
+            && smts.get(0).setting("predicate", "").isEmpty());
+  }
+
+  /** The source that OutboxHeaders will write; empty if it writes no CloudEvents headers. */
+  public String cloudEventsSource() {
+    return smts.stream()
+        .filter(smt -> smt.type().equals(HEADERS))
+        .map(smt -> smt.setting(HeaderSelection.CLOUD_EVENTS_CONFIG, ""))
+        .findFirst()
+        .orElse("");
+  }
+
+  public List<Problem> problems() {
+    List<Problem> problems = new ArrayList<>();
+    if (smts.stream().allMatch(smt -> ORDER.contains(smt.type()) && !smt.type().equals(ROUTER))) {
+      problems.add(
+          new Problem(
+              KEY,
+              "no SMT routes events to their topics",
+              "copy the transforms and predicates of outbox-cdc.json"));
+    }
+    // The guard and the headers read the same row, so their own order is free.
+    int reached = 0;
+    for (Plugin smt : smts.stream().filter(smt -> ORDER.contains(smt.type())).toList()) {
+      int stage = ORDER.indexOf(smt.type().equals(HEADERS) ? GUARD : smt.type());
+      if (stage < reached) {
+        problems.add(
+            new Problem(
+                KEY,
+                "[%s] comes too late to see the events".formatted(smt.alias()),
+                "use the order " + String.join(", ", ORDER)));
+      }
+      reached = Math.max(reached, stage);
+      if (smt.predicate().type().equals("IsOutboxInsert")
+          && smt.setting("negate", "").equalsIgnoreCase("true") != smt.type().equals(MESSAGE)) {
+        problems.add(
+            new Problem(
+                smt.key("predicate"),
+                "with this predicate, [%s] is skipped for events".formatted(smt.alias()),
+                "remove negate, and give OutboxMessage no predicate"));
+      }
+    }
+    problems.addAll(explicitTopicProblems());
+    connector
+        .parkingObstacle()
+        .filter(obstacle -> connector.parks())
+        .ifPresent(
+            obstacle ->
+                problems.add(
+                    new Problem(
+                        connector.ruleKey("on.violation"),
+                        "park cannot work, because " + obstacle,
+                        "change that, or use fail or quarantine")));
+    return problems;
+  }
+
+  private List<Problem> explicitTopicProblems() {
+    List<Problem> problems = new ArrayList<>();
+    Optional<Plugin> record = connector.transform(RECORD);
+    if (connector.settings().containsKey(ExplicitTopics.KEY)) {
+      problems.add(
+          new Problem(
+              ExplicitTopics.KEY,
+              "under CDC, the guard has this key",
+              "set transforms.guard.explicit.topics"));
+    } else if (record.isPresent() && connector.transform(GUARD).isEmpty()) {
+      problems.add(
+          new Problem(
+              KEY,
+              "without OutboxGuard, a writer could choose any topic",
+              "add it, with explicit.topics"));
+    } else if (!connector.explicitTopics().isEmpty()
+        && record.filter(smt -> smt.setting("predicate", "").isEmpty()).isEmpty()) {
+      problems.add(
+          new Problem(
+              KEY,
+              "no SMT sends events to their explicit topics",
+              "add org.outboxconnect.smt.OutboxRecord after EventRouter, without a predicate"));
+    }
+    for (String key : connector.missingConverters()) {
+      problems.add(
+          new Problem(
+              key,
+              "explicit.topics needs binary keys and values",
+              "use org.outboxconnect.connect.OutboxConverter"));
+    }
+    return problems;
+  }
+}

@@ -1,0 +1,144 @@
+package org.outboxconnect.connect.internal.cdc.config;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.regex.PatternSyntaxException;
+import org.apache.kafka.common.config.ConfigDef;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
+
+/** The settings that delivery depends on: their values, and the overrides that are rejected. */
+public final class OwnedSettings {
+
+  /**
+   * @param accepted pattern of the values that are harmless; Debezium always gets {@code value}
+   */
+  private record Owned(String key, String value, String accepted, String reason) {
+    Owned(String key, String value, String reason) {
+      this(key, value, value, reason);
+    }
+  }
+
+  private static final List<Owned> OWNED =
+      List.of(
+          new Owned("plugin.name", "pgoutput", "the slot uses this plugin"),
+          new Owned(
+              "publication.autocreate.mode",
+              "disabled",
+              "Debezium would change which tables are published"),
+          new Owned("slot.drop.on.stop", "false", "the slot holds the undelivered events"),
+          new Owned("slot.stream.params", "", "they can filter the stream"),
+          new Owned(
+              "snapshot.mode",
+              "no_data",
+              "no_data|never",
+              "a snapshot hides a lost slot and sends retained rows again"),
+          new Owned("skipped.operations", "u,d,t", "none|[udt, ]*", "every insert is an event"),
+          new Owned("lsn.flush.mode", "connector", "only acknowledged events may be confirmed"),
+          new Owned("event.processing.failure.handling.mode", "fail", "other modes skip an event"),
+          new Owned("event.converting.failure.handling.mode", "fail", "other modes drop a column"),
+          new Owned(
+              "binary.handling.mode", "bytes", "logical decoding messages are read as bytes"));
+
+  private static final Pattern IGNORED =
+      Pattern.compile(
+          "(table|schema)\\.(in|ex)clude\\.list|guardrail\\..*|heartbeat\\.action\\.query"
+              + "|message\\.prefix\\.exclude\\.list|offset\\.mismatch\\.strategy|flush\\.lsn\\.source"
+              + "|errors\\.max\\.retries");
+  private static final Pattern ALTERS_COLUMNS =
+      Pattern.compile("column\\.((in|ex)clude\\.list|mask\\..*|truncate\\..*)");
+  private static final String MESSAGE_PREFIXES = "message.prefix.include.list";
+
+  private OwnedSettings() {}
+
+  static void addTo(CdcConfig.Group group) {
+    for (Owned owned : OWNED) {
+      String expected = owned.value.isEmpty() ? "no value" : owned.value;
+      group.add(
+          owned.key,
+          ConfigDef.Type.STRING,
+          owned.value,
+          CdcConfig.matching("(?i)" + owned.accepted, expected + ", because " + owned.reason),
+          "The connector sets this key. Omit it.");
+    }
+  }
+
+  /** Whether the user's value has no effect. */
+  static boolean overrides(String key) {
+    return IGNORED.matcher(key).matches()
+        || OWNED.stream().anyMatch(owned -> owned.key.equals(key));
+  }
+
+  static void apply(Map<String, String> settings) {
+    settings.keySet().removeIf(IGNORED.asMatchPredicate());
+    OWNED.forEach(owned -> settings.put(owned.key, owned.value));
+    settings.remove("slot.stream.params");
+    settings.put("connector.class", CdcConfig.DEBEZIUM_CONNECTOR); // selects its service providers
+    settings.merge(
+        MESSAGE_PREFIXES, "outbox\\..*", (own, ours) -> own.isBlank() ? ours : own + "," + ours);
+    // Debezium's heartbeats carry offsets that name no transaction, which Slot needs.
+    settings.put(CdcConfig.HEARTBEAT_INTERVAL, "0");
+    // Each reconnect has to repeat the checks, so the task retries and Debezium does not.
+    settings.put("slot.max.retries", "0");
+    settings.put(CdcConfig.MAX_BACKOFF, "200");
+  }
+
+  /** The problems of keys that belong to Connect, or whose names are patterns. */
+  public static List<Problem> problems(Map<String, String> settings) {
+    List<Problem> problems = new ArrayList<>();
+    settings.forEach(
+        (key, value) -> {
+          if (key.equals("errors.tolerance") && !value.strip().equalsIgnoreCase("none")) {
+            problems.add(
+                new Problem(
+                    key,
+                    "Connect would drop every event that an SMT, a converter or Kafka rejects",
+                    "remove it; the guard's on.violation=park or quarantine gets past invalid events"));
+          } else if (key.equals("producer.override.acks") && !value.strip().matches("(?i)all|-1")) {
+            problems.add(
+                new Problem(key, "a broker failure would lose confirmed events", "remove it"));
+          } else if (ALTERS_COLUMNS.matcher(key).matches() && !value.isBlank()) {
+            problems.add(
+                new Problem(
+                    key,
+                    "it removes or alters columns of events",
+                    "remove it; the publication's column list selects columns"));
+          }
+        });
+    return problems;
+  }
+
+  /**
+   * Debezium never gets these filters, because a later outbox could not match them. One that leaves
+   * out a current outbox is rejected, so that nobody relies on it.
+   *
+   * @param outboxes names of the form schema.table
+   */
+  public static List<Problem> filterProblems(Map<String, String> settings, List<String> outboxes) {
+    List<Problem> problems = new ArrayList<>();
+    for (String level : List.of("table", "schema")) {
+      for (String kind : List.of("include", "exclude")) {
+        String key = level + "." + kind + ".list";
+        String patterns = settings.getOrDefault(key, "");
+        String remedy = "remove it; the publication decides which outboxes are relayed";
+        try {
+          outboxes.stream()
+              .filter(outbox -> !patterns.isBlank())
+              .filter(outbox -> matches(patterns, level, outbox) != kind.equals("include"))
+              .limit(1)
+              .map(outbox -> new Problem(key, "it leaves out the outbox [" + outbox + "]", remedy))
+              .forEach(problems::add);
+        } catch (PatternSyntaxException e) {
+          problems.add(new Problem(key, "it is not a list of regular expressions", remedy));
+        }
+      }
+    }
+    return problems;
+  }
+
+  private static boolean matches(String patterns, String level, String outbox) {
+    String name = level.equals("table") ? outbox : outbox.substring(0, outbox.indexOf('.'));
+    return ConnectorModel.lists(patterns, name);
+  }
+}

@@ -1,0 +1,102 @@
+package org.outboxconnect.connect.internal.cdc.config;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.outboxconnect.connect.internal.JdbcDriver;
+
+/**
+ * Something that prevents streaming until an operator acts.
+ *
+ * @param key the connector key that it concerns
+ */
+public record Problem(String key, String cause, String remedy) {
+
+  private static final List<String> FACTORY_KEYS =
+      List.of(
+          "driver.authenticationPluginClassName",
+          "database.authenticationPluginClassName",
+          "driver.socketFactory",
+          "database.socketFactory",
+          "driver.sslfactory",
+          "database.sslfactory");
+
+  private static final Pattern REFERENCE = Pattern.compile("\\$\\{([\\w.-]+):.+}");
+
+  public static Problem of(SQLException failure, CdcConfig config) {
+    String state = String.valueOf(failure.getSQLState());
+    for (String key :
+        List.of(CdcConfig.HOST, CdcConfig.DATABASE, CdcConfig.USER, CdcConfig.PASSWORD)) {
+      Matcher reference = REFERENCE.matcher(String.valueOf(config.given().get(key)));
+      if (state.matches("(08|28|3D).*") && reference.matches()) {
+        return new Problem(
+            key,
+            "the worker has not replaced its reference to the config provider [%s], so the connection failed (SQLSTATE %s)"
+                .formatted(reference.group(1), state),
+            "add that provider to the worker's config.providers, as in worker.properties, and check that it has the value");
+      }
+    }
+    String cause = "%s (SQLSTATE %s)".formatted(failure.getMessage(), state);
+    if (failure instanceof JdbcDriver.RejectedToken) {
+      return new Problem(
+          "database.user", cause, "check that the workers' identity may log in as this role");
+    } else if (state.matches("28.*|08004")
+        && config.given().containsKey(CdcConfig.CONNECTION_FACTORY)) {
+      return ofConnectionFactory(cause, config);
+    }
+    return switch (state) {
+      case "28P01" ->
+          new Problem(
+              CdcConfig.PASSWORD,
+              cause,
+              "check the role, and that its password file has no trailing newline; to set a new password, put it into OUTBOX_DB_PASSWORD and run outboxctl install");
+      case "28000" -> new Problem(CdcConfig.USER, cause, "check the role and pg_hba.conf");
+      case "3D000" -> new Problem(CdcConfig.DATABASE, cause, "check the database name");
+      case "42501" ->
+          new Problem(
+              CdcConfig.USER,
+              cause,
+              "give the login role REPLICATION and the role that SELECT outbox_role('relay') returns, and run schema/admin/1_roles.sql for each outbox");
+      default -> ofConnection(cause, config);
+    };
+  }
+
+  /** Debezium's factory is acceptable as long as our own connections can log in without it. */
+  private static Problem ofConnectionFactory(String cause, CdcConfig config) {
+    boolean hasPassword = !config.given().getOrDefault(CdcConfig.PASSWORD, "").isEmpty();
+    return new Problem(
+        hasPassword ? CdcConfig.PASSWORD : CdcConfig.CONNECTION_FACTORY,
+        "the connector's own connections do not use %s, and their login failed: %s"
+            .formatted(CdcConfig.CONNECTION_FACTORY, cause),
+        "set the role's password, or replace the factory with driver.authenticationPluginClassName; see docs/guides/security.md#token-logins");
+  }
+
+  /** The driver reports a factory that it cannot load as a connection failure, with its name. */
+  private static Problem ofConnection(String cause, CdcConfig config) {
+    for (String key : FACTORY_KEYS) {
+      String factory = config.given().get(key);
+      if (factory != null && !factory.isBlank() && cause.contains(factory)) {
+        return new Problem(
+            key,
+            cause,
+            "check the class name, put its jar into the plugin's folder and restart the worker");
+      }
+    }
+    return new Problem(CdcConfig.HOST, cause, "check the address and the server's log");
+  }
+
+  public String text() {
+    return "%s: %s. [Hint: %s]".formatted(key, cause, remedy);
+  }
+
+  /** Thrown by a failed check, which {@code RecoveryWatch} can see too. */
+  public static final class Blocked extends ConnectException {
+    private static final long serialVersionUID = 1;
+
+    public Blocked(Problem problem) {
+      super("Cannot relay the outbox. " + problem.text());
+    }
+  }
+}

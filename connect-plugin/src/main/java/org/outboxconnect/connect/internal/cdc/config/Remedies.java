@@ -1,0 +1,46 @@
+package org.outboxconnect.connect.internal.cdc.config;
+
+import org.outboxconnect.contract.internal.TerminalText;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
+
+/** What the errors of a connector tell the operator to do about one event. */
+public record Remedies(ConnectorModel connector) {
+
+  /** An imperative. */
+  public String afterViolation() {
+    String name = connector.setting("name", "");
+    return "run `outboxctl install --set %s=%s%s`%s"
+        .formatted(
+            policyKey(),
+            canPark() ? "park" : "quarantine",
+            name.isEmpty() ? "" : " --connector " + TerminalText.shellWord(name),
+            canPark() ? ", which parks it and lets all other aggregates continue" : "");
+  }
+
+  /** The end of the message about a record that was sent alone. */
+  public String afterRefusal() {
+    if (connector.parks()) {
+      return "The event is parked, and the connector restarts the task. [Hint: see outboxctl parked list; if this error stays, restart the task]";
+    }
+    return "No later event was sent. [Hint: change the topic's settings and restart the task; for a large event, raise max.message.bytes (above 1 MiB, also producer.override.max.request.size). To get past this event, %s]"
+        .formatted(
+            canPark()
+                ? afterViolation()
+                : "use on.violation=park, which does not work yet because "
+                    + connector.parkingObstacle().orElse("the chain has no OutboxGuard")
+                    + "; or for a large event, set the guard's payload.max.bytes below that limit, with on.violation=quarantine");
+  }
+
+  public String rerouted(String event, String topic) {
+    return "An SMT has sent %s to topic [%s], so the task cannot tell which events to hold. No event is lost. [Hint: remove that SMT, or set %s to fail or quarantine]"
+        .formatted(event, topic, policyKey());
+  }
+
+  private boolean canPark() {
+    return connector.parkingObstacle().isEmpty() && connector.transform("OutboxGuard").isPresent();
+  }
+
+  private String policyKey() {
+    return connector.ruleKey("on.violation");
+  }
+}

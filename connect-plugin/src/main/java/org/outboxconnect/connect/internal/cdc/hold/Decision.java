@@ -1,0 +1,39 @@
+package org.outboxconnect.connect.internal.cdc.hold;
+
+import org.outboxconnect.connect.internal.cdc.store.HeldState;
+import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+import org.outboxconnect.records.internal.guard.Violation;
+
+/** What happens to an event now. */
+sealed interface Decision {
+
+  Send SEND = new Send();
+
+  /** An earlier event is held, so this one has to be. That is not worth a line in the log. */
+  Hold QUEUE = new Hold(new HeldStore.HoldReason(HeldState.QUEUED, null), "");
+
+  /** It goes to the gate. */
+  record Send() implements Decision {}
+
+  /**
+   * It goes to the table, or stays there.
+   *
+   * @param explanation for the log, without content
+   */
+  record Hold(HeldStore.HoldReason reason, String explanation) implements Decision {}
+
+  static Hold park(String rule, String explanation) {
+    return new Hold(new HeldStore.HoldReason(HeldState.PARKED, rule), explanation);
+  }
+
+  static Hold park(Violation violation) {
+    return park(
+        violation.rule().toString(),
+        "rule [%s], %s. [Hint: %s, then run outboxctl parked retry]"
+            .formatted(violation.rule(), violation.reason(), violation.hint()));
+  }
+
+  static Hold awaitTopic(HeldState state, String explanation) {
+    return new Hold(new HeldStore.HoldReason(state, null), explanation);
+  }
+}

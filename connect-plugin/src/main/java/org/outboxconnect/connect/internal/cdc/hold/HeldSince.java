@@ -1,0 +1,38 @@
+package org.outboxconnect.connect.internal.cdc.hold;
+
+import java.sql.SQLException;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.store.CdcStore;
+import org.outboxconnect.connect.internal.cdc.store.Findings;
+
+/**
+ * What has happened to the held events since an offset was handed out. An offset skips the events
+ * before it, so it is safe only while those that were held are still stored, and in their order.
+ */
+public enum HeldSince {
+  NOTHING,
+
+  /**
+   * More events were stored. A session that began before Connect had stored the offset may have
+   * moved only some of an aggregate's events to the end, and then the slot has to repeat the rest.
+   */
+  APPENDED,
+
+  /** A restore has removed events that only the slot can repeat. */
+  UNDONE;
+
+  /** Call it while the slot is idle. */
+  public static HeldSince of(Position offset, CdcStore store, Findings findings, String session)
+      throws SQLException {
+    HeldSince found = NOTHING;
+    for (String installation : findings.activeInstallations()) {
+      long last = store.takeHeld(installation, session).lastSequence();
+      if (last < offset.lastHeld(installation)) {
+        return UNDONE;
+      } else if (last > offset.lastHeld(installation)) {
+        found = APPENDED;
+      }
+    }
+    return found;
+  }
+}

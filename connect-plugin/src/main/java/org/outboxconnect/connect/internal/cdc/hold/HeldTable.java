@@ -1,0 +1,89 @@
+package org.outboxconnect.connect.internal.cdc.hold;
+
+import java.sql.SQLException;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.LongStream;
+import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+
+/**
+ * A session's view of one installation's held events. Every event has to be compared with them, so
+ * a Bloom filter of their aggregates spares most events a query. For the task's thread.
+ */
+final class HeldTable {
+
+  /** One MiB, however many events are held. Of 100,000 aggregates, it errs for 1 in 200,000. */
+  private static final int FILTER_BITS = 1 << 23;
+
+  private static final int BITS_PER_AGGREGATE = 4;
+
+  final HeldStore store;
+  private final BitSet filter = new BitSet(0);
+  private HeldStore.OperatorChanges changes =
+      new HeldStore.OperatorChanges(-1, List.of(), List.of());
+
+  long lastSequence;
+
+  HeldTable(HeldStore store) throws SQLException {
+    this.store = store;
+    this.lastSequence = store.lastSequence();
+    loadAggregates();
+  }
+
+  /** Forgets the aggregates whose events have all left. */
+  void loadAggregates() throws SQLException {
+    filter.clear();
+    store.forEachAggregate(this::remember);
+  }
+
+  private void remember(long aggregate) {
+    for (int nth = 0; nth < BITS_PER_AGGREGATE; nth++) {
+      filter.set(bit(aggregate, nth));
+    }
+  }
+
+  private boolean mayHaveRows(long aggregate) {
+    for (int nth = 0; nth < BITS_PER_AGGREGATE; nth++) {
+      if (!filter.get(bit(aggregate, nth))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static int bit(long aggregate, int nth) {
+    return (int) ((aggregate + nth * (aggregate >>> 32)) & (FILTER_BITS - 1));
+  }
+
+  /** If true, it has no rows. */
+  boolean isEmpty() {
+    return filter.isEmpty();
+  }
+
+  /** Those of the aggregates that have rows. */
+  List<Long> heldAmong(LongStream aggregates) throws SQLException {
+    long[] candidates = aggregates.filter(this::mayHaveRows).distinct().toArray();
+    return candidates.length == 0 ? List.of() : store.heldAmong(candidates);
+  }
+
+  /** Whether an operator has retried or discarded an event since the previous call. */
+  boolean hasChanged() throws SQLException {
+    Optional<HeldStore.OperatorChanges> found = store.operatorChanges(changes.count());
+    changes = found.orElse(changes);
+    return found.isPresent();
+  }
+
+  /** As {@link #hasChanged} last saw them. */
+  HeldStore.OperatorChanges changes() {
+    return changes;
+  }
+
+  /** Returns the sequence number of the first. */
+  long append(List<HeldStore.NewRow> rows) throws SQLException {
+    rows.forEach(row -> remember(row.aggregate()));
+    long first = store.append(rows);
+    lastSequence = first + rows.size() - 1;
+    return first;
+  }
+}

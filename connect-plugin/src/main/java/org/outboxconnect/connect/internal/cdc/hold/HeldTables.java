@@ -1,0 +1,119 @@
+package org.outboxconnect.connect.internal.cdc.hold;
+
+import static java.util.Objects.requireNonNull;
+
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.store.CdcStore;
+import org.outboxconnect.connect.internal.cdc.store.Findings;
+import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+import org.outboxconnect.relay.internal.engine.Ticker;
+
+/**
+ * The held events of every installation that the slot serves. It starts a pass over them whenever
+ * an operator or a topic has changed something.
+ */
+final class HeldTables {
+
+  private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final CdcStore store;
+  private final String session;
+  private final HeldColumns columns;
+  private final Parking parking;
+  private final Ticker ticker;
+  private final Map<String, Release> byInstallation = new LinkedHashMap<>();
+  private Map<String, String> installationOfOutbox = Map.of();
+  private long topicReturns;
+  private long nextCheckNanos;
+
+  HeldTables(CdcStore store, String session, HeldColumns columns, Parking parking, Ticker ticker) {
+    this.store = store;
+    this.session = session;
+    this.columns = columns;
+    this.parking = parking;
+    this.ticker = ticker;
+  }
+
+  /** Call it before each use, while no page is in flight. */
+  void refresh(Findings findings) throws SQLException {
+    installationOfOutbox = findings.installationOfOutbox();
+    for (String installation : findings.activeInstallations()) {
+      if (!byInstallation.containsKey(installation)) {
+        HeldTable table = new HeldTable(store.takeHeld(installation, session));
+        byInstallation.put(installation, new Release(table, columns, parking));
+        nextCheckNanos = ticker.nanos();
+      }
+    }
+    boolean hasOperatorActed = ticker.nanos() - nextCheckNanos >= 0 && readOperatorChanges();
+    long returns = parking.triage.topics().returns();
+    if (hasOperatorActed || returns != topicReturns) {
+      topicReturns = returns;
+      byInstallation.values().forEach(Release::startPass);
+    }
+  }
+
+  private boolean readOperatorChanges() throws SQLException {
+    nextCheckNanos = ticker.nanos() + CHECK_NANOS;
+    boolean hasChanged = false;
+    Set<String> parkedTopics = new HashSet<>();
+    for (Release release : byInstallation.values()) {
+      if (!release.table.isEmpty() && release.table.hasChanged()) {
+        hasChanged = true;
+        parking.triage.topics().notCreated(release.table.changes().missingTopics());
+        parking.triage.topics().expire();
+      }
+      parkedTopics.addAll(release.table.changes().parkedTopics());
+    }
+    parking.triage.parkTopics(parkedTopics);
+    return hasChanged;
+  }
+
+  Optional<Release> passInProgress() {
+    return byInstallation.values().stream().filter(Release::isInPass).findFirst();
+  }
+
+  /** The table of each of these events' aggregates that has held events. */
+  Map<Long, HeldTable> heldAmong(List<Triage.@Nullable Event> events) throws SQLException {
+    Map<Long, HeldTable> held = new HashMap<>();
+    for (Release release : byInstallation.values()) {
+      if (!release.table.isEmpty()) {
+        LongStream aggregates =
+            events.stream().mapToLong(event -> event == null ? 0 : event.aggregateHash());
+        release
+            .table
+            .heldAmong(aggregates)
+            .forEach(aggregate -> held.put(aggregate, release.table));
+      }
+    }
+    return held;
+  }
+
+  /** For the first held event of an aggregate. */
+  HeldTable tableFor(HeldStore.NewRow row) {
+    String installation =
+        installationOfOutbox.getOrDefault(String.valueOf(row.table()), anyInstallation());
+    return requireNonNull(byInstallation.get(installation)).table;
+  }
+
+  /** The last sequence number of each installation that has ever held an event. */
+  Map<String, Long> lastSequences() {
+    return byInstallation.entrySet().stream()
+        .filter(entry -> entry.getValue().table.lastSequence > 0)
+        .collect(Collectors.toMap(Map.Entry::getKey, entry -> entry.getValue().table.lastSequence));
+  }
+
+  String anyInstallation() {
+    return byInstallation.keySet().iterator().next();
+  }
+}

@@ -1,0 +1,240 @@
+package org.outboxconnect.connect.internal.cdc.hold;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.read.Merge;
+import org.outboxconnect.connect.internal.cdc.read.SentFlags;
+import org.outboxconnect.connect.internal.cdc.store.CdcStore;
+import org.outboxconnect.connect.internal.cdc.store.Findings;
+import org.outboxconnect.connect.internal.cdc.store.SlotStore;
+import org.outboxconnect.connect.internal.delivery.Receipt;
+import org.outboxconnect.relay.internal.engine.Ticker;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The policy {@code park}. It stores the events of a session that cannot be sent, with the later
+ * events of their aggregates, and returns all others. For the task's thread.
+ *
+ * <p><b>Durability.</b> The offset of any record lets the slot pass all events before it. So no
+ * record leaves until the events that were stored before it are also on the standbys. A restore can
+ * still undo those rows, so each offset also says how many events had been held.
+ *
+ * <p><b>Order.</b> Event 1 of an aggregate can be in flight when event 2 is stored. After a crash,
+ * the slot repeats both. Event 1 is then stored behind event 2, because its aggregate is held, and
+ * event 2 moves to the end when it is repeated. Between these steps the table has the wrong order,
+ * so nothing is released until the session has <i>caught up</i> with all that earlier ones can have
+ * read.
+ */
+public final class Holding {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Holding.class);
+  private static final long MAX_RELEASE_TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long SLOW_STANDBY_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long WAIT_MILLIS = 100;
+
+  private sealed interface State {}
+
+  /** No record is pending, so the next ones come from the stream or from the table. */
+  private record Ready() implements State {}
+
+  /** A page of held events is in flight. Nothing else is read until it is deleted. */
+  private record Releasing(Release release) implements State {}
+
+  /** Events were stored up to an LSN. The other records of their batch wait for the standbys. */
+  private record AwaitingStandbys(long storedLsn, Sorter.Sorted batch) implements State {}
+
+  /** The rest of a batch can be sorted only when every earlier record is acknowledged. */
+  private record AwaitingAcknowledgments(List<SourceRecord> unsorted) implements State {}
+
+  private static final State READY = new Ready();
+
+  private final SlotStore slot;
+  private final String slotName;
+  private final Parking parking;
+  private final SentFlags flags;
+  private final Ticker ticker;
+  private final HeldTables tables;
+  private final Sorter sorter;
+  private final long walEndAtStart;
+  private State state = READY;
+
+  /** Covers every record that the task has sent. A session begins when none is in flight. */
+  private Receipt lastReceipt = Receipt.NOTHING;
+
+  private boolean hasCaughtUp;
+  private long standbyWarningNanos;
+
+  /** A pass gets a page after each poll of the stream, and more after one that had to wait. */
+  private boolean isPageDue;
+
+  private long releaseTurnEndNanos;
+
+  /** Call it when the slot is idle, so that no other session can read newer changes. */
+  public Holding(
+      CdcStore store,
+      CdcConfig config,
+      String session,
+      Parking parking,
+      SentFlags flags,
+      Ticker ticker)
+      throws SQLException {
+    HeldColumns columns = new HeldColumns(store.catalog(), config);
+    this.slot = store.slot();
+    this.slotName = config.slot();
+    this.parking = parking;
+    this.flags = flags;
+    this.ticker = ticker;
+    this.tables = new HeldTables(store, session, columns, parking, ticker);
+    this.sorter = new Sorter(tables, columns, parking);
+    this.walEndAtStart = slot.endOfWal();
+  }
+
+  /**
+   * Either released events or the stream's. It returns none after a short wait. The caller adds
+   * them to the gate, and calls {@link #sent}.
+   */
+  public List<SourceRecord> next(Merge merge, Findings findings)
+      throws SQLException, InterruptedException {
+    List<SourceRecord> records = advance(merge, findings);
+    Map<String, Long> lastHeld = tables.lastSequences();
+    if (!lastHeld.isEmpty()) {
+      records.forEach(record -> Position.of(record).relyOnHeld(lastHeld));
+    }
+    return records;
+  }
+
+  private List<SourceRecord> advance(Merge merge, Findings findings)
+      throws SQLException, InterruptedException {
+    if (state instanceof Releasing releasing) {
+      if (!awaitAcknowledgments()) {
+        return List.of();
+      }
+      releasing.release.deletePage();
+      state = READY;
+    }
+    tables.refresh(findings);
+    if (state instanceof AwaitingStandbys waiting) {
+      return awaitStandbys(waiting);
+    } else if (state instanceof AwaitingAcknowledgments waiting) {
+      return awaitAcknowledgments() ? sort(waiting.unsorted) : List.of();
+    }
+    Optional<Release> pass = tables.passInProgress();
+    if (pass.isPresent() && hasCaughtUp && isReleaseTurn()) {
+      return release(pass.get(), merge.previous());
+    }
+    return read(merge, findings);
+  }
+
+  /** Takes the receipt for the records that {@link #next} has returned. */
+  public void sent(Receipt receipt, Merge merge) {
+    // The receipt of an empty batch covers no more, and could not tell a page's records apart.
+    if (!receipt.isEmpty()) {
+      lastReceipt = receipt;
+    }
+    boolean hasPendingRecords =
+        state instanceof AwaitingStandbys || state instanceof AwaitingAcknowledgments;
+    if (!hasPendingRecords) {
+      merge.sent(receipt);
+    }
+  }
+
+  private boolean awaitAcknowledgments() throws InterruptedException {
+    return lastReceipt.await(ticker.blockFor(WAIT_MILLIS));
+  }
+
+  private boolean isReleaseTurn() {
+    return isPageDue || ticker.nanos() - releaseTurnEndNanos < 0;
+  }
+
+  private List<SourceRecord> release(Release pass, Position offset) throws SQLException {
+    isPageDue = false;
+    List<SourceRecord> page = pass.nextPage(offset);
+    state = page.isEmpty() ? READY : new Releasing(pass);
+    return page;
+  }
+
+  private List<SourceRecord> read(Merge merge, Findings findings)
+      throws SQLException, InterruptedException {
+    long start = ticker.nanos();
+    List<SourceRecord> records = merge.next(findings.installationOfOutbox().keySet());
+    records.forEach(parking.triage::note);
+    List<SourceRecord> sendable = sort(records);
+    long end = ticker.nanos();
+    isPageDue = true;
+    releaseTurnEndNanos = end + Math.min(MAX_RELEASE_TURN_NANOS, 2 * (end - start));
+    return sendable;
+  }
+
+  private List<SourceRecord> sort(List<SourceRecord> records)
+      throws SQLException, InterruptedException {
+    Sorter.Sorted batch = sorter.sort(records, lastReceipt.isAcknowledged());
+    if (!batch.hasStored()) {
+      return handOver(batch);
+    }
+    AwaitingStandbys waiting = new AwaitingStandbys(slot.flushedLsn(), batch);
+    state = waiting;
+    standbyWarningNanos = ticker.nanos() + SLOW_STANDBY_NANOS;
+    return awaitStandbys(waiting);
+  }
+
+  private List<SourceRecord> awaitStandbys(AwaitingStandbys waiting)
+      throws SQLException, InterruptedException {
+    Optional<String> behind = slot.standbyBehind(tables.anyInstallation(), waiting.storedLsn);
+    if (behind.isEmpty()) {
+      return handOver(waiting.batch);
+    } else if (ticker.nanos() - standbyWarningNanos >= 0) {
+      standbyWarningNanos = ticker.nanos() + 6 * SLOW_STANDBY_NANOS;
+      LOG.warn(
+          "All events of slot [{}] wait until the standby of slot [{}] has received the held ones, which a failover would otherwise lose. [Hint: check that standby]",
+          slotName,
+          behind.get());
+    }
+    ticker.sleep(5);
+    return List.of();
+  }
+
+  /** Call it only when the stored events of the batch would survive a failover. */
+  private List<SourceRecord> handOver(Sorter.Sorted batch) {
+    state = batch.unsorted().isEmpty() ? READY : new AwaitingAcknowledgments(batch.unsorted());
+    batch.storedFlags().forEach(flags::addHeld);
+    hasCaughtUp = hasCaughtUp || batch.sendable().stream().anyMatch(this::isNewHeartbeat);
+    return batch.sendable();
+  }
+
+  private boolean isNewHeartbeat(SourceRecord record) {
+    return ChangeEvents.isHeartbeat(record) && Position.of(record).lsn() >= walEndAtStart;
+  }
+
+  /**
+   * Parks a record that Kafka has refused. The session ends, and the slot repeats a streamed one.
+   */
+  public void parkRefused(SourceRecord record, String cause) throws SQLException {
+    Triage.Event event = parking.triage.eventOf(record);
+    if (event == null) {
+      return;
+    }
+    String explanation =
+        "Kafka refused it with %s. [Hint: see outboxctl parked list]".formatted(cause);
+    parking.report(event, parking.triage.topicOf(event), Decision.park(cause, explanation));
+    boolean wasReleased =
+        state instanceof Releasing releasing && releasing.release.parkRefused(record, cause);
+    if (!wasReleased) {
+      sorter.storeRefused(event, cause);
+    }
+  }
+
+  /** Call it when the session ends, so that the next one repeats little. */
+  public void deleteAcknowledged() throws SQLException {
+    if (state instanceof Releasing releasing) {
+      releasing.release.deleteAcknowledged(lastReceipt);
+    }
+  }
+}

@@ -1,0 +1,45 @@
+package org.outboxconnect.connect.internal.cdc.hold;
+
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.atomic.LongAdder;
+import org.outboxconnect.connect.internal.cdc.store.HeldState;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What the policy {@code park} keeps across a task's sessions: its rules, counters and log. */
+public final class Parking {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Parking.class);
+  private static final int MAX_LOGGED = 1_000;
+
+  /** The task's metrics. */
+  public record Counters(LongAdder held, LongAdder released, LongAdder parked) {}
+
+  final Triage triage;
+  final Counters counters;
+  private final Set<String> logged = new HashSet<>();
+
+  public Parking(Triage triage, Counters counters) {
+    this.triage = triage;
+    this.counters = counters;
+  }
+
+  /** Logs the first event that is held for each cause and topic. For the task's thread. */
+  void report(Triage.Event event, String topic, Decision.Hold hold) {
+    boolean isParked = hold.reason().state() == HeldState.PARKED;
+    if (isParked) {
+      counters.parked.increment();
+    }
+    if (!hold.explanation().isEmpty()
+        && logged.size() < MAX_LOGGED
+        && logged.add(hold.reason() + topic)) {
+      LOG.warn(
+          "{} event [{}] for topic [{}]: {} Further such events are only counted",
+          isParked ? "Parked" : "Holding",
+          event.id(),
+          topic,
+          hold.explanation());
+    }
+  }
+}

@@ -1,0 +1,146 @@
+package org.outboxconnect.connect.internal.cdc.hold;
+
+import static java.util.Objects.requireNonNull;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+import org.outboxconnect.connect.internal.delivery.Receipt;
+
+/**
+ * Sends the events of a {@link HeldTable} that can leave. A pass reads the table once, in order,
+ * and starts only when something has changed, so events that wait cost nothing.
+ *
+ * <p>One page is in flight at a time, and is deleted before anything else is read. An aggregate
+ * with a row before the current page is therefore one that still has to wait.
+ */
+final class Release {
+
+  private enum Pass {
+    NONE,
+    READING,
+    /** The pass ends when the page in flight is deleted. */
+    AT_LAST_PAGE
+  }
+
+  private record Sent(long sequence, SourceRecord record, String topic) {}
+
+  final HeldTable table;
+  private final HeldColumns columns;
+  private final Parking parking;
+
+  /** A session begins with a pass, because anything may have changed before it. */
+  private Pass pass = Pass.READING;
+
+  private long cursor;
+  private List<Sent> inFlight = List.of();
+
+  Release(HeldTable table, HeldColumns columns, Parking parking) {
+    this.table = table;
+    this.columns = columns;
+    this.parking = parking;
+  }
+
+  void startPass() {
+    pass = Pass.READING;
+    cursor = 0;
+  }
+
+  boolean isInPass() {
+    return pass != Pass.NONE;
+  }
+
+  /** The events of the next page that can be sent. It records why the others cannot. */
+  List<SourceRecord> nextPage(Position offset) throws SQLException {
+    List<HeldStore.Row> page = table.store.page(cursor);
+    Set<Long> waitingAggregates = new HashSet<>();
+    List<HeldStore.Update> updates = new ArrayList<>();
+    List<Sent> sent = new ArrayList<>();
+    for (HeldStore.Row row : page) {
+      cursor = row.sequence();
+      Optional<Sent> sendable =
+          waitingAggregates.contains(row.aggregate())
+              ? Optional.empty()
+              : check(row, offset, updates);
+      sendable.ifPresentOrElse(sent::add, () -> waitingAggregates.add(row.aggregate()));
+    }
+    table.store.update(updates);
+    if (page.isEmpty() || page.get(page.size() - 1).isLast()) {
+      pass = Pass.AT_LAST_PAGE;
+    }
+    inFlight = sent;
+    if (sent.isEmpty()) {
+      endPassIfAtLastPage();
+    }
+    return sent.stream().map(Sent::record).toList();
+  }
+
+  /** Empty if the event stays. If its reason is another one now, that is added to the updates. */
+  private Optional<Sent> check(HeldStore.Row row, Position offset, List<HeldStore.Update> updates)
+      throws SQLException {
+    HeldStore.Columns stored = row.columns();
+    if (stored == null) {
+      return Optional.empty();
+    }
+    Decision.Hold hold = Triage.NO_EVENT;
+    String topic = row.topic();
+    if (stored.isEvent()) {
+      SourceRecord change = columns.change(row.schema(), row.table(), stored, offset);
+      parking.triage.note(change);
+      Triage.Event event = requireNonNull(parking.triage.eventOf(change));
+      topic = parking.triage.topicOf(event);
+      if (!(parking.triage.decide(event) instanceof Decision.Hold again)) {
+        return Optional.of(new Sent(row.sequence(), change, topic));
+      }
+      hold = again;
+      parking.report(event, topic, hold);
+    }
+    if (hold.reason().state() != row.state() || !topic.equals(row.topic())) {
+      updates.add(new HeldStore.Update(row.sequence(), topic, hold.reason()));
+    }
+    return Optional.empty();
+  }
+
+  /** Call it when Kafka has acknowledged the page in flight. */
+  void deletePage() throws SQLException {
+    delete(inFlight);
+    endPassIfAtLastPage();
+  }
+
+  /** Call it when the session ends, with the receipt of the page in flight. */
+  void deleteAcknowledged(Receipt receipt) throws SQLException {
+    delete(inFlight.stream().filter(sent -> receipt.upTo(sent.record).isAcknowledged()).toList());
+  }
+
+  private void delete(List<Sent> acknowledged) throws SQLException {
+    table.store.delete(acknowledged.stream().map(Sent::sequence).toList());
+    parking.counters.released().add(acknowledged.size());
+    inFlight = List.of();
+  }
+
+  /** Whatever is stored after the last page has to wait too. */
+  private void endPassIfAtLastPage() throws SQLException {
+    if (pass == Pass.AT_LAST_PAGE) {
+      pass = Pass.NONE;
+      table.loadAggregates();
+    }
+  }
+
+  /** Returns false if the record is not one of the page in flight. */
+  @SuppressWarnings("ReferenceEquality") // two records can be equal
+  boolean parkRefused(SourceRecord record, String cause) throws SQLException {
+    for (Sent sent : inFlight) {
+      if (sent.record == record) {
+        table.store.parkRefused(sent.sequence, sent.topic, cause);
+        return true;
+      }
+    }
+    return false;
+  }
+}

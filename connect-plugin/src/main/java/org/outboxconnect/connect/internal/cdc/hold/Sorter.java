@@ -1,0 +1,141 @@
+package org.outboxconnect.connect.internal.cdc.hold;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
+import org.outboxconnect.connect.internal.cdc.change.Flag;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+import org.outboxconnect.smt.internal.wal.LogicalMessage;
+
+/**
+ * Divides a batch of records into those that can be sent and those that it stores as held.
+ *
+ * <p>The slot repeats a streamed event after a crash, which corrects its order in the table; see
+ * {@link Holding}. It does not repeat a fallback row, so nothing could correct an order that
+ * involves one. Therefore no event is stored while a fallback row may be in flight, and a fallback
+ * row is stored only when nothing is. The batch ends before such an event.
+ */
+final class Sorter {
+
+  /**
+   * The parts of a batch.
+   *
+   * @param hasStored whether any event was stored
+   * @param storedFlags of the fallback rows among the stored events
+   * @param unsorted the rest, which has to wait until all earlier records are acknowledged
+   */
+  record Sorted(
+      List<SourceRecord> sendable,
+      boolean hasStored,
+      List<Flag> storedFlags,
+      List<SourceRecord> unsorted) {}
+
+  private final HeldTables tables;
+  private final HeldColumns columns;
+  private final Parking parking;
+  private final Triage triage;
+  private boolean mayHaveFallbackRowInFlight;
+
+  Sorter(HeldTables tables, HeldColumns columns, Parking parking) {
+    this.tables = tables;
+    this.columns = columns;
+    this.parking = parking;
+    this.triage = parking.triage;
+  }
+
+  /**
+   * Stores the events that have to wait.
+   *
+   * @param isAllAcknowledged whether no earlier record is in flight
+   */
+  Sorted sort(List<SourceRecord> records, boolean isAllAcknowledged) throws SQLException {
+    if (isAllAcknowledged) {
+      mayHaveFallbackRowInFlight = false;
+    }
+    List<Triage.@Nullable Event> events = new ArrayList<>(records.size());
+    records.forEach(record -> events.add(triage.eventOf(record)));
+    Map<Long, HeldTable> heldAggregates = tables.heldAmong(events);
+    Map<HeldTable, List<HeldStore.NewRow>> rows = new LinkedHashMap<>();
+    List<SourceRecord> sendable = new ArrayList<>(records.size());
+    List<Flag> storedFlags = new ArrayList<>();
+    int next = 0;
+    for (; next < records.size(); next++) {
+      SourceRecord record = records.get(next);
+      Triage.Event event = events.get(next);
+      if (event != null && decide(event, heldAggregates) instanceof Decision.Hold hold) {
+        boolean isNothingInFlight = isAllAcknowledged && sendable.isEmpty();
+        if (mayHaveFallbackRowInFlight || (event.isFallbackRow() && !isNothingInFlight)) {
+          break;
+        }
+        HeldStore.NewRow row = rowOf(event, hold);
+        HeldTable table =
+            heldAggregates.computeIfAbsent(row.aggregate(), first -> tables.tableFor(row));
+        rows.computeIfAbsent(table, first -> new ArrayList<>()).add(row);
+        parking.report(event, row.topic(), hold);
+        if (record instanceof Flag.FlaggedRecord flagged) {
+          storedFlags.add(flagged.flag);
+        }
+      } else {
+        sendable.add(record);
+        mayHaveFallbackRowInFlight |= record instanceof Flag.FlaggedRecord;
+      }
+    }
+    store(rows);
+    return new Sorted(
+        sendable, !rows.isEmpty(), storedFlags, List.copyOf(records.subList(next, records.size())));
+  }
+
+  private Decision decide(Triage.Event event, Map<Long, HeldTable> heldAggregates) {
+    if (!heldAggregates.isEmpty() && heldAggregates.containsKey(event.aggregateHash())) {
+      return Decision.QUEUE;
+    }
+    return triage.decide(event);
+  }
+
+  private void store(Map<HeldTable, List<HeldStore.NewRow>> rows) throws SQLException {
+    for (Map.Entry<HeldTable, List<HeldStore.NewRow>> ofTable : rows.entrySet()) {
+      var unused = ofTable.getKey().append(ofTable.getValue());
+      parking.counters.held().add(ofTable.getValue().size());
+    }
+  }
+
+  /** Parks an event from the stream or a fallback row, which Kafka has refused. */
+  void storeRefused(Triage.Event event, String cause) throws SQLException {
+    HeldStore.NewRow row = rowOf(event, Decision.QUEUE);
+    HeldTable table = tables.tableFor(row);
+    table.store.parkRefused(table.append(List.of(row)), row.topic(), cause);
+  }
+
+  private HeldStore.NewRow rowOf(Triage.Event event, Decision.Hold hold) {
+    // A fallback row has only the position of the record before it.
+    Position position = event.isFallbackRow() ? Position.NONE : event.position();
+    long commitMicros = position.transactionId() == 0 ? 0 : position.commitMicros();
+    String table = null;
+    String topic = "";
+    HeldStore.Columns stored;
+    if (event.row() == null) {
+      stored = HeldColumns.of(LogicalMessage.forOutbox(event.change()).orElseThrow());
+    } else {
+      Struct change = (Struct) event.change().value();
+      table = ChangeInspector.tableOf(change);
+      topic = triage.topicOf(event);
+      stored = columns.of(change.getStruct("after"));
+    }
+    return new HeldStore.NewRow(
+        event.id(),
+        table,
+        position.lsn(),
+        commitMicros,
+        event.aggregateHash(),
+        topic,
+        hold.reason(),
+        stored);
+  }
+}

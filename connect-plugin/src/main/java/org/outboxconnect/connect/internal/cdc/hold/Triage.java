@@ -1,0 +1,162 @@
+package org.outboxconnect.connect.internal.cdc.hold;
+
+import static org.outboxconnect.records.internal.row.Column.AGGREGATE_ID;
+import static org.outboxconnect.records.internal.row.Column.AGGREGATE_TYPE;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
+import org.outboxconnect.connect.internal.cdc.change.Flag;
+import org.outboxconnect.connect.internal.cdc.change.PayloadFormats;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.store.HeldState;
+import org.outboxconnect.connect.internal.delivery.TopicWatch;
+import org.outboxconnect.contract.internal.TopicNaming;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.records.internal.guard.RowRules;
+import org.outboxconnect.records.internal.guard.Rule;
+import org.outboxconnect.records.internal.guard.RuleSettings;
+import org.outboxconnect.records.internal.guard.Violation;
+import org.outboxconnect.smt.OutboxGuard;
+import org.outboxconnect.smt.OutboxMessage;
+import org.outboxconnect.smt.internal.plugin.PayloadMarker;
+import org.outboxconnect.smt.internal.plugin.RecordHeaders;
+import org.outboxconnect.smt.internal.row.CapturedRow;
+import org.outboxconnect.smt.internal.row.OutboxTables;
+import org.outboxconnect.smt.internal.wal.LogicalMessage;
+
+/** Applies the guard's rules in the task, and decides whether an event can be sent now. */
+public final class Triage {
+
+  /**
+   * An event, or a message that is meant to be one.
+   *
+   * @param record as the chain will get it
+   * @param change the same as an insert, if it is an event
+   */
+  record Event(SourceRecord record, SourceRecord change, @Nullable CapturedRow row) {
+
+    /** FNV-1a with a final mix. It is stored, so it must never change. */
+    long aggregateHash() {
+      long hash = 0xcbf29ce484222325L;
+      String text =
+          row == null ? id() : row.textIfAny(AGGREGATE_TYPE) + " " + row.textIfAny(AGGREGATE_ID);
+      for (int i = 0; i < text.length(); i++) {
+        hash = (hash ^ text.charAt(i)) * 0x100000001b3L;
+      }
+      hash = (hash ^ (hash >>> 33)) * 0xff51afd7ed558ccdL;
+      return hash ^ (hash >>> 33);
+    }
+
+    /** Without a UUID of its own, the same substitute each time that the slot repeats it. */
+    String id() {
+      return row != null && UUID_TEXT.matcher(row.id()).matches()
+          ? row.id()
+          : UUID.nameUUIDFromBytes(position().identity().getBytes(StandardCharsets.UTF_8))
+              .toString();
+    }
+
+    Position position() {
+      return Position.of(record);
+    }
+
+    boolean isFallbackRow() {
+      return record instanceof Flag.FlaggedRecord;
+    }
+  }
+
+  static final Decision.Hold NO_EVENT =
+      Decision.park(
+          new Violation(
+              Rule.MESSAGE, "The message is not an event in the format of outbox_emit", ""));
+
+  private static final Pattern UUID_TEXT =
+      Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
+
+  private final RowRules rules;
+  private final TopicWatch topics;
+  private final ChangeInspector inspector;
+  private final PayloadFormats formats;
+  private final OutboxTables tables = new OutboxTables();
+  private final OutboxMessage<SourceRecord> messageToRow = new OutboxMessage<>();
+
+  /** The topics that wait for an operator, because Kafka has refused their records repeatedly. */
+  private Set<String> parkedTopics = Set.of();
+
+  public Triage(
+      ConnectorModel connector,
+      TopicWatch topics,
+      ChangeInspector inspector,
+      PayloadFormats formats) {
+    Map<String, String> guard = connector.transform("OutboxGuard").orElseThrow().settings();
+    this.rules =
+        RuleSettings.of(
+            new AbstractConfig(new OutboxGuard<>().config(), guard, false),
+            connector.quarantineTopic());
+    this.topics = topics;
+    this.inspector = inspector;
+    this.formats = formats;
+  }
+
+  TopicWatch topics() {
+    return topics;
+  }
+
+  void parkTopics(Set<String> all) {
+    parkedTopics = all;
+  }
+
+  /** Call it once for each record. The rules depend on what it adds. */
+  void note(SourceRecord record) {
+    formats.note(record);
+  }
+
+  /** Null for a heartbeat, or another application's message. */
+  @Nullable Event eventOf(SourceRecord record) {
+    Optional<CapturedRow> row = tables.insertedBy(record);
+    if (row.isPresent()) {
+      return new Event(record, record, row.get());
+    } else if (LogicalMessage.forOutbox(record).isEmpty()) {
+      return null;
+    }
+    SourceRecord change = messageToRow.apply(record);
+    return new Event(record, change, tables.insertedBy(change).orElse(null));
+  }
+
+  String topicOf(Event event) {
+    return inspector.topic(event.change);
+  }
+
+  /** Decides about an event as if its aggregate had no held one. */
+  Decision decide(Event event) {
+    if (event.row == null) {
+      return NO_EVENT;
+    }
+    var headers = event.change.headers();
+    Violation violation =
+        rules.brokenBy(event.row, PayloadMarker.inRecord(headers), new RecordHeaders(headers));
+    if (violation != null) {
+      return Decision.park(violation);
+    } else if (TopicNaming.TEST_TYPE.equals(event.row.textIfAny(AGGREGATE_TYPE))) {
+      return Decision.SEND; // if its topic is unavailable, it is skipped and reported instead
+    }
+    String topic = topicOf(event);
+    return switch (topics.access(topic)) {
+      case DENIED ->
+          Decision.awaitTopic(
+              HeldState.TOPIC_DENIED,
+              "the producer may not write to its topic. [Hint: grant it Write]");
+      case MISSING ->
+          Decision.awaitTopic(
+              HeldState.TOPIC_MISSING, "its topic does not exist. [Hint: create it]");
+      case EXISTS, UNKNOWN -> parkedTopics.contains(topic) ? Decision.QUEUE : Decision.SEND;
+    };
+  }
+}

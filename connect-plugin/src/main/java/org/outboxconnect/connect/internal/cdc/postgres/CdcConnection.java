@@ -1,0 +1,175 @@
+package org.outboxconnect.connect.internal.cdc.postgres;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Properties;
+import org.outboxconnect.connect.internal.JdbcDriver;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.contract.internal.Queries.RowMapper;
+import org.outboxconnect.contract.internal.postgresql.SessionSettings;
+import org.outboxconnect.internal.standby.Standbys;
+import org.outboxconnect.postgresql.internal.Jdbc;
+
+/**
+ * The connector's own connection, in autocommit. It never reconnects, so everything that is read
+ * through it describes one server. Threads may share it.
+ */
+public final class CdcConnection implements AutoCloseable {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  private static final SessionSettings SESSION =
+      SessionSettings.BOOKKEEPING
+          .with("row_security", "off")
+          .with("lock_timeout", "10s")
+          .with("jit", "off")
+          .with("TimeZone", "UTC");
+
+  /** The owner is checked because any role could create a function with this name. */
+  private static final String INSTALLATIONS =
+      """
+      SELECT DISTINCT pronamespace::regnamespace::text FROM pg_proc
+      WHERE proname = 'outbox_cdc_check'
+        AND EXISTS (SELECT FROM pg_roles AS owner WHERE rolname ~ '^outbox_owner(_|$)' AND pg_has_role(proowner, owner.oid, 'MEMBER'))
+        AND has_function_privilege(oid, 'EXECUTE') AND has_schema_privilege(pronamespace, 'USAGE')
+      ORDER BY 1
+      """;
+
+  /** Work that needs more time than other statements. */
+  public interface Work<T> {
+    T run() throws SQLException;
+  }
+
+  private final Connection connection;
+  private volatile List<String> installations = List.of();
+
+  private CdcConnection(Connection connection) {
+    this.connection = connection;
+  }
+
+  public static CdcConnection open(CdcConfig config) throws SQLException {
+    CdcConnection database = new CdcConnection(connect(config, config.driverProperties()));
+    try {
+      database.timeOutAfter(TIMEOUT);
+      SESSION.apply(database.connection);
+      return database;
+    } catch (SQLException e) {
+      database.close();
+      throw e;
+    }
+  }
+
+  /** Throws unless the role may open a replication connection. */
+  static void tryReplication(CdcConfig config) throws SQLException {
+    connectForReplication(config, config.driverProperties()).close();
+  }
+
+  public static Connection connectForReplication(CdcConfig config, Properties properties)
+      throws SQLException {
+    properties.setProperty("replication", "database");
+    properties.setProperty("preferQueryMode", "simple");
+    properties.setProperty("assumeMinServerVersion", "9.4");
+    return connect(config, properties);
+  }
+
+  public static Connection connect(CdcConfig config, Properties properties) throws SQLException {
+    return JdbcDriver.connect(config.jdbcUrl(), properties);
+  }
+
+  public int major() throws SQLException {
+    return connection.getMetaData().getDatabaseMajorVersion();
+  }
+
+  /**
+   * The quoted schemas in which the migrations ran, as {@link #findInstallations()} last saw them.
+   */
+  public List<String> installations() {
+    return installations;
+  }
+
+  /** Each tenant schema may have run its own migrations. */
+  synchronized void findInstallations() throws SQLException {
+    List<String> found = query(INSTALLATIONS, row -> row.getString(1));
+    if (!found.equals(installations)) { // comparing a list with itself is free
+      installations = found;
+    }
+  }
+
+  /** The installations whose schema has this function for the role. */
+  List<String> installationsWith(String function) throws SQLException {
+    List<String> found =
+        query(
+            "SELECT pronamespace::regnamespace::text FROM pg_proc WHERE proname = ?::name AND has_function_privilege(oid, 'EXECUTE')",
+            row -> row.getString(1),
+            function);
+    return installations.stream().filter(found::contains).toList();
+  }
+
+  /** Calls a function, and commits like a writer: also on the synchronous standbys. */
+  <T> T oneDurably(String call, RowMapper<T> mapper, Object... parameters) throws SQLException {
+    return one(
+        "SELECT %s FROM set_config('synchronous_commit', '%s', true)"
+            .formatted(call, Standbys.commitLevel(connection)),
+        mapper,
+        parameters);
+  }
+
+  /** For the statements that the connector shares with {@code outboxctl}. */
+  Connection jdbc() {
+    return connection;
+  }
+
+  public <T> List<T> query(String sql, RowMapper<T> mapper, Object... parameters)
+      throws SQLException {
+    return Queries.query(connection, sql, mapper, parameters);
+  }
+
+  /** For a query that always has a row. */
+  public <T> T one(String sql, RowMapper<T> mapper, Object... parameters) throws SQLException {
+    return Queries.one(connection, sql, mapper, parameters);
+  }
+
+  /** The rows of two queries. */
+  record Both<A, B>(List<A> first, List<B> second) {}
+
+  /** Runs two queries, separated by a semicolon, one after the other in one round trip. */
+  <A, B> Both<A, B> queryBoth(
+      String sql, RowMapper<A> first, RowMapper<B> second, Object... parameters)
+      throws SQLException {
+    try (PreparedStatement statement = Queries.prepare(connection, sql, parameters)) {
+      statement.execute();
+      List<A> firstRows = Queries.map(statement.getResultSet(), first);
+      statement.getMoreResults();
+      return new Both<>(firstRows, Queries.map(statement.getResultSet(), second));
+    }
+  }
+
+  void run(String sql, Object... parameters) throws SQLException {
+    Queries.run(connection, sql, parameters);
+  }
+
+  /** Decoding takes as long as the slot's oldest transaction is large. */
+  <T> T whileDecoding(Work<T> work) throws SQLException {
+    timeOutAfter(Duration.ofHours(1));
+    try {
+      return work.run();
+    } finally {
+      if (!connection.isClosed()) {
+        timeOutAfter(TIMEOUT);
+      }
+    }
+  }
+
+  private void timeOutAfter(Duration silence) throws SQLException {
+    connection.setNetworkTimeout(Runnable::run, Math.toIntExact(silence.toMillis()));
+  }
+
+  @Override
+  public void close() {
+    Jdbc.close(connection);
+  }
+}

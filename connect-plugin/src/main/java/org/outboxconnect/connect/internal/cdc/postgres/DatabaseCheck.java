@@ -1,0 +1,163 @@
+package org.outboxconnect.connect.internal.cdc.postgres;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.config.Problem;
+import org.outboxconnect.connect.internal.cdc.store.Findings;
+import org.outboxconnect.contract.internal.ExplicitTopics;
+import org.outboxconnect.contract.internal.Hinted;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
+
+/** The result of checking server, role, slot and publication. Checking changes nothing. */
+public final class DatabaseCheck {
+
+  private static final String SERVER =
+      """
+      SELECT CASE WHEN pg_is_in_recovery() THEN 'standby' WHEN rolreplication OR rolsuper THEN 'ok' ELSE 'role' END
+      FROM pg_roles WHERE rolname = current_user
+      """;
+  private static final String RECOVERY = "follow docs/operations/slot-recovery.md";
+
+  public final List<Problem> problems = new ArrayList<>();
+
+  /** The outboxes in the publication, as schema.table. */
+  public final List<String> outboxes = new ArrayList<>();
+
+  private final Map<String, String> installationOfOutbox = new HashMap<>();
+
+  /** The installations that have a table in the publication. */
+  private final Set<String> activeInstallations = new LinkedHashSet<>();
+
+  private final List<String> heartbeatInstallations = new ArrayList<>();
+  private final List<String> warnings = new ArrayList<>();
+  private final List<String> gaps = new ArrayList<>();
+
+  private DatabaseCheck() {}
+
+  /**
+   * Checks the database.
+   *
+   * @throws SQLException also for a standby, which may be promoted at any moment
+   */
+  public static DatabaseCheck of(CdcConnection database, CdcConfig config) throws SQLException {
+    String server = database.one(SERVER, row -> row.getString(1));
+    if (server.equals("standby")) {
+      throw new SQLException("The server is a standby, but the relay needs the primary", "25006");
+    } else if (server.equals("role")) {
+      CdcConnection.tryReplication(config); // managed services grant it through a role of their own
+    }
+    DatabaseCheck findings = new DatabaseCheck();
+    database.findInstallations();
+    for (String installation : database.installations()) {
+      database
+          .query(
+              "SELECT kind, detail FROM %s.outbox_cdc_check(?::text, ?::text)"
+                  .formatted(installation),
+              row -> Map.entry(row.getString(1), row.getString(2)),
+              config.slot(),
+              config.publication())
+          .forEach(finding -> findings.add(installation, finding.getKey(), finding.getValue()));
+    }
+    if (findings.problems.isEmpty()) {
+      findings.requireTables(database, config);
+    }
+    ConnectorModel connector = new ConnectorModel(config.given());
+    if (connector.parks()
+        && !database
+            .installationsWith("outbox_cdc_hold")
+            .containsAll(findings.activeInstallations)) {
+      findings.problems.add(
+          new Problem(
+              connector.ruleKey("on.violation"),
+              "the outbox schema is older than V19, or the role may not use its table of held events",
+              "run outboxctl install, or the outbox migrations and schema/admin/1_roles.sql; until then, use fail"));
+    }
+    return findings;
+  }
+
+  private void add(String installation, String kind, String detail) {
+    switch (kind) {
+      case "outbox" -> {
+        outboxes.add(detail);
+        installationOfOutbox.put(detail, installation);
+        activeInstallations.add(installation);
+      }
+      case "heartbeat" -> {
+        heartbeatInstallations.add(installation);
+        activeInstallations.add(installation);
+      }
+      case "warning" -> warnings.add(detail);
+      case "gap" -> gaps.add(detail);
+      default ->
+          problems.add(
+              new Problem(
+                  kind,
+                  detail,
+                  "compare the key with the view outbox_status; if it is right, " + RECOVERY));
+    }
+  }
+
+  private void requireTables(CdcConnection database, CdcConfig config) {
+    if (database.installations().isEmpty()) {
+      problems.add(
+          new Problem(
+              CdcConfig.USER,
+              "the role finds no outbox registry in database [%s]".formatted(config.database()),
+              "check database.dbname; run all outbox migrations, then the files in schema/admin, and grant the login role the role that SELECT outbox_role('relay') returns"));
+    } else if (outboxes.isEmpty() || heartbeatInstallations.isEmpty()) {
+      problems.add(
+          new Problem(
+              CdcConfig.PUBLICATION,
+              "publication [%s] does not publish the inserts of %s"
+                  .formatted(
+                      config.publication(), outboxes.isEmpty() ? "any outbox" : "outbox_heartbeat"),
+              "run schema/admin/2_publication.sql; after a TRUNCATE of all tables, run outboxctl recover instead"));
+    }
+  }
+
+  /**
+   * What a file from Git would undo. A task does not check these, so that it can always restart.
+   */
+  public List<Problem> harmfulChanges(CdcConnection database, CdcConfig config)
+      throws SQLException {
+    ConnectorModel connector = new ConnectorModel(config.given());
+    String topicsKey = connector.ruleKey(ExplicitTopics.KEY);
+    List<Problem> harmful = new ArrayList<>();
+    for (String installation : database.installationsWith("outbox_cdc_hold")) {
+      if (!connector.parks()
+          && !PostgresHeldStore.aggregates(database, installation, config.slot(), Long.MIN_VALUE, 1)
+              .isEmpty()) {
+        harmful.add(
+            new Problem(
+                connector.ruleKey("on.violation"),
+                "events of this slot are held, and only park releases them",
+                "keep park until they are delivered; outboxctl status says what they wait for"));
+      }
+      List<String> topics =
+          database.query(
+              "SELECT DISTINCT unnest(%1$s.outbox_explicit_topics(outbox_table)) FROM %1$s.outbox_registry JOIN pg_class ON pg_class.oid = outbox_table JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE nspname || '.' || relname = ANY (?::text[]) ORDER BY 1"
+                  .formatted(installation),
+              row -> row.getString(1),
+              (Object) outboxes.toArray(String[]::new));
+      if (!topics.isEmpty() && !config.given().containsKey(topicsKey)) {
+        Hinted omitted = ExplicitTopics.omitted(topics);
+        harmful.add(new Problem(topicsKey, omitted.problem(), omitted.hint()));
+      }
+    }
+    return harmful;
+  }
+
+  Findings orThrow() {
+    if (!problems.isEmpty()) {
+      throw new Problem.Blocked(problems.get(0));
+    }
+    return new Findings(
+        installationOfOutbox, activeInstallations, heartbeatInstallations, warnings, gaps);
+  }
+}

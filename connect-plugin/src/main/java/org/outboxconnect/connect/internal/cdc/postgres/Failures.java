@@ -1,0 +1,39 @@
+package org.outboxconnect.connect.internal.cdc.postgres;
+
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.Optional;
+import org.apache.kafka.connect.errors.RetriableException;
+import org.outboxconnect.contract.internal.Causes;
+import org.outboxconnect.postgresql.internal.Jdbc;
+
+/**
+ * Classifies a failure by its causes. Debezium wraps a lost connection in different exceptions,
+ * depending on when it happens, and retries only some of them.
+ */
+public final class Failures {
+
+  private Failures() {}
+
+  /** The innermost one, because the driver also wraps errors of the server. */
+  public static Optional<SQLException> sqlCause(Throwable failure) {
+    return Causes.of(failure, SQLException.class).reduce((outer, inner) -> inner);
+  }
+
+  public static boolean isTransient(Throwable failure) {
+    return sqlCause(failure)
+        .map(Jdbc::isTransient)
+        .orElseGet(
+            () ->
+                Causes.of(failure)
+                    .anyMatch(e -> e instanceof IOException || e instanceof RetriableException));
+  }
+
+  /** Whether pgoutput did not find the publication. A missing slot has the same SQLSTATE. */
+  public static boolean isUndecodable(Throwable failure) {
+    return sqlCause(failure)
+        .filter(sql -> "42704".equals(sql.getSQLState()))
+        .filter(sql -> String.valueOf(sql.getMessage()).matches("(?s).*(publication |pgoutput).*"))
+        .isPresent();
+  }
+}

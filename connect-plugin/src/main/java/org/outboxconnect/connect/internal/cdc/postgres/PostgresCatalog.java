@@ -1,0 +1,156 @@
+package org.outboxconnect.connect.internal.cdc.postgres;
+
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.outboxconnect.connect.internal.cdc.change.Column;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.store.Catalog;
+import org.outboxconnect.contract.internal.postgresql.OutboxChanges;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A change names only its table, and the slot can hold the events of an outbox that was renamed,
+ * replaced or dropped. A table with the event columns therefore counts as an outbox unless the
+ * catalog proves otherwise.
+ */
+final class PostgresCatalog implements Catalog {
+
+  private static final Logger LOG = LoggerFactory.getLogger(PostgresCatalog.class);
+
+  private static final Duration MAX_COMMIT_WAIT = Duration.ofSeconds(2);
+
+  /** By the table's name, like Debezium. */
+  private static final String COLUMNS =
+      """
+      SELECT attname, attnotnull, pg_get_expr(adbin, adrelid)
+      FROM pg_attribute LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)
+      WHERE attnum > 0 AND NOT attisdropped AND attrelid = (
+        SELECT class.oid FROM pg_class AS class JOIN pg_namespace AS namespace ON namespace.oid = relnamespace
+        WHERE nspname = ?::name AND relname = ?::name)
+      """;
+
+  /**
+   * Nobody has listed the table in the publication, no registry has it or its parent, and no write
+   * function was generated for its name. A detached partition still has its outbox's name.
+   */
+  private static final String COPY =
+      """
+      SELECT EXISTS (SELECT FROM pg_stat_activity WHERE backend_xid::text::bigint = mod(?, 4294967296));
+      SELECT EXISTS (
+        SELECT FROM pg_class AS class JOIN pg_namespace AS namespace ON namespace.oid = relnamespace, pg_publication AS publication,
+          LATERAL (SELECT class.oid, coalesce(pg_partition_root(class.oid)::oid, class.oid)) AS tables (own, root)
+        WHERE nspname = ?::name AND relname = ?::name AND pubname = ?::name AND (puballtables %s)
+          AND NOT EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = publication.oid AND prrelid IN (own, root))
+          AND NOT EXISTS (
+            SELECT FROM pg_proc WHERE pronamespace = namespace.oid
+              AND proname IN (relname || '_append', regexp_replace(relname, '_p[0-9]{8}(_[0-9]+)?$', '') || '_append'))
+          %s)
+      """;
+
+  private static final String OR_ITS_SCHEMA =
+      "OR EXISTS (SELECT FROM pg_publication_namespace WHERE pnpubid = publication.oid AND pnnspid = namespace.oid)";
+  private static final String UNREGISTERED =
+      " AND NOT EXISTS (SELECT FROM %s.outbox_registry WHERE outbox_table IN (own, root))";
+
+  private final CdcConnection database;
+  private final CdcConfig config;
+  private final Set<String> logged = new HashSet<>();
+
+  PostgresCatalog(CdcConnection database, CdcConfig config) {
+    this.database = database;
+    this.config = config;
+  }
+
+  @Override
+  public List<String> installations() {
+    return database.installations();
+  }
+
+  @Override
+  public void findInstallations() throws SQLException {
+    database.findInstallations();
+  }
+
+  @Override
+  public Map<String, Column> columns(String schema, String table) throws SQLException {
+    Map<String, Column> columns =
+        database
+            .query(
+                COLUMNS,
+                row -> Map.entry(row.getString(1), new Column(row.getBoolean(2), row.getString(3))),
+                schema,
+                table)
+            .stream()
+            .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+    return columns.getOrDefault("id", Column.UNKNOWN).isRequired() ? columns : Column.OF_AN_OUTBOX;
+  }
+
+  @Override
+  public double messagesUntilMicros(String prefix) throws SQLException {
+    double until = Double.NEGATIVE_INFINITY;
+    for (String installation : database.installations()) {
+      double ofInstallation =
+          database.one(
+              "SELECT coalesce(date_part('epoch', %s.outbox_cdc_messages_until(?::text, ?::text, ?::text)), 0) * 1e6"
+                  .formatted(installation),
+              row -> row.getDouble(1),
+              config.slot(),
+              config.publication(),
+              prefix);
+      until = Math.max(until, ofInstallation);
+    }
+    return until;
+  }
+
+  @Override
+  public boolean mayBeOutbox(String schema, String table, List<String> columns)
+      throws SQLException {
+    return OutboxChanges.mayBeOutbox(database.jdbc(), config.publication(), schema, table, columns);
+  }
+
+  /**
+   * The catalog changes of the transaction become visible after it has been streamed, when a
+   * synchronous standby has confirmed it.
+   */
+  @Override
+  public boolean isCopy(String schema, String table, long transactionId)
+      throws SQLException, InterruptedException {
+    database.findInstallations();
+    String sql =
+        COPY.formatted(
+            database.major() >= 15 ? OR_ITS_SCHEMA : "",
+            String.join(
+                "", database.installations().stream().map(UNREGISTERED::formatted).toList()));
+    long deadline = System.nanoTime() + MAX_COMMIT_WAIT.toNanos();
+    do {
+      CdcConnection.Both<Boolean, Boolean> found =
+          database.queryBoth(
+              sql,
+              isCommitting -> isCommitting.getBoolean(1),
+              isCopy -> isCopy.getBoolean(1),
+              transactionId,
+              schema,
+              table,
+              config.publication());
+      if (!found.first().get(0)) {
+        boolean isCopy = found.second().get(0);
+        if (isCopy && logged.add(schema + "." + table)) {
+          LOG.warn(
+              "The rows of table [{}.{}] are not published, because it is not a registered outbox. [Hint: that is right for a backup or an archive; otherwise register it with outbox_create]",
+              schema,
+              table);
+        }
+        return isCopy;
+      }
+      TimeUnit.MILLISECONDS.sleep(10);
+    } while (System.nanoTime() - deadline < 0);
+    return false;
+  }
+}

@@ -1,0 +1,156 @@
+package org.outboxconnect.connect.internal.cdc.postgres;
+
+import java.sql.SQLException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.config.Chain;
+import org.outboxconnect.connect.internal.cdc.store.Catalog;
+import org.outboxconnect.connect.internal.cdc.store.CdcStore;
+import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
+import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
+import org.outboxconnect.connect.internal.cdc.store.Findings;
+import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+import org.outboxconnect.connect.internal.cdc.store.Probes;
+import org.outboxconnect.connect.internal.cdc.store.SlotStore;
+import org.outboxconnect.connect.internal.cdc.store.SpillStore;
+import org.outboxconnect.contract.internal.ExplicitTopics;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.contract.internal.postgresql.SessionSettings;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The connector's own connection to PostgreSQL, and the reader of its slot. */
+public final class PostgresCdcStore implements CdcStore {
+
+  private static final Logger LOG = LoggerFactory.getLogger(PostgresCdcStore.class);
+
+  /** PostgreSQL 14 lacks the column, and has no shards. */
+  private static final String IS_SHARD =
+      """
+      SELECT EXISTS (SELECT FROM pg_catalog.pg_publication_tables AS entry
+        WHERE pubname = ? AND to_jsonb(entry) ->> 'rowfilter' LIKE '%aggregate_id%')
+      """;
+
+  /** Starts the reader that the connector is configured for. */
+  public interface Reader {
+    ChangeStream start(CdcConnection database, Catalog catalog, Position.Origin origin)
+        throws SQLException;
+  }
+
+  private final CdcConfig config;
+  private final ConnectorModel connector;
+  private final Reader reader;
+  private final CdcConnection database;
+  private final Catalog catalog;
+  private final PostgresProbes probes;
+  private final SlotStore slot;
+  private final FallbackStore fallbackRows;
+  private final ServerWatch watch;
+
+  /** Connects. */
+  public PostgresCdcStore(CdcConfig config, Reader reader) throws SQLException {
+    this.config = config;
+    this.connector = new ConnectorModel(config.given());
+    this.reader = reader;
+    this.database = CdcConnection.open(config);
+    this.catalog = new PostgresCatalog(database, config);
+    this.probes = new PostgresProbes(database, config);
+    this.slot = new PostgresSlotStore(database, probes, config);
+    this.fallbackRows = new PostgresFallbackStore(database, catalog, config);
+    this.watch = new ServerWatch(config);
+  }
+
+  @Override
+  public Findings register() throws SQLException {
+    Findings checked = DatabaseCheck.of(database, config).orThrow();
+    for (String installation : checked.activeInstallations()) {
+      database.run(
+          "SELECT %s.outbox_cdc_register(?::text, ?::text, ?, ?) FROM %s"
+              .formatted(installation, SessionSettings.DECLARE_TOPICS),
+          config.slot(),
+          config.publication(),
+          new Chain(config.given()).readsMessages(),
+          connector.hasOutboxConverter(),
+          new ExplicitTopics(ConnectorModel.split(connector.explicitTopics())).toString());
+    }
+    if (!connector.explicitTopics().isEmpty()
+        && database.one(IS_SHARD, row -> row.getBoolean(1), config.publication())) {
+      LOG.warn(
+          "Records for topics [{}] keep their order only per key, because shards divide the keys. Those of different keys, or without a key, can overtake each other within a partition. [Hint: if consumers rely on that order, use one shard]",
+          connector.explicitTopics());
+    }
+    return checked;
+  }
+
+  @Override
+  public void writeHeartbeat(Findings findings, long acknowledgedMicros) throws SQLException {
+    PostgresSpillStore.declare(database, config, findings, null, Position.NONE);
+    Instant acknowledged = Instant.EPOCH.plus(acknowledgedMicros, ChronoUnit.MICROS);
+    for (String installation : findings.heartbeatInstallations()) {
+      database.run(
+          "SELECT %s.outbox_beat(?::text, nullif(?::text, '')::timestamptz) FROM set_config('outbox.parks', '%s', true)"
+              .formatted(installation, connector.parks()),
+          config.slot(),
+          acknowledgedMicros == 0 ? "" : acknowledged.toString());
+    }
+  }
+
+  @Override
+  public SlotStore slot() {
+    return slot;
+  }
+
+  @Override
+  public FallbackStore fallbackRows() {
+    return fallbackRows;
+  }
+
+  @Override
+  public Catalog catalog() {
+    return catalog;
+  }
+
+  @Override
+  public Probes probes() {
+    return probes;
+  }
+
+  @Override
+  public HeldStore takeHeld(String installation, String session) throws SQLException {
+    database.run(
+        "SELECT " + installation + ".outbox_cdc_held_begin(?::text, ?::uuid)",
+        config.slot(),
+        session);
+    return new PostgresHeldStore(database, installation, config.slot(), session);
+  }
+
+  @Override
+  public Optional<SpillStore> takeSpilled(Findings findings, String session, Position stored)
+      throws SQLException {
+    return PostgresSpillStore.declare(database, config, findings, session, stored);
+  }
+
+  @Override
+  public ChangeStream stream(Position.Origin origin) throws SQLException {
+    return reader.start(database, catalog, origin);
+  }
+
+  @Override
+  public void onShutdown(Runnable action) {
+    watch.start(database, action);
+  }
+
+  @Override
+  public void throwIfShutDown() throws SQLException {
+    watch.throwIfFailed();
+  }
+
+  @Override
+  public void close() {
+    watch.close();
+    database.close();
+  }
+}

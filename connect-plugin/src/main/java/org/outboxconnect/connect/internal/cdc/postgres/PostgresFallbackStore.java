@@ -1,0 +1,160 @@
+package org.outboxconnect.connect.internal.cdc.postgres;
+
+import java.sql.ResultSet;
+import java.sql.ResultSetMetaData;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
+import org.outboxconnect.connect.internal.cdc.change.Column;
+import org.outboxconnect.connect.internal.cdc.change.ColumnType;
+import org.outboxconnect.connect.internal.cdc.change.Flag;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.store.Catalog;
+import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
+import org.outboxconnect.connect.internal.cdc.store.Moment;
+import org.outboxconnect.contract.internal.postgresql.PgOutput;
+
+/** Reads {@code outbox_fallback}, and the flagged rows as change events. */
+final class PostgresFallbackStore implements FallbackStore {
+
+  private static final int FLAGS_PER_QUERY = 512;
+
+  private record Definition(
+      Flag.Table table, List<String> names, List<ColumnType> types, Map<String, Column> columns) {}
+
+  private final CdcConnection database;
+  private final Catalog catalog;
+  private final CdcConfig config;
+  private final ChangeEvents events;
+  private final Map<Definition, ChangeEvents.Table> tables = new HashMap<>();
+
+  PostgresFallbackStore(CdcConnection database, Catalog catalog, CdcConfig config) {
+    this.database = database;
+    this.catalog = catalog;
+    this.config = config;
+    this.events = new ChangeEvents(config);
+  }
+
+  /** Every live event waits for this, so it takes one round trip. */
+  @Override
+  public Observation observe() throws SQLException {
+    StringBuilder sql =
+        new StringBuilder(
+            """
+            SELECT pg_current_wal_insert_lsn() - '0/0', (extract(epoch FROM now()) * 1000000)::bigint,
+              (SELECT sum(hashtext(prrelid::regclass::text)) + count(*) FROM pg_publication_rel
+               WHERE prpubid = (SELECT oid FROM pg_publication WHERE pubname = ?::name))
+            FROM pg_replication_slots WHERE slot_name = ?::name AND active;
+            SELECT false""");
+    List<String> parameters = new ArrayList<>(List.of(config.publication(), config.slot()));
+    for (String installation : database.installations()) {
+      sql.append(
+          " OR EXISTS (SELECT FROM " + installation + ".outbox_cdc_fallback(?::text, ?::text, 1))");
+      parameters.addAll(List.of(config.slot(), config.publication()));
+    }
+    CdcConnection.Both<Moment, Boolean> found =
+        database.queryBoth(
+            sql.toString(),
+            row -> new Moment(row.getLong(1), row.getLong(2), row.getLong(3)),
+            row -> row.getBoolean(1),
+            parameters.toArray());
+    if (found.first().isEmpty()) {
+      throw new InactiveSlotException(config.slot());
+    }
+    return new Observation(found.first().get(0), found.second().get(0));
+  }
+
+  @Override
+  public Flags flags(int inFlight) throws SQLException {
+    int limit = FLAGS_PER_QUERY + inFlight;
+    long completeUntil = Long.MAX_VALUE;
+    List<Flag> flags = new ArrayList<>();
+    for (String installation : database.installations()) {
+      List<Flag> ofInstallation =
+          database.query(
+              "SELECT schema_name, table_name, flag_lsn - '0/0', row_position, row_id FROM %s.outbox_cdc_fallback(?::text, ?::text, ?)"
+                  .formatted(installation),
+              row ->
+                  new Flag(
+                      new Flag.Table(installation, row.getString(1), row.getString(2)),
+                      row.getLong(3),
+                      row.getLong(4),
+                      row.getString(5)),
+              config.slot(),
+              config.publication(),
+              limit);
+      if (ofInstallation.size() == limit) {
+        completeUntil = Math.min(completeUntil, ofInstallation.get(limit - 1).lsn());
+      }
+      flags.addAll(ofInstallation);
+    }
+    flags.sort(Comparator.comparingLong(Flag::lsn).thenComparingLong(Flag::position));
+    return new Flags(flags, completeUntil);
+  }
+
+  @Override
+  public Map<Flag, SourceRecord> read(Flag.Table table, List<Flag> flags, Position previous)
+      throws SQLException {
+    Map<String, Column> columns = catalog.columns(table.schema(), table.name());
+    Map<Flag, SourceRecord> records = new HashMap<>();
+    for (SourceRecord change :
+        database.query(
+            "SELECT * FROM %s WHERE id = ANY (?::uuid[]) AND published_at IS NULL"
+                .formatted(table.quotedName()),
+            row -> change(row, table, columns, previous),
+            (Object) flags.stream().map(Flag::id).toArray(String[]::new))) {
+      Struct row = ((Struct) change.value()).getStruct("after");
+      for (Flag flag : flags) {
+        if (flag.id().equals(row.get("id")) && flag.position() == row.getInt64("position")) {
+          records.put(flag, change);
+        }
+      }
+    }
+    return records;
+  }
+
+  private SourceRecord change(
+      ResultSet row, Flag.Table table, Map<String, Column> columns, Position previous)
+      throws SQLException {
+    ResultSetMetaData metadata = row.getMetaData();
+    Map<String, ColumnType> types = new LinkedHashMap<>();
+    @Nullable Object[] values = new Object[metadata.getColumnCount()];
+    for (int i = 1; i <= values.length; i++) {
+      ColumnType type = ColumnType.withName(metadata.getColumnTypeName(i));
+      types.put(metadata.getColumnName(i), type);
+      values[i - 1] = type.read(row, i);
+    }
+    Definition definition =
+        new Definition(table, List.copyOf(types.keySet()), List.copyOf(types.values()), columns);
+    return events.fallbackRow(
+        tables.computeIfAbsent(
+            definition, same -> events.table(table.schema(), table.name(), types, columns)),
+        values,
+        previous);
+  }
+
+  @Override
+  public void delete(List<Flag> flags) throws SQLException {
+    for (Map.Entry<Flag.Table, List<Flag>> ofTable :
+        flags.stream().collect(Collectors.groupingBy(Flag::table)).entrySet()) {
+      List<Flag> rows = ofTable.getValue();
+      database.run(
+          "SELECT %s.outbox_cdc_delivered(outbox, ?::pg_lsn[], ?::bigint[], ?::uuid[]) FROM to_regclass(?) AS outbox WHERE outbox IS NOT NULL"
+              .formatted(ofTable.getKey().installation()),
+          rows.stream().map(flag -> PgOutput.lsnText(flag.lsn())).toArray(String[]::new),
+          rows.stream().mapToLong(Flag::position).toArray(),
+          rows.stream().map(Flag::id).toArray(String[]::new),
+          ofTable.getKey().quotedName());
+    }
+  }
+}

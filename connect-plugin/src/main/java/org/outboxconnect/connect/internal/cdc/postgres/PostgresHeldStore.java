@@ -1,0 +1,178 @@
+package org.outboxconnect.connect.internal.cdc.postgres;
+
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.store.HeldState;
+import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+import org.outboxconnect.contract.internal.postgresql.PgOutput;
+
+/** The functions of one installation's {@code outbox_held}, where a sequence number is a place. */
+record PostgresHeldStore(CdcConnection database, String installation, String slot, String session)
+    implements HeldStore {
+
+  private static final int PAGE_ROWS = 1_024;
+  private static final long PAGE_BYTES = 8 << 20;
+  private static final int AGGREGATES_PER_QUERY = 20_000;
+
+  /**
+   * @param outcome a state, {@code delivered} or {@code refused}
+   */
+  private record Outcome(long place, String outcome, String topic, @Nullable String reason) {}
+
+  static List<Long> aggregates(
+      CdcConnection database, String installation, String slot, long least, int limit)
+      throws SQLException {
+    return database.query(
+        "SELECT " + installation + ".outbox_cdc_held_aggregates(?::text, ?, ?)",
+        row -> row.getLong(1),
+        slot,
+        least,
+        limit);
+  }
+
+  @Override
+  public void forEachAggregate(LongConsumer action) throws SQLException {
+    List<Long> page = List.of(Long.MIN_VALUE);
+    do {
+      page =
+          aggregates(database, installation, slot, page.get(page.size() - 1), AGGREGATES_PER_QUERY);
+      page.forEach(action::accept);
+    } while (page.size() == AGGREGATES_PER_QUERY);
+  }
+
+  @Override
+  public List<Long> heldAmong(long[] aggregates) throws SQLException {
+    return database.query(
+        "SELECT " + installation + ".outbox_cdc_held_among(?::text, ?::bigint[])",
+        row -> row.getLong(1),
+        slot,
+        aggregates);
+  }
+
+  @Override
+  public Optional<OperatorChanges> operatorChanges(long knownCount) throws SQLException {
+    return database
+        .query(
+            "SELECT * FROM " + installation + ".outbox_cdc_held_changes(?::text, ?)",
+            row -> new OperatorChanges(row.getLong(1), texts(row, 2), texts(row, 3)),
+            slot,
+            knownCount)
+        .stream()
+        .findFirst();
+  }
+
+  @Override
+  public long append(List<NewRow> rows) throws SQLException {
+    StringBuilder json = new StringBuilder("[");
+    for (NewRow row : rows) {
+      write(row, json.length() == 1 ? json : json.append(','));
+    }
+    return database.oneDurably(
+        installation + ".outbox_cdc_hold(?::text, ?::uuid, ?::jsonb)",
+        placeBefore -> placeBefore.getLong(1) + 1,
+        slot,
+        session,
+        json.append(']').toString());
+  }
+
+  @Override
+  public long lastSequence() throws SQLException {
+    return database.one(
+        "SELECT " + installation + ".outbox_cdc_hold(?::text, ?::uuid, '[]'::jsonb)",
+        row -> row.getLong(1),
+        slot,
+        session);
+  }
+
+  private static void write(NewRow row, StringBuilder json) {
+    json.append("{\"id\":\"").append(row.id()).append("\",\"hash\":").append(row.aggregate());
+    if (row.lsn() != 0) {
+      json.append(",\"lsn\":\"").append(PgOutput.lsnText(row.lsn())).append('"');
+    }
+    if (row.commitMicros() != 0) {
+      json.append(",\"micros\":").append(row.commitMicros());
+    }
+    JsonText.string(json.append(",\"table_name\":"), row.table());
+    JsonText.string(json.append(",\"topic\":"), row.topic());
+    JsonText.string(json.append(",\"state\":"), nameOf(row.reason().state()));
+    JsonText.string(json.append(",\"reason\":"), row.reason().rule());
+    JsonText.array(json.append(",\"names\":"), row.columns().names());
+    JsonText.array(json.append(",\"types\":"), row.columns().types());
+    JsonText.array(json.append(",\"texts\":"), row.columns().texts()).append('}');
+  }
+
+  @Override
+  public List<Row> page(long afterSequence) throws SQLException {
+    return database.query(
+        "SELECT * FROM " + installation + ".outbox_cdc_held_page(?::text, ?, ?, ?)",
+        row ->
+            new Row(
+                row.getLong(1),
+                row.getBoolean(2),
+                row.getLong(3),
+                row.getString(4),
+                HeldState.valueOf(row.getString(5).toUpperCase(Locale.ROOT)),
+                row.getString(6),
+                row.getString(7),
+                row.getArray(8) == null
+                    ? null
+                    : new Columns(texts(row, 8), texts(row, 9), new ArrayList<>(texts(row, 10)))),
+        slot,
+        afterSequence,
+        PAGE_ROWS,
+        PAGE_BYTES);
+  }
+
+  @Override
+  public void update(List<Update> updates) throws SQLException {
+    record(
+        updates.stream()
+            .map(
+                row ->
+                    new Outcome(
+                        row.sequence(),
+                        nameOf(row.reason().state()),
+                        row.topic(),
+                        row.reason().rule()))
+            .toList());
+  }
+
+  @Override
+  public void parkRefused(long sequence, String topic, String cause) throws SQLException {
+    record(List.of(new Outcome(sequence, "refused", topic, cause)));
+  }
+
+  @Override
+  public void delete(List<Long> sequences) throws SQLException {
+    record(sequences.stream().map(place -> new Outcome(place, "delivered", "", null)).toList());
+  }
+
+  private void record(List<Outcome> outcomes) throws SQLException {
+    if (!outcomes.isEmpty()) {
+      database.run(
+          "SELECT "
+              + installation
+              + ".outbox_cdc_held_outcomes(?::text, ?::bigint[], ?::text[], ?::text[], ?::text[])",
+          slot,
+          outcomes.stream().mapToLong(Outcome::place).toArray(),
+          outcomes.stream().map(Outcome::outcome).toArray(String[]::new),
+          outcomes.stream().map(Outcome::topic).toArray(String[]::new),
+          outcomes.stream().map(Outcome::reason).toArray(String[]::new));
+    }
+  }
+
+  private static String nameOf(HeldState state) {
+    return state.name().toLowerCase(Locale.ROOT);
+  }
+
+  private static List<String> texts(ResultSet row, int column) throws SQLException {
+    return Arrays.asList((String[]) row.getArray(column).getArray());
+  }
+}

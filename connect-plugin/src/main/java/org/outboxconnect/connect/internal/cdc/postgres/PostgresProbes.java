@@ -1,0 +1,244 @@
+package org.outboxconnect.connect.internal.cdc.postgres;
+
+import java.sql.SQLException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.connect.data.Schema;
+import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.errors.RetriableException;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.store.Probes;
+import org.outboxconnect.contract.internal.postgresql.OutboxChanges;
+import org.outboxconnect.contract.internal.postgresql.PgOutput;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks that the stream still carries the rows of each outbox. Heartbeats cannot show that,
+ * because they pass through another table.
+ *
+ * <p>Each round samples the outboxes, and ends when a later heartbeat has been read. An outbox gets
+ * a probe if its sequence has moved by more than the rows that arrived, or if rows are waiting to
+ * be marked, and no later row has arrived. A probe that is missing after the next round is lost.
+ *
+ * <p>{@link #beginRound} and {@link #recordReads} may be called on other threads.
+ */
+final class PostgresProbes implements Probes {
+
+  private static final Logger LOG = LoggerFactory.getLogger(PostgresProbes.class);
+  private static final int MAX_CACHED = 10_000;
+
+  /** What this session has read from one table. */
+  private static final class Reads {
+    volatile long lsn;
+    long commitMicros;
+    long rowsInRound;
+    long lastPosition;
+    long dueLsn;
+    @Nullable String probe;
+    boolean refusalLogged;
+  }
+
+  /**
+   * @param dueLsn a row after this LSN has to arrive
+   */
+  private record Sample(long oid, String table, long lastPosition, long dueLsn, Reads reads) {}
+
+  private record Attempt(@Nullable String probe, @Nullable String refusal) {}
+
+  private final CdcConnection database;
+  private final CdcConfig config;
+  private final Map<String, Reads> byTable = new ConcurrentHashMap<>();
+  private final IdentityHashMap<Schema, Reads> bySchema = new IdentityHashMap<>();
+  private volatile Map<String, List<Sample>> samplesByInstallation = Map.of();
+  private long sampledAtLsn;
+
+  /** Hands the round from one thread to the other. */
+  private volatile boolean isRoundOpen;
+
+  private long heartbeatLsn;
+
+  PostgresProbes(CdcConnection database, CdcConfig config) {
+    this.database = database;
+    this.config = config;
+  }
+
+  @Override
+  public void beginRound() throws SQLException {
+    if (isRoundOpen || !config.wantsProbes()) {
+      return;
+    }
+    List<String> upgraded = database.installationsWith("outbox_cdc_watch");
+    Map<String, List<Sample>> samples = new HashMap<>();
+    for (String installation : database.installations()) {
+      if (upgraded.contains(installation)) {
+        samples.put(installation, sample(installation));
+      } else if (sampledAtLsn == 0) {
+        LOG.warn(
+            "The outboxes of schema {} are not probed, so rows that the slot skips go unnoticed. [Hint: run the outbox migrations, then schema/admin/1_roles.sql]",
+            installation);
+      }
+    }
+    samplesByInstallation = samples;
+    sampledAtLsn =
+        database.one("SELECT pg_current_wal_insert_lsn() - '0/0'", row -> row.getLong(1));
+    isRoundOpen = true;
+  }
+
+  private List<Sample> sample(String installation) throws SQLException {
+    return database.query(
+        "SELECT outbox::oid, table_name, last_position, due_lsn - '0/0' FROM %s.outbox_cdc_watch(?::text)"
+            .formatted(installation),
+        row ->
+            new Sample(
+                row.getLong(1),
+                row.getString(2),
+                row.getLong(3),
+                row.getLong(4),
+                readsOf(row.getString(2))),
+        config.slot());
+  }
+
+  private Reads readsOf(String table) {
+    return byTable.computeIfAbsent(table, name -> new Reads());
+  }
+
+  @Override
+  public boolean noteRow(SourceRecord record, Position position) {
+    Reads reads = bySchema.get(record.valueSchema());
+    if (reads == null) {
+      if (bySchema.size() > MAX_CACHED) {
+        bySchema.clear();
+      }
+      reads = readsOf(ChangeInspector.tableOf((Struct) record.value()));
+      bySchema.put(record.valueSchema(), reads);
+    }
+    reads.lsn = Math.max(reads.lsn, position.lsn());
+    reads.commitMicros = position.commitMicros();
+    Object row = ChangeInspector.field(record.value(), "after");
+    if (!OutboxChanges.isProbe(
+        ChangeInspector.field(row, "aggregate_type"), ChangeInspector.field(row, "event_type"))) {
+      reads.rowsInRound++;
+      return true;
+    }
+    String id = String.valueOf(ChangeInspector.field(row, "id"));
+    for (Reads any : byTable.values()) { // its table may have been renamed
+      if (id.equals(any.probe)) {
+        any.probe = null;
+      }
+    }
+    return false;
+  }
+
+  @Override
+  public void noteHeartbeat(Position position) {
+    heartbeatLsn = Math.max(heartbeatLsn, position.lsn());
+  }
+
+  @Override
+  public void endRoundIfDue(long startLsn) throws SQLException {
+    if (!isRoundOpen || heartbeatLsn < sampledAtLsn) {
+      return;
+    }
+    List<String> lost = new ArrayList<>();
+    for (Map.Entry<String, List<Sample>> installation : samplesByInstallation.entrySet()) {
+      for (Sample sample : installation.getValue()) {
+        if (sample.reads.probe != null) {
+          reportLoss(installation.getKey(), sample, startLsn);
+          lost.add(sample.table);
+        } else {
+          probeIfDue(installation.getKey(), sample);
+        }
+      }
+    }
+    if (!lost.isEmpty()) {
+      throw new RetriableException(
+          "Slot [%s] has skipped a probe of %s, so it may have skipped events. Writers store fallback rows until a probe arrives. [Hint: see possible_gap in outbox_status, and docs/operations/slot-recovery.md]"
+              .formatted(config.slot(), lost));
+    }
+    isRoundOpen = false; // after the probes, which must precede the next samples
+  }
+
+  private void probeIfDue(String installation, Sample sample) throws SQLException {
+    Reads reads = sample.reads;
+    long inserts = sample.lastPosition - reads.lastPosition;
+    boolean isUnexplained = inserts < 0 || inserts > reads.rowsInRound;
+    // A busy outbox proves itself in the next round. A silent one is probed at once.
+    boolean isDue =
+        reads.lsn < Math.max(reads.dueLsn, sample.dueLsn)
+            || (isUnexplained && reads.rowsInRound == 0);
+    reads.lastPosition = sample.lastPosition;
+    reads.rowsInRound = 0;
+    reads.dueLsn = isDue || isUnexplained ? sampledAtLsn : 0;
+    if (isDue) {
+      probe(installation, sample);
+    }
+  }
+
+  private void probe(String installation, Sample sample) throws SQLException {
+    Attempt attempt =
+        database.one(
+            "SELECT probe, refusal FROM %s.outbox_cdc_probe(?::text, ?::oid::regclass)"
+                .formatted(installation),
+            row -> new Attempt(row.getString(1), row.getString(2)),
+            config.slot(),
+            sample.oid);
+    Reads reads = sample.reads;
+    reads.probe = attempt.probe;
+    if (attempt.refusal != null) {
+      reads.lsn = Math.max(reads.lsn, sampledAtLsn); // or its rows would never be marked
+      if (!reads.refusalLogged) {
+        LOG.warn(
+            "Cannot probe outbox [{}], because {}. If the slot skips its rows, that goes unnoticed.",
+            sample.table,
+            attempt.refusal);
+        reads.refusalLogged = true;
+      }
+    }
+  }
+
+  private void reportLoss(String installation, Sample sample, long startLsn) throws SQLException {
+    Reads reads = sample.reads;
+    String since =
+        reads.commitMicros == 0
+            ? "LSN %s, where the connector last connected, or earlier"
+                .formatted(PgOutput.lsnText(startLsn))
+            : "the one that was committed at %s"
+                .formatted(Instant.EPOCH.plus(reads.commitMicros, ChronoUnit.MICROS));
+    database.run(
+        "SELECT %s.outbox_cdc_probe_lost(?::text, ?::oid::regclass, ?::text)"
+            .formatted(installation),
+        config.slot(),
+        sample.oid,
+        since);
+  }
+
+  /**
+   * Records a confirmation with what has been read. Returns false if this installation is not
+   * probed.
+   */
+  boolean recordReads(String installation, long confirmedLsn) throws SQLException {
+    List<Sample> samples = samplesByInstallation.get(installation);
+    if (samples == null) {
+      return false;
+    }
+    database.run(
+        "SELECT %s.outbox_cdc_confirm_reads(?::text, ?::pg_lsn, ?::oid[], ?::pg_lsn[])"
+            .formatted(installation),
+        config.slot(),
+        PgOutput.lsnText(confirmedLsn),
+        samples.stream().mapToLong(Sample::oid).toArray(),
+        samples.stream().map(sample -> PgOutput.lsnText(sample.reads.lsn)).toArray(String[]::new));
+    return true;
+  }
+}

@@ -1,0 +1,138 @@
+package org.outboxconnect.connect.internal.cdc.postgres;
+
+import java.nio.ByteBuffer;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.store.SlotStore;
+import org.outboxconnect.contract.internal.postgresql.PgOutput;
+import org.outboxconnect.internal.standby.Standbys;
+
+/** The slot in {@code pg_replication_slots}, and the functions that record what it has done. */
+final class PostgresSlotStore implements SlotStore {
+
+  private static final Duration STANDBY_WAIT = Duration.ofSeconds(5);
+
+  /** A BEGIN message of pgoutput is 'B', the commit LSN, the commit time and the transaction ID. */
+  private static final String FIND_TRANSACTION =
+      """
+      SELECT count(*), bool_or(get_byte(data, 0) = 66 AND substr(data, 10, 12) = ?)
+      FROM pg_logical_slot_peek_binary_changes(?::name, nullif(?, '')::pg_lsn, nullif(?, 0),
+        'proto_version', '1', 'publication_names', quote_ident(?), 'messages', 'true')
+      """;
+
+  private record Peek(int messages, boolean found) {}
+
+  private final CdcConnection database;
+  private final PostgresProbes probes;
+  private final CdcConfig config;
+
+  PostgresSlotStore(CdcConnection database, PostgresProbes probes, CdcConfig config) {
+    this.database = database;
+    this.probes = probes;
+    this.config = config;
+  }
+
+  @Override
+  public long idlePosition() throws SQLException {
+    List<Long> position =
+        database.query(
+            "SELECT confirmed_flush_lsn - '0/0' FROM pg_replication_slots WHERE slot_name = ?::name AND NOT active",
+            row -> row.getLong(1),
+            config.slot());
+    if (position.isEmpty()) {
+      throw new SQLException(
+          "Slot [%s] is in use by another process; see active_pid in pg_replication_slots"
+              .formatted(config.slot()),
+          "55006");
+    }
+    return position.get(0);
+  }
+
+  @Override
+  public boolean contains(Position offset) throws SQLException {
+    return database.whileDecoding(
+        () -> {
+          Peek before = peek(offset, PgOutput.lsnText(offset.commitLsn()), 0);
+          return before.found || peek(offset, "", before.messages + 1).found;
+        });
+  }
+
+  private Peek peek(Position offset, String upToLsn, int upToMessages) throws SQLException {
+    byte[] identity =
+        ByteBuffer.allocate(12)
+            .putLong(offset.commitMicros() - PgOutput.POSTGRES_EPOCH_MICROS)
+            .putInt((int) offset.transactionId())
+            .array();
+    return database.one(
+        FIND_TRANSACTION,
+        row -> new Peek(row.getInt(1), row.getBoolean(2)),
+        identity,
+        config.slot(),
+        upToLsn,
+        upToMessages,
+        config.publication());
+  }
+
+  @Override
+  public void recordConfirmation(long lsn) throws SQLException {
+    for (String installation : database.installations()) {
+      if (!probes.recordReads(installation, lsn)) {
+        database.run(
+            "SELECT %s.outbox_cdc_confirm(?::text, ?::pg_lsn)".formatted(installation),
+            config.slot(),
+            PgOutput.lsnText(lsn));
+      }
+    }
+  }
+
+  @Override
+  public void advanceTo(long lsn) throws SQLException {
+    database.whileDecoding(
+        () ->
+            database.query(
+                "SELECT pg_replication_slot_advance(?::name, ?::pg_lsn)",
+                row -> row.getString(1),
+                config.slot(),
+                PgOutput.lsnText(lsn)));
+  }
+
+  @Override
+  public void recordUndecodable() throws SQLException {
+    inEachInstallation("outbox_cdc_undecodable(?::text)", config.slot());
+  }
+
+  @Override
+  public void reportGap(String reason) throws SQLException {
+    inEachInstallation("outbox_note_gap(?::text, ?::text)", config.slot(), reason);
+  }
+
+  private void inEachInstallation(String call, Object... parameters) throws SQLException {
+    for (String installation : database.installations()) {
+      database.run("SELECT " + installation + "." + call, parameters);
+    }
+  }
+
+  @Override
+  public long endOfWal() throws SQLException {
+    return database.one("SELECT pg_current_wal_insert_lsn() - '0/0'", row -> row.getLong(1));
+  }
+
+  @Override
+  public long flushedLsn() throws SQLException {
+    return Standbys.flushedLsn(database.jdbc());
+  }
+
+  @Override
+  public Optional<String> standbyBehind(String installation, long lsn) throws SQLException {
+    return new Standbys(database.jdbc(), installation, config.slot()).behind(lsn);
+  }
+
+  @Override
+  public boolean awaitStandbys(String installation) throws SQLException, InterruptedException {
+    return new Standbys(database.jdbc(), installation, config.slot()).await(STANDBY_WAIT).isEmpty();
+  }
+}

@@ -1,0 +1,151 @@
+package org.outboxconnect.connect.internal.cdc.postgres;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.Column;
+import org.outboxconnect.connect.internal.cdc.change.ColumnType;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.config.DirectSettings;
+import org.outboxconnect.connect.internal.cdc.store.Findings;
+import org.outboxconnect.connect.internal.cdc.store.SpillStore;
+
+/** The spilled rows of {@code outbox_held}, where a sequence number is a negative place. */
+record PostgresSpillStore(CdcConnection database, String slot, String session, State state)
+    implements SpillStore {
+
+  private static final int PAGE_ROWS = 2_048;
+  private static final long PAGE_BYTES = 8 << 20;
+
+  private static final String TYPES =
+      """
+      SELECT attname, atttypid FROM pg_publication_tables
+      JOIN pg_namespace AS namespace ON nspname = schemaname
+      JOIN pg_class AS class ON (relnamespace, relname) = (namespace.oid, tablename)
+      JOIN pg_attribute ON attrelid = class.oid
+      WHERE pubname = ?::name AND attname = ANY (?::name[])
+        AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = class.oid AND attname = 'aggregate_type')
+      """;
+
+  /**
+   * Tells each installation whether it may spill the slot.
+   *
+   * @param session becomes the only reader; null changes no reader
+   * @return empty if the schema is older than V19
+   */
+  static Optional<SpillStore> declare(
+      CdcConnection database,
+      CdcConfig config,
+      Findings findings,
+      @Nullable String session,
+      Position stored)
+      throws SQLException {
+    String obstacle =
+        findings.activeInstallations().size() > 1
+            ? "the outboxes of several schemas with their own migrations share it"
+            : obstacleOf(config, database);
+    State chosen = null;
+    for (String installation : database.installationsWith("outbox_cdc_spill_reader")) {
+      if (findings.activeInstallations().contains(installation)) {
+        State state =
+            database.one(
+                "SELECT * FROM %s.outbox_cdc_spill_reader(?::text, nullif(?, '')::uuid, nullif(?::text, ''), ?)"
+                    .formatted(installation),
+                row ->
+                    new State(
+                        installation,
+                        row.getBoolean(1),
+                        row.getLong(2),
+                        Position.endOf(row.getLong(4), row.getLong(5), row.getLong(3))),
+                config.slot(),
+                session == null ? "" : session,
+                obstacle,
+                stored.commitMicros());
+        chosen = chosen == null || state.isOffsetStale() ? state : chosen;
+      }
+    }
+    return Optional.ofNullable(chosen)
+        .map(
+            state ->
+                new PostgresSpillStore(database, config.slot(), String.valueOf(session), state));
+  }
+
+  /** Why spilled changes, which the direct reader's decoder reads, would differ; or empty. */
+  private static String obstacleOf(CdcConfig config, CdcConnection database) throws SQLException {
+    for (String key : List.of("converters", "post.processors")) {
+      if (!config.given().getOrDefault(key, "").isBlank()) {
+        return "its connector has Debezium's %s, which spilled events would bypass".formatted(key);
+      }
+    }
+    Set<String> own = DirectSettings.routedColumns(config).keySet();
+    own.removeAll(Column.OF_AN_OUTBOX.keySet());
+    List<Map.Entry<String, Integer>> types =
+        own.isEmpty()
+            ? List.of()
+            : database.query(
+                TYPES,
+                row -> Map.entry(row.getString(1), (int) row.getLong(2)),
+                config.publication(),
+                own.toArray(String[]::new));
+    return types.stream()
+        .filter(column -> ColumnType.withOid(column.getValue()) == ColumnType.OTHER)
+        .findFirst()
+        .map(
+            column ->
+                "its connector sends column \"%s\", whose type only Debezium converts"
+                    .formatted(column.getKey()))
+        .orElse("");
+  }
+
+  @Override
+  public OptionalLong sequenceOf(Position position) throws SQLException {
+    return database.one(
+        "SELECT " + state.installation() + ".outbox_cdc_spilled_place(?::text, ?, ?)",
+        row -> row.getObject(1) == null ? OptionalLong.empty() : OptionalLong.of(row.getLong(1)),
+        slot,
+        position.transactionId() & 0xFFFF_FFFFL,
+        position.commitMicros());
+  }
+
+  @Override
+  public List<Row> page(long afterSequence) throws SQLException {
+    return database.query(
+        "SELECT * FROM "
+            + state.installation()
+            + ".outbox_cdc_spilled_page(?::text, ?::uuid, ?, ?, ?)",
+        row ->
+            new Row(
+                row.getLong(1),
+                row.getLong(2),
+                new Position.Transaction(row.getLong(3), row.getLong(4), 0),
+                row.getBytes(5),
+                row.getBytes(6)),
+        slot,
+        session,
+        afterSequence,
+        PAGE_ROWS,
+        PAGE_BYTES);
+  }
+
+  /** When a session begins, that can be any number of rows. */
+  @Override
+  public Deleted delete(long afterSequence, long untilSequence) throws SQLException {
+    CdcConnection.Work<Deleted> deletion =
+        () ->
+            database.one(
+                "SELECT * FROM "
+                    + state.installation()
+                    + ".outbox_cdc_spilled_delete(?::text, ?, ?)",
+                row -> new Deleted(row.getLong(1), row.getLong(2)),
+                slot,
+                afterSequence,
+                untilSequence);
+    boolean isFirst = afterSequence == Long.MIN_VALUE;
+    return isFirst ? database.whileDecoding(deletion) : deletion.run();
+  }
+}

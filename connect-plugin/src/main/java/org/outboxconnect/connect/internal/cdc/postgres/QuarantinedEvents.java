@@ -1,0 +1,100 @@
+package org.outboxconnect.connect.internal.cdc.postgres;
+
+import static org.outboxconnect.records.internal.row.Column.AGGREGATE_ID;
+import static org.outboxconnect.records.internal.row.Column.AGGREGATE_TYPE;
+import static org.outboxconnect.records.internal.row.Column.EVENT_TYPE;
+import static org.outboxconnect.records.internal.row.Column.HEADERS;
+import static org.outboxconnect.records.internal.row.Column.PAYLOAD;
+
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.internal.standby.Standbys;
+import org.outboxconnect.smt.internal.row.CapturedRow;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stores the events that do not fit their quarantine records. The guard calls it before it sends
+ * one.
+ */
+public final class QuarantinedEvents {
+
+  private static final Logger LOG = LoggerFactory.getLogger(QuarantinedEvents.class);
+  private static final int ATTEMPTS = 60;
+  private static final Duration STANDBY_WAIT = Duration.ofSeconds(18);
+
+  private final CdcConfig config;
+
+  public QuarantinedEvents(CdcConfig config) {
+    this.config = config;
+  }
+
+  /** It has its own connection, because the session that has read the event may have ended. */
+  public void keep(CapturedRow row) {
+    for (int attempt = 1; ; attempt++) {
+      try (CdcConnection database = CdcConnection.open(config)) {
+        store(database, row);
+        return;
+      } catch (SQLException e) {
+        if (attempt == ATTEMPTS || !Failures.isTransient(e) || !pause(1_000)) {
+          throw new ConnectException(
+              "Cannot store %s, which does not fit its quarantine record: SQLSTATE %s. No event is lost. [Hint: check the database and its standbys, then restart the task]"
+                  .formatted(row, e.getSQLState()));
+        }
+      }
+    }
+  }
+
+  private static boolean pause(long millis) {
+    try {
+      TimeUnit.MILLISECONDS.sleep(millis);
+      return true;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
+  private void store(CdcConnection database, CapturedRow row) throws SQLException {
+    StringBuilder json = new StringBuilder();
+    for (var column : List.of(AGGREGATE_TYPE, AGGREGATE_ID, EVENT_TYPE, PAYLOAD, HEADERS)) {
+      json.append(json.isEmpty() ? '{' : ',').append('"').append(column).append("\":");
+      JsonText.string(json, row.textIfAny(column));
+    }
+    String event = json.append('}').toString();
+    database.findInstallations();
+    List<String> installations = database.installationsWith("outbox_cdc_keep_quarantined");
+    for (int i = 0; i < installations.size(); i++) {
+      if (database.oneDurably(
+          installations.get(i) + ".outbox_cdc_keep_quarantined(?::text, ?::uuid, ?::jsonb, ?)",
+          result -> result.getBoolean(1),
+          row.tableSchema() + "." + row.tableName(),
+          row.id(),
+          event,
+          i < installations.size() - 1)) {
+        awaitStandbys(database, installations.get(i));
+        return;
+      }
+    }
+    LOG.warn(
+        "The quarantine record of {} omits a column, and this schema cannot store the event. [Hint: run outboxctl install]",
+        row);
+  }
+
+  private void awaitStandbys(CdcConnection database, String installation) throws SQLException {
+    try {
+      if (new Standbys(database.jdbc(), installation, config.slot())
+          .await(STANDBY_WAIT)
+          .isEmpty()) {
+        return;
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    throw new SQLException("A standby has not received the event", "08006");
+  }
+}

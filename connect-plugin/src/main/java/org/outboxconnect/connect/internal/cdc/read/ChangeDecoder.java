@@ -1,0 +1,135 @@
+package org.outboxconnect.connect.internal.cdc.read;
+
+import java.nio.ByteBuffer;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
+import org.outboxconnect.connect.internal.cdc.change.Column;
+import org.outboxconnect.connect.internal.cdc.change.ColumnType;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.config.DirectSettings;
+import org.outboxconnect.connect.internal.cdc.store.Catalog;
+import org.outboxconnect.contract.internal.postgresql.OutboxChanges;
+import org.outboxconnect.contract.internal.postgresql.PgOutput;
+
+/** Turns the inserts and logical decoding messages of pgoutput into change events. */
+public final class ChangeDecoder {
+
+  private final CdcConfig config;
+  private final Catalog catalog;
+  private final ChangeEvents events;
+  private final Position.Origin origin;
+  private final Map<Integer, ChangeEvents.Table> tables = new HashMap<>();
+  private Position.Transaction transaction = new Position.Transaction(0, 0, 0);
+  private Position position = Position.NONE;
+
+  public ChangeDecoder(CdcConfig config, Catalog catalog, Position.Origin origin) {
+    this.catalog = catalog;
+    this.config = config;
+    this.events = new ChangeEvents(config);
+    this.origin = origin;
+  }
+
+  /**
+   * Returns null unless the message is an insert, or a logical decoding message for an outbox.
+   *
+   * @param lsn from the message's frame
+   */
+  public @Nullable SourceRecord decode(ByteBuffer bytes, long lsn) throws SQLException {
+    try {
+      PgOutput.Message message = PgOutput.parse(bytes);
+      if (message instanceof PgOutput.Insert insert) {
+        return insert(insert, lsn);
+      } else if (message instanceof PgOutput.Emitted emitted) {
+        return logicalMessage(emitted);
+      } else if (message instanceof PgOutput.Begin begin) {
+        begin(
+            new Position.Transaction(
+                begin.transactionId(), begin.commitMicros(), transaction.previousCommit()));
+      } else if (message instanceof PgOutput.Commit commit) {
+        transaction = new Position.Transaction(0, 0, commit.endLsn());
+      } else if (message instanceof PgOutput.Relation relation) {
+        tables.put(relation.oid(), tableOf(relation));
+      }
+      return null;
+    } catch (PgOutput.UnexpectedMessageException e) {
+      throw unexpected(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Stands for the message that begins a transaction. */
+  void begin(Position.Transaction next) {
+    transaction = next;
+  }
+
+  private ChangeEvents.Table tableOf(PgOutput.Relation relation) throws SQLException {
+    Map<String, ColumnType> types = new LinkedHashMap<>();
+    relation.columnTypes().forEach((name, oid) -> types.put(name, ColumnType.withOid(oid)));
+    Map<String, Column> columns = Map.of();
+    if (types.containsKey("aggregate_type")) {
+      requireConvertible(relation.schema() + "." + relation.table(), types);
+      columns = catalog.columns(relation.schema(), relation.table());
+    }
+    return events.table(relation.schema(), relation.table(), types, columns);
+  }
+
+  /** Throws if EventRouter would put a column into records whose value differs from Debezium's. */
+  private void requireConvertible(String table, Map<String, ColumnType> columns) {
+    DirectSettings.routedColumns(config)
+        .forEach(
+            (column, key) -> {
+              if (columns.get(column) == ColumnType.OTHER) {
+                throw new ConnectException(
+                    "The direct reader cannot convert the type of column [%s] in [%s], which %s names. No event is lost. [Hint: %s]"
+                        .formatted(
+                            column,
+                            table,
+                            key,
+                            config.isDirect()
+                                ? "set reader=debezium"
+                                : "it reads the spilled events, so omit that column until they are sent"));
+              }
+            });
+  }
+
+  private SourceRecord insert(PgOutput.Insert insert, long lsn) {
+    ChangeEvents.Table table = tables.get(insert.relationOid());
+    @Nullable String[] texts = insert.values();
+    if (table == null || texts.length != table.types().size()) {
+      throw unexpected("an insert that matches no definition of its table");
+    }
+    @Nullable Object[] values = new Object[texts.length];
+    for (int i = 0; i < values.length; i++) {
+      String text = texts[i];
+      values[i] = text == null ? null : table.types().get(i).parse(text);
+    }
+    position = position.next(transaction, lsn, Position.INSERT, origin);
+    return events.insert(table, values, position);
+  }
+
+  private @Nullable SourceRecord logicalMessage(PgOutput.Emitted message) {
+    if (!message.isTransactional()) { // it comes between transactions, in the order of the WAL
+      transaction = new Position.Transaction(0, 0, message.lsn());
+    }
+    if (!OutboxChanges.isMeantForOutbox(message.prefix())) {
+      return null;
+    }
+    byte[] content = new byte[message.content().remaining()];
+    message.content().get(content);
+
+    position = position.next(transaction, message.lsn(), Position.MESSAGE, origin);
+    return events.message(message.prefix(), content, position);
+  }
+
+  private static ConnectException unexpected(String what) {
+    return new ConnectException(
+        "The direct reader cannot decode %s. No event is lost. [Hint: set reader=debezium, and report this]"
+            .formatted(what));
+  }
+}

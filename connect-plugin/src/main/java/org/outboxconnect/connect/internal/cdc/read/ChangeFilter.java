@@ -1,0 +1,159 @@
+package org.outboxconnect.connect.internal.cdc.read;
+
+import static java.util.Objects.requireNonNull;
+
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.connect.data.Field;
+import org.apache.kafka.connect.data.Schema;
+import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
+import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
+import org.outboxconnect.connect.internal.cdc.change.CheckedStruct;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.config.Chain;
+import org.outboxconnect.connect.internal.cdc.store.Catalog;
+import org.outboxconnect.contract.internal.postgresql.OutboxChanges;
+import org.outboxconnect.smt.internal.message.ConvertedMessage;
+import org.outboxconnect.smt.internal.message.MessageChanges;
+import org.outboxconnect.smt.internal.wal.LogicalMessage;
+import org.outboxconnect.smt.internal.wal.MessageRow;
+
+/** Decides what the SMT chain gets for each change. */
+final class ChangeFilter {
+
+  private static final int MAX_CACHED = 10_000;
+
+  enum Kind {
+    EVENT,
+    HEARTBEAT,
+    OTHER_TABLE,
+    NOT_A_ROW
+  }
+
+  /**
+   * What is known about the changes that have one schema.
+   *
+   * @param envelope the schema that the chain gets
+   * @param copyIn the transaction in which the table was a copy of an outbox, or 0. It can become
+   *     an outbox later without a change to its schema
+   */
+  private record Verdict(Kind kind, Schema envelope, long copyIn) {}
+
+  /**
+   * @param untilMicros the latest commit time of a message to deliver
+   * @param knownAtLsn the answer holds for messages before this LSN
+   */
+  private record MessageWindow(double untilMicros, long knownAtLsn) {}
+
+  private final Catalog catalog;
+  private final boolean chainReadsMessages;
+  private final boolean chainNeedsRawMessages;
+  private final MessageChanges changes = new MessageChanges(CheckedStruct::new);
+  private final IdentityHashMap<Schema, Verdict> verdicts = new IdentityHashMap<>();
+  private final Map<String, MessageWindow> windows = new HashMap<>();
+
+  ChangeFilter(Catalog catalog, CdcConfig config) {
+    this.catalog = catalog;
+    Chain chain = new Chain(config.given());
+    this.chainReadsMessages = chain.readsMessages();
+    this.chainNeedsRawMessages = chain.needsRawMessages();
+  }
+
+  /** Whether this is the first record of a table, or the first after its definition changed. */
+  boolean isNew(SourceRecord record) {
+    return !verdicts.containsKey(record.valueSchema());
+  }
+
+  /**
+   * Classifies a change.
+   *
+   * @param outboxes the registered ones, whose rows must fail in the guard if they lack a column
+   */
+  Kind kindOf(SourceRecord record, Position position, Set<String> outboxes)
+      throws SQLException, InterruptedException {
+    Verdict verdict = verdicts.get(record.valueSchema());
+    if (verdict == null || (verdict.copyIn != 0 && verdict.copyIn != position.transactionId())) {
+      if (verdicts.size() > MAX_CACHED) {
+        verdicts.clear();
+      }
+      verdict = classify(record, position.transactionId(), outboxes);
+      verdicts.put(record.valueSchema(), verdict);
+    }
+    return verdict.kind;
+  }
+
+  private Verdict classify(SourceRecord record, long transactionId, Set<String> outboxes)
+      throws SQLException, InterruptedException {
+    Schema envelope = record.valueSchema();
+    if (!(record.value() instanceof Struct change) || envelope.field("after") == null) {
+      return new Verdict(Kind.NOT_A_ROW, envelope, 0);
+    }
+    List<String> columns =
+        envelope.field("after").schema().fields().stream().map(Field::name).toList();
+    String schema = change.getStruct("source").getString("schema");
+    String table = change.getStruct("source").getString("table");
+    if (!outboxes.contains(ChangeInspector.tableOf(change))) {
+      if (!catalog.mayBeOutbox(schema, table, columns)) {
+        return new Verdict(
+            table.equals("outbox_heartbeat") ? Kind.HEARTBEAT : Kind.OTHER_TABLE, envelope, 0);
+      } else if (catalog.isCopy(schema, table, transactionId)) {
+        return new Verdict(Kind.OTHER_TABLE, envelope, transactionId);
+      }
+    }
+    return new Verdict(Kind.EVENT, ChangeEvents.withOutboxColumns(envelope), 0);
+  }
+
+  /** The record that the chain gets for a change that {@link #kindOf} has just called an event. */
+  @SuppressWarnings("ReferenceEquality") // comparing schemas field by field is slow
+  SourceRecord event(SourceRecord change) {
+    Schema envelope = requireNonNull(verdicts.get(change.valueSchema())).envelope;
+    return envelope == change.valueSchema() ? change : ChangeEvents.withEnvelope(change, envelope);
+  }
+
+  /**
+   * Returns null for a message that is not this connector's to deliver.
+   *
+   * @param walEnd an LSN after the record that the server had reached before this call
+   */
+  @Nullable SourceRecord unlessForeignMessage(SourceRecord record, Position position, long walEnd)
+      throws SQLException {
+    Optional<LogicalMessage> message = LogicalMessage.forOutbox(record);
+    if (message.isEmpty()) {
+      return record;
+    }
+    String prefix = OutboxChanges.significantPart(message.get().prefix());
+    MessageWindow window = windows.get(prefix);
+    if (window == null
+        || (position.commitMicros() > window.untilMicros && position.lsn() >= window.knownAtLsn)) {
+      window = new MessageWindow(messagesUntil(prefix), walEnd);
+      if (windows.size() > MAX_CACHED) {
+        windows.clear();
+      }
+      windows.put(prefix, window);
+    }
+    if (position.commitMicros() > window.untilMicros) {
+      return null;
+    }
+    // Converted here, because the rules, the send gate and the SMT would each parse it.
+    Optional<MessageRow> event = chainNeedsRawMessages ? Optional.empty() : message.get().row();
+    if (event.isPresent()) {
+      return new ConvertedMessage(changes.changeOf(record, message.get(), event.get()));
+    }
+    return chainReadsMessages ? record : null;
+  }
+
+  private double messagesUntil(String prefix) throws SQLException {
+    double until = catalog.messagesUntilMicros(prefix);
+    // With OutboxMessage in the chain, the guard decides about a prefix that names no table.
+    return chainReadsMessages && until >= 0 ? Double.POSITIVE_INFINITY : until;
+  }
+}

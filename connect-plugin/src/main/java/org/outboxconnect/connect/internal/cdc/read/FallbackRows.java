@@ -1,0 +1,169 @@
+package org.outboxconnect.connect.internal.cdc.read;
+
+import java.sql.SQLException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
+import org.outboxconnect.connect.internal.cdc.change.Flag;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.store.Catalog;
+import org.outboxconnect.connect.internal.cdc.store.CdcStore;
+import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
+import org.outboxconnect.connect.internal.cdc.store.Moment;
+import org.outboxconnect.relay.internal.engine.Ticker;
+
+/**
+ * Merges flagged rows into the stream. A row is due before every change that was written after it.
+ * A later event of its aggregate is written only after the row's commit, so a query that starts
+ * after that change was written sees the flag. One query therefore covers a whole backlog.
+ */
+public final class FallbackRows {
+
+  /** Payloads can have 900 kB each. */
+  private static final int ROWS_PER_POLL = 32;
+
+  private static final int MAX_IN_FLIGHT = 1_024;
+  private static final int MAX_REMEMBERED = 10_000;
+
+  private final FallbackStore store;
+  private final Catalog catalog;
+  private final Ticker ticker;
+  private final Deque<Flag> waiting = new ArrayDeque<>();
+  private final Set<Flag> inFlight = new HashSet<>();
+  private final Map<String, Flag> sent = new HashMap<>();
+  private long sentCommittedBefore;
+  private Moment queriedAt = Moment.NEVER;
+  private long queriedForTransaction;
+  private List<String> queriedInstallations = List.of();
+
+  /** Every flag that matters to a change before this LSN is known. */
+  private long knownUntil;
+
+  public FallbackRows(CdcStore store, Ticker ticker) {
+    this.store = store.fallbackRows();
+    this.catalog = store.catalog();
+    this.ticker = ticker;
+  }
+
+  /** Whether rows must be sent before this change. */
+  boolean areDueBefore(Position change) throws SQLException {
+    long lsn = change.lsn();
+    // Its own transaction may have flags too. Overlooking one of those only causes a duplicate.
+    boolean committedSinceQuery =
+        change.commitMicros() >= queriedAt.micros()
+            && change.transactionId() != queriedForTransaction;
+    boolean mayMissFlags =
+        lsn >= knownUntil
+            || committedSinceQuery
+            || !queriedInstallations.equals(catalog.installations());
+    if (mayMissFlags && !isFirstDue(lsn)) {
+      query();
+      queriedForTransaction = change.transactionId();
+    }
+    return isFirstDue(lsn);
+  }
+
+  private boolean isFirstDue(long lsn) {
+    return !waiting.isEmpty() && waiting.getFirst().lsn() <= lsn;
+  }
+
+  /** After {@link #areDueBefore} has returned false, this is later than that change. */
+  Moment queriedAt() {
+    return queriedAt;
+  }
+
+  private void query() throws SQLException {
+    queriedInstallations = catalog.installations();
+    FallbackStore.Observation observed = store.observe();
+    queriedAt = observed.moment();
+    knownUntil = queriedAt.lsn();
+    waiting.clear();
+    if (observed.hasFallbackRows()) {
+      FallbackStore.Flags found = store.flags(inFlight.size());
+      knownUntil = Math.min(knownUntil, found.completeUntil());
+      found.flags().stream()
+          .filter(flag -> flag.lsn() <= knownUntil && !inFlight.contains(flag))
+          .forEach(waiting::add);
+    }
+  }
+
+  /** Returns some of the due rows, or none while too many are in flight. */
+  List<SourceRecord> take(long beforeLsn, Position position)
+      throws SQLException, InterruptedException {
+    if (inFlight.size() >= MAX_IN_FLIGHT) {
+      ticker.sleep(5);
+      return List.of();
+    }
+    Flag.Table table = waiting.getFirst().table();
+    List<Flag> due = new ArrayList<>();
+    while (due.size() < ROWS_PER_POLL
+        && isFirstDue(beforeLsn)
+        && waiting.getFirst().table().equals(table)) {
+      due.add(waiting.removeFirst());
+    }
+    Map<Flag, SourceRecord> rows = store.read(table, due, position);
+    inFlight.addAll(rows.keySet());
+    if (sent.size() > MAX_REMEMBERED) {
+      sent.clear(); // costs at most a duplicate
+    }
+    rows.keySet().forEach(flag -> sent.put(flag.id(), flag));
+    sentCommittedBefore = queriedAt.lsn();
+    // The others were resent, polled or deleted in the meantime.
+    store.delete(due.stream().filter(flag -> !rows.containsKey(flag)).toList());
+    return due.stream()
+        .filter(rows::containsKey)
+        .<SourceRecord>map(flag -> new Flag.FlaggedRecord(rows.get(flag), flag))
+        .toList();
+  }
+
+  /**
+   * The slot contains a fallback row too if its transaction committed after the slot was created.
+   *
+   * @return null if the row was already sent from the table; otherwise the event, with its flag
+   */
+  @Nullable SourceRecord deduplicate(SourceRecord event, Position position) {
+    if (position.commitLsn() > sentCommittedBefore) {
+      sent.clear();
+    }
+    if ((waiting.isEmpty() && sent.isEmpty())
+        || !(event.value() instanceof Struct change)
+        || !(change.get("after") instanceof Struct row)
+        || row.schema().field("id") == null) {
+      return event;
+    }
+    String table = ChangeInspector.tableOf(change);
+    Flag copy = sent.remove(String.valueOf(row.get("id")));
+    if (copy != null && copy.table().plainName().equals(table) && position.lsn() < copy.lsn()) {
+      return null;
+    }
+    for (Iterator<Flag> flags = waiting.iterator(); flags.hasNext(); ) {
+      Flag flag = flags.next();
+      if (flag.id().equals(row.get("id")) && flag.table().plainName().equals(table)) {
+        flags.remove();
+        inFlight.add(flag);
+        return new Flag.FlaggedRecord(event, flag);
+      }
+    }
+    return event;
+  }
+
+  /** Deletes the rows that are acknowledged or held, and returns their number. */
+  public int deleteDelivered(SentFlags sentFlags) throws SQLException {
+    List<Flag> flags = sentFlags.takeDeletable();
+    if (!flags.isEmpty()) {
+      store.delete(flags);
+      flags.forEach(inFlight::remove);
+    }
+    return flags.size();
+  }
+}

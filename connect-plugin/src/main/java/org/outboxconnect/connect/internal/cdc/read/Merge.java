@@ -1,0 +1,138 @@
+package org.outboxconnect.connect.internal.cdc.read;
+
+import java.sql.SQLException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Set;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.store.Catalog;
+import org.outboxconnect.connect.internal.cdc.store.CdcStore;
+import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
+import org.outboxconnect.connect.internal.cdc.store.Probes;
+import org.outboxconnect.connect.internal.delivery.Receipt;
+
+/**
+ * Turns a session's changes and fallback rows into one ordered sequence of records.
+ *
+ * <p>A fallback row is in no stream, but has to arrive before the later events of its aggregate. So
+ * a change waits while a row is due before it. It also drops what an earlier session has delivered,
+ * and what is not an event.
+ */
+public final class Merge {
+
+  private final Catalog catalog;
+  private final ChangeEvents events;
+  private final ChangeStream stream;
+  private final ChangeFilter filter;
+  private final FallbackRows fallback;
+  private final Probes probes;
+  private final Position.Origin origin;
+
+  /** The changes up to this one were delivered by an earlier session. */
+  private final Position delivered;
+
+  private final Deque<SourceRecord> changes = new ArrayDeque<>();
+
+  /** Fallback rows have no position, and repeat the offset of the previous record. */
+  private Position previous;
+
+  public Merge(
+      CdcStore store,
+      CdcConfig config,
+      ChangeStream stream,
+      FallbackRows fallback,
+      Position.Origin origin,
+      Position delivered) {
+    this.catalog = store.catalog();
+    this.events = new ChangeEvents(config);
+    this.stream = stream;
+    this.filter = new ChangeFilter(catalog, config);
+    this.fallback = fallback;
+    this.probes = store.probes();
+    this.origin = origin;
+    this.delivered = delivered;
+    // Without a session, so that it is never confirmed: it may belong to another server.
+    this.previous = delivered.from(new Position.Origin(origin.source(), "", 0));
+  }
+
+  /**
+   * Returns either streamed changes or fallback rows.
+   *
+   * @param outboxes the registered ones
+   */
+  public List<SourceRecord> next(Set<String> outboxes) throws SQLException, InterruptedException {
+    if (changes.isEmpty()) {
+      changes.addAll(stream.poll());
+    }
+    List<SourceRecord> records = new ArrayList<>(changes.size());
+    while (!changes.isEmpty() && !waitsForFallbackRows(changes.getFirst())) {
+      SourceRecord record = convert(changes.removeFirst(), outboxes);
+      if (record != null) {
+        records.add(record);
+        previous = Position.of(record);
+      }
+    }
+    boolean isFirstChangeWaiting = records.isEmpty() && !changes.isEmpty();
+    if (isFirstChangeWaiting) {
+      return fallback.take(Position.of(changes.getFirst()).lsn(), previous);
+    }
+    return records;
+  }
+
+  /**
+   * Call it when every record that {@link #next} has returned is held, or covered by the receipt.
+   */
+  public void sent(Receipt receipt) {
+    if (changes.isEmpty()) {
+      stream.sent(receipt);
+    }
+  }
+
+  /** The offset for a record that has none, once every record so far is returned or stored. */
+  public Position previous() {
+    return previous;
+  }
+
+  private boolean waitsForFallbackRows(SourceRecord change) throws SQLException {
+    if (filter.isNew(change)) {
+      catalog.findInstallations(); // its outbox may have a registry of its own
+    }
+    if (stream.isInherited()) {
+      return false;
+    } else if (fallback.areDueBefore(Position.of(change))) {
+      return true;
+    }
+    stream.verify(fallback.queriedAt());
+    return false;
+  }
+
+  private @Nullable SourceRecord convert(SourceRecord change, Set<String> outboxes)
+      throws SQLException, InterruptedException {
+    Position position = Position.of(change);
+    ChangeFilter.Kind kind = filter.kindOf(change, position, outboxes);
+    boolean isProbe = kind == ChangeFilter.Kind.EVENT && !probes.noteRow(change, position);
+    if (isProbe || position.isCoveredBy(delivered)) {
+      return null;
+    }
+    return switch (kind) {
+      case OTHER_TABLE -> null;
+      case HEARTBEAT -> heartbeat(position);
+      case EVENT -> fallback.deduplicate(filter.event(change), position);
+      case NOT_A_ROW -> filter.unlessForeignMessage(change, position, fallback.queriedAt().lsn());
+    };
+  }
+
+  /** Confirming a change's own LSN keeps its transaction, which commits after it. */
+  private SourceRecord heartbeat(Position position) {
+    probes.noteHeartbeat(position);
+    long confirmable = Math.max(origin.startLsn(), position.lsn());
+    return events.heartbeat(
+        position.from(new Position.Origin(origin.source(), origin.session(), confirmable)));
+  }
+}

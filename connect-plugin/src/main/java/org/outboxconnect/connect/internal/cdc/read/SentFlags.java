@@ -1,0 +1,37 @@
+package org.outboxconnect.connect.internal.cdc.read;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import org.outboxconnect.connect.internal.cdc.change.Flag;
+import org.outboxconnect.connect.internal.delivery.Receipt;
+
+/**
+ * The flags of the fallback rows that a task has sent or held, until they can be deleted. It
+ * outlives a session, because an acknowledgment can arrive after that has failed.
+ */
+public final class SentFlags {
+
+  private record Sent(Flag flag, Receipt receipt) {}
+
+  private final Deque<Sent> sent = new ArrayDeque<>();
+
+  /** For a row whose record Kafka has to acknowledge. */
+  public void add(Flag flag, Receipt receipt) {
+    sent.add(new Sent(flag, receipt));
+  }
+
+  /** For a row whose event is held, also on the standbys. */
+  public void addHeld(Flag flag) {
+    sent.addFirst(new Sent(flag, Receipt.NOTHING));
+  }
+
+  List<Flag> takeDeletable() {
+    List<Flag> flags = new ArrayList<>();
+    while (!sent.isEmpty() && sent.getFirst().receipt.isAcknowledged()) {
+      flags.add(sent.removeFirst().flag);
+    }
+    return flags;
+  }
+}

@@ -1,0 +1,72 @@
+package org.outboxconnect.connect.internal.cdc.read;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.OptionalLong;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.slot.Slot;
+import org.outboxconnect.connect.internal.cdc.store.SpillStore;
+
+/**
+ * The changes that {@code outboxctl spill} has moved out of the slot. They precede the slot's, and
+ * like those they are given up only from the front.
+ */
+public final class SpillTable {
+
+  private final SpillStore store;
+  private long deletedUntil = Long.MIN_VALUE;
+
+  public SpillTable(SpillStore store) {
+    this.store = store;
+  }
+
+  /**
+   * Does what {@link Slot#resume} does, for the table and the slot together.
+   *
+   * @param sent the last position that this task has had acknowledged
+   */
+  public Position resume(Slot slot, CdcConfig config, Position stored, Position sent)
+      throws SQLException, InterruptedException {
+    slot.passSpilled(store.state());
+    if (!store.state().isOffsetStale()) {
+      return slot.resume(stored);
+    } else if (deleteBefore(sent)) {
+      return sent;
+    } else if (stored.isFrom(config) && deleteBefore(stored)) {
+      return stored;
+    }
+    // An offset in the slot does not prove that the spilled changes were sent. And once they are
+    // repeated, all that follow them must be, or held events would change places.
+    return Position.NONE;
+  }
+
+  /** Returns false unless the transaction of this position is among the spilled ones. */
+  private boolean deleteBefore(Position delivered) throws SQLException {
+    if (delivered.transactionId() == 0) {
+      return false;
+    }
+    OptionalLong first = store.sequenceOf(delivered);
+    if (first.isPresent()) {
+      delete(first.getAsLong() - 1);
+    }
+    return first.isPresent();
+  }
+
+  /** Whether a change was spilled before the database moved to this cluster. */
+  boolean isInherited(SpillStore.Row row) {
+    return row.sequence() <= store.state().inheritedUntil();
+  }
+
+  /** Throws if a spill has run since the session began. */
+  List<SpillStore.Row> page(long afterSequence) throws SQLException {
+    return store.page(Math.max(afterSequence, deletedUntil));
+  }
+
+  /** Deletes the changes up to a number, and returns how many of them were events. */
+  long delete(long untilSequence) throws SQLException {
+    SpillStore.Deleted deleted = store.delete(deletedUntil, untilSequence);
+    deletedUntil = deleted.until();
+    return deleted.events();
+  }
+}

@@ -1,0 +1,195 @@
+package org.outboxconnect.connect.internal.cdc.reader;
+
+import static java.util.Objects.requireNonNullElse;
+
+import java.lang.reflect.Proxy;
+import java.sql.Driver;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.apache.kafka.connect.source.SourceConnector;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.apache.kafka.connect.source.SourceTask;
+import org.apache.kafka.connect.source.SourceTaskContext;
+import org.apache.kafka.connect.storage.OffsetStorageReader;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.postgres.CdcConnection;
+import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
+import org.outboxconnect.connect.internal.cdc.store.Moment;
+import org.outboxconnect.contract.internal.postgresql.SessionSettings;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One run of Debezium's task. It is loaded by name, so that the jar works with the Debezium version
+ * in its plugin folder, and loads without one.
+ */
+public final class DebeziumStream implements ChangeStream {
+
+  private static final Logger LOG = LoggerFactory.getLogger(DebeziumStream.class);
+
+  private final SourceTask task;
+
+  private final UnrelatedTables unrelated;
+  private final Position.Origin origin;
+
+  /** Equal to Debezium's, which is a new map for each record that Connect has to compare. */
+  private final Map<String, String> partition;
+
+  private Position previous = Position.NONE;
+
+  /** What Debezium gets when it reads its offset, which it then confirms to the slot. */
+  private volatile @Nullable Position confirmed;
+
+  private DebeziumStream(
+      SourceTask task,
+      UnrelatedTables unrelated,
+      Position.Origin origin,
+      Map<String, String> partition) {
+    this.partition = partition;
+    this.task = task;
+    this.unrelated = unrelated;
+    this.origin = origin;
+  }
+
+  public static SourceConnector connector() {
+    try {
+      SourceConnector connector = create(CdcConfig.DEBEZIUM_CONNECTOR, SourceConnector.class);
+      Driver driver = create("org.postgresql.Driver", Driver.class);
+      Versions.requireSupported(
+          connector.version(), driver.getMajorVersion() + "." + driver.getMinorVersion());
+      return connector;
+    } catch (ReflectiveOperationException | LinkageError e) {
+      throw new ConnectException(
+          "Cannot load Debezium's PostgreSQL connector. [Hint: install the full archive, or put the slim one into Debezium's plugin folder]",
+          e);
+    }
+  }
+
+  private static <T> T create(String className, Class<T> type) throws ReflectiveOperationException {
+    return Class.forName(className).asSubclass(type).getConstructor().newInstance();
+  }
+
+  /** Starts streaming at the slot's position. */
+  public static DebeziumStream start(
+      CdcConfig config,
+      boolean fast,
+      SourceTaskContext context,
+      CdcConnection database,
+      Position.Origin origin)
+      throws SQLException {
+    UnrelatedTables unrelated = new UnrelatedTables(database, config);
+    Map<String, String> settings = config.forDebezium();
+    settings.put("table.exclude.list", unrelated.find());
+    // Debezium runs no statement of ours on its replication connection. The user's options win.
+    settings.remove("database.options");
+    settings.put(
+        "driver.options",
+        SessionSettings.BASE.startupOptions(database.major())
+            + " "
+            + config.driverProperties().getProperty("options", ""));
+    DebeziumStream stream;
+    try {
+      stream =
+          new DebeziumStream(
+              fast
+                  ? FastPath.task(config, settings)
+                  : (SourceTask) connector().taskClass().getConstructor().newInstance(),
+              unrelated,
+              origin,
+              config.sourcePartition());
+    } catch (ReflectiveOperationException e) {
+      throw new ConnectException("Cannot create Debezium's task", e);
+    }
+    try {
+      stream.task.initialize(withReader(context, new Reader(stream::offsetToConfirm)));
+      stream.task.start(settings);
+      return stream;
+    } catch (RuntimeException e) {
+      stream.close();
+      throw e;
+    }
+  }
+
+  /** A proxy, because the interface differs between Connect versions. */
+  private static SourceTaskContext withReader(SourceTaskContext context, Reader reader) {
+    return (SourceTaskContext)
+        Proxy.newProxyInstance(
+            SourceTaskContext.class.getClassLoader(),
+            new Class<?>[] {SourceTaskContext.class},
+            (proxy, method, arguments) ->
+                method.getName().equals("offsetStorageReader")
+                    ? reader
+                    : method.invoke(context, arguments));
+  }
+
+  private record Reader(Supplier<@Nullable Map<String, Object>> source)
+      implements OffsetStorageReader {
+    @Override
+    public <T> @Nullable Map<String, Object> offset(Map<String, T> partition) {
+      return source.get();
+    }
+
+    @Override
+    public <T> Map<Map<String, T>, @Nullable Map<String, Object>> offsets(
+        Collection<Map<String, T>> partitions) {
+      Map<Map<String, T>, @Nullable Map<String, Object>> offsets = new HashMap<>();
+      partitions.forEach(partition -> offsets.put(partition, source.get()));
+      return offsets;
+    }
+  }
+
+  @Override
+  public List<SourceRecord> poll() throws InterruptedException {
+    List<SourceRecord> changes = requireNonNullElse(task.poll(), List.of());
+    List<SourceRecord> positioned = new ArrayList<>(changes.size());
+    for (SourceRecord change : changes) {
+      previous = previous.next(change.sourceOffset(), origin);
+      positioned.add(
+          new SourceRecord(
+              partition,
+              previous,
+              change.topic(),
+              change.kafkaPartition(),
+              change.keySchema(),
+              change.key(),
+              change.valueSchema(),
+              change.value(),
+              change.timestamp(),
+              change.headers()));
+    }
+    return positioned;
+  }
+
+  @Override
+  public void verify(Moment moment) throws SQLException {
+    unrelated.verify(moment);
+  }
+
+  @Override
+  public void confirm(Position position) throws InterruptedException {
+    confirmed = position;
+    task.commit();
+  }
+
+  private @Nullable Map<String, Object> offsetToConfirm() {
+    Position position = confirmed;
+    return position == null ? null : new HashMap<>(position);
+  }
+
+  @Override
+  public void close() {
+    try {
+      task.stop();
+    } catch (RuntimeException e) {
+      LOG.warn("Debezium's task did not stop cleanly", e);
+    }
+  }
+}

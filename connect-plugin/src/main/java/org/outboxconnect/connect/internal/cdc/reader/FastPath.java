@@ -1,0 +1,84 @@
+package org.outboxconnect.connect.internal.cdc.reader;
+
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.apache.kafka.connect.source.SourceTask;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.postgresql.internal.PeekingSocketFactory;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides whether a task uses the package {@code fast}, and creates its classes by name, so that
+ * they are never linked against another Debezium.
+ */
+public final class FastPath {
+
+  static final String TESTED_DEBEZIUM = "3.7.1.Final";
+
+  private static final Logger LOG = LoggerFactory.getLogger(FastPath.class);
+  private static final String PACKAGE = FastPath.class.getPackageName() + ".fast.";
+
+  private FastPath() {}
+
+  /** Whether the fast path can be used. It logs the answer. */
+  public static boolean isUsable(CdcConfig config) {
+    Optional<String> obstacle = obstacle(config, DebeziumStream.connector().version());
+    obstacle.ifPresentOrElse(
+        reason ->
+            LOG.info(
+                "Slot [{}] is read on Debezium's plain path, which is slower, because {}",
+                config.slot(),
+                reason),
+        () -> LOG.info("Slot [{}] is read on the fast path", config.slot()));
+    return obstacle.isEmpty();
+  }
+
+  static Optional<String> obstacle(CdcConfig config, String debezium) {
+    if (!config.wantsFastPath()) {
+      return Optional.of(CdcConfig.FAST_PATH + " is false");
+    } else if (!debezium.equals(TESTED_DEBEZIUM)) {
+      return Optional.of(
+          "the fast path needs Debezium %s, not %s".formatted(TESTED_DEBEZIUM, debezium));
+    } else if (!sharesClassLoader("org.postgresql.Driver")
+        || !sharesClassLoader(CdcConfig.DEBEZIUM_CONNECTOR)) {
+      return Optional.of("Debezium or the driver is outside the plugin's folder");
+    }
+    return Stream.of(
+            "driver.socketFactory",
+            "database.socketFactory",
+            CdcConfig.CONNECTION_FACTORY,
+            "sourceinfo.struct.maker",
+            "queue.provider.type",
+            "poll.dispatch.interval.ms")
+        .filter(config.given()::containsKey)
+        .findFirst()
+        .map(key -> key + " is set");
+  }
+
+  /** Debezium and the driver load one of our classes by name. */
+  static boolean sharesClassLoader(String className) {
+    try {
+      return FastPath.class.getClassLoader().equals(Class.forName(className).getClassLoader());
+    } catch (ClassNotFoundException missing) {
+      return false;
+    }
+  }
+
+  /** Creates Debezium's task, and adapts its settings. */
+  static SourceTask task(CdcConfig config, Map<String, String> settings)
+      throws ReflectiveOperationException {
+    settings.put("driver.socketFactory", PeekingSocketFactory.class.getName());
+    settings.put("sourceinfo.struct.maker", PACKAGE + "SampledLag");
+    settings.put("poll.interval.ms", "1"); // Debezium still sleeps after five empty reads
+    settings.put(
+        "max.queue.size", String.valueOf(Integer.MAX_VALUE)); // the hand-over has the limits
+    settings.put("max.queue.size.in.bytes", "0");
+    return Class.forName(PACKAGE + "WakingTask")
+        .asSubclass(SourceTask.class)
+        .getConstructor(int.class, long.class, int.class)
+        .newInstance(
+            config.batchRecords(), config.batchBytes(), (int) config.idleWait().toMillis());
+  }
+}

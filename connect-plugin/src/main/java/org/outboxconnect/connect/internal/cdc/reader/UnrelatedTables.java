@@ -1,0 +1,95 @@
+package org.outboxconnect.connect.internal.cdc.reader;
+
+import java.sql.SQLException;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.postgres.CdcConnection;
+import org.outboxconnect.connect.internal.cdc.store.Moment;
+
+/**
+ * The tables that Debezium must not load: it reads the definition of every table that passes its
+ * filter, which is slow and fails on some. They are excluded by name, because an include list would
+ * miss an outbox that is added, renamed or dropped while its events are in the slot.
+ */
+final class UnrelatedTables {
+
+  private static final String WITHOUT_EVENTS =
+      """
+      SELECT nspname || '.' || relname FROM pg_class AS class JOIN pg_namespace AS namespace ON namespace.oid = relnamespace
+      WHERE relkind IN ('r', 'p', 'v', 'm') AND nspname !~ '^(pg_|information_schema$)'
+      GROUP BY 1 HAVING NOT bool_or(relname = 'outbox_heartbeat' OR EXISTS (
+        SELECT FROM pg_attribute WHERE attrelid = class.oid AND attname = 'aggregate_type'))
+      """;
+  private static final String PUBLISHED =
+      "SELECT schemaname || '.' || tablename FROM pg_publication_tables WHERE pubname = ?::name";
+  private static final String ALL_TABLES =
+      "SELECT EXISTS (SELECT FROM pg_publication WHERE pubname = ?::name AND puballtables)";
+  private static final String REGISTERED =
+      """
+      SELECT nspname || '.' || relname FROM %s.outbox_registry
+      JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS namespace ON namespace.oid = relnamespace
+      """;
+
+  private final CdcConnection database;
+  private final CdcConfig config;
+  private final Set<String> excluded = new HashSet<>();
+  private boolean publishesAllTables;
+  private Moment verifiedAt = Moment.NEVER;
+
+  UnrelatedTables(CdcConnection database, CdcConfig config) {
+    this.database = database;
+    this.config = config;
+  }
+
+  /** Finds them, and returns the value for Debezium's {@code table.exclude.list}. */
+  String find() throws SQLException {
+    excluded.addAll(database.query(WITHOUT_EVENTS, row -> row.getString(1)));
+    publishesAllTables = database.one(ALL_TABLES, row -> row.getBoolean(1), config.publication());
+    excluded.removeAll(wanted());
+    return excluded.stream()
+        .map(UnrelatedTables::escaped)
+        .collect(Collectors.joining("|", "(?-i:", ")"));
+  }
+
+  /** Debezium splits the list at commas, so even these are written as code points. */
+  private static String escaped(String name) {
+    return name.codePoints()
+        .mapToObj(
+            c ->
+                c < 128 && (Character.isLetterOrDigit(c) || c == '_')
+                    ? Character.toString(c)
+                    : c == '.' ? "\\." : "\\x{" + Integer.toHexString(c) + "}")
+        .collect(Collectors.joining());
+  }
+
+  /**
+   * Ends the session if a published table has taken an excluded name. The next session reads its
+   * changes again, because no later change has been handed over.
+   */
+  void verify(Moment moment) throws SQLException {
+    if (publishesAllTables
+        ? !moment.equals(verifiedAt)
+        : moment.publishedTables() != verifiedAt.publishedTables()) {
+      if (wanted().stream().anyMatch(excluded::contains)) {
+        throw new SQLException(
+            "The publication contains a table that Debezium's current filter excludes", "55000");
+      }
+      verifiedAt = moment;
+    }
+  }
+
+  /** A publication of all tables does not say which ones matter, so the registry decides. */
+  private Set<String> wanted() throws SQLException {
+    Set<String> tables = new HashSet<>();
+    if (publishesAllTables) {
+      for (String installation : database.installations()) {
+        tables.addAll(database.query(REGISTERED.formatted(installation), row -> row.getString(1)));
+      }
+    } else {
+      tables.addAll(database.query(PUBLISHED, row -> row.getString(1), config.publication()));
+    }
+    return tables;
+  }
+}

@@ -1,0 +1,135 @@
+package org.outboxconnect.connect.internal.cdc.reader.fast;
+
+import io.debezium.connector.base.QueueProvider;
+import io.debezium.pipeline.DataChangeEvent;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.connect.data.Field;
+import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Debezium's queue, as one batch that the task takes whole. The batch is due when the socket is
+ * empty, when it is full, or when the task has waited a few milliseconds for either. Thread-safe.
+ */
+final class HandOver implements QueueProvider<DataChangeEvent> {
+
+  /** A relay that is busy decoding delivers at least this many records per millisecond. */
+  private static final int RECORDS_PER_MILLI = 50;
+
+  private final int maxRecords;
+  private final long maxSize;
+  private List<SourceRecord> batch = new ArrayList<>();
+  private long size;
+  private boolean due;
+  private volatile int count;
+  private volatile boolean full;
+
+  /**
+   * @param maxSize in characters and bytes; a batch exceeds it by at most one record
+   */
+  HandOver(int maxRecords, long maxSize) {
+    this.maxRecords = maxRecords;
+    this.maxSize = maxSize;
+  }
+
+  @Override
+  public synchronized void enqueue(DataChangeEvent event) {
+    batch.add(event.getRecord());
+    count = batch.size();
+    size += sizeOf(event.getRecord().value());
+    if (count >= maxRecords || size >= maxSize) {
+      full = true;
+      due = true;
+    }
+    if (count == 1 || full) {
+      notifyAll();
+    }
+  }
+
+  /** Unlike Debezium's estimate, this does not encode the strings. */
+  private static long sizeOf(@Nullable Object value) {
+    if (value instanceof String text) {
+      return text.length();
+    } else if (value instanceof Struct struct) {
+      long sum = 0;
+      for (Field field : struct.schema().fields()) {
+        sum += field.name().equals("source") ? 0 : sizeOf(struct.get(field));
+      }
+      return sum;
+    } else if (value instanceof ByteBuffer bytes) {
+      return bytes.remaining();
+    } else if (value instanceof List<?> array) {
+      return array.stream().mapToLong(each -> Long.BYTES + sizeOf(each)).sum();
+    }
+    return value instanceof byte[] bytes ? bytes.length : 0;
+  }
+
+  /** Makes the batch due, because no further record is available now. */
+  void release() {
+    if (count > 0) {
+      wake();
+    }
+  }
+
+  /** Ends the task's wait, even if the batch is empty. */
+  synchronized void wake() {
+    due = true;
+    notifyAll();
+  }
+
+  /** Returns whether the batch has room, after waiting for that. */
+  @SuppressWarnings("WaitNotInLoop") // the caller repeats it
+  boolean awaitRoom(int maxMillis) throws InterruptedException {
+    if (full) {
+      synchronized (this) {
+        if (full) {
+          wait(maxMillis);
+        }
+      }
+    }
+    return !full;
+  }
+
+  /** Takes the batch once it is due. It is empty if no record arrives in time. */
+  @SuppressWarnings("WaitNotInLoop") // an early return only makes the batch smaller
+  synchronized List<SourceRecord> take(int maxMillis) throws InterruptedException {
+    if (count == 0 && !due) {
+      wait(maxMillis);
+    }
+    if (count > 0 && !due) {
+      wait(Math.max(1, maxRecords / RECORDS_PER_MILLI));
+    }
+    List<SourceRecord> taken = batch;
+    batch = new ArrayList<>(taken.size());
+    count = 0;
+    size = 0;
+    due = false;
+    full = false;
+    notifyAll();
+    return taken;
+  }
+
+  /** Debezium's own poll calls this only between a failure and its report. */
+  @Override
+  public synchronized @Nullable DataChangeEvent poll() {
+    count = Math.max(0, count - 1);
+    return batch.isEmpty() ? null : new DataChangeEvent(batch.remove(0));
+  }
+
+  @Override
+  public int size() {
+    return count;
+  }
+
+  @Override
+  public String name() {
+    return "outbox-hand-over";
+  }
+
+  @Override
+  public void configure(Map<String, ?> settings) {}
+}

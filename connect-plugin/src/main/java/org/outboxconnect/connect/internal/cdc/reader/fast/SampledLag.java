@@ -1,0 +1,61 @@
+package org.outboxconnect.connect.internal.cdc.reader.fast;
+
+import io.debezium.config.CommonConnectorConfig;
+import io.debezium.connector.postgresql.PostgresSourceInfoStructMaker;
+import io.debezium.connector.postgresql.SourceInfo;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.connect.data.Schema;
+import org.apache.kafka.connect.data.SchemaBuilder;
+import org.apache.kafka.connect.data.Struct;
+
+/**
+ * Samples Debezium's lag metric. Debezium wakes a metrics thread for every event that has a time,
+ * and prefers the field {@code source.ts_usec} for it. This adds that field, and leaves it null for
+ * all but one event in 100 ms.
+ */
+public final class SampledLag extends PostgresSourceInfoStructMaker {
+
+  private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /**
+   * Debezium creates several makers. Connect compares their schemas by content unless identical.
+   */
+  private static final Map<Schema, Schema> SCHEMAS = new ConcurrentHashMap<>();
+
+  private final SourceCopies copies = new SourceCopies(super::struct);
+  private Schema schema = SchemaBuilder.struct().build();
+  private long nextSample = System.nanoTime();
+
+  /** Called by Debezium. */
+  public SampledLag() {}
+
+  @Override
+  public void init(String connector, String version, CommonConnectorConfig config) {
+    super.init(connector, version, config);
+    schema = SCHEMAS.computeIfAbsent(super.schema(), SampledLag::withTime);
+  }
+
+  private static Schema withTime(Schema plain) {
+    SchemaBuilder builder = SchemaBuilder.struct().name(plain.name()).version(plain.version());
+    plain.fields().forEach(field -> builder.field(field.name(), field.schema()));
+    return builder.field(SourceInfo.TIMESTAMP_USEC_KEY, Schema.OPTIONAL_INT64_SCHEMA).build();
+  }
+
+  @Override
+  public Schema schema() {
+    return schema;
+  }
+
+  @Override
+  public Struct struct(SourceInfo position) {
+    Struct source = copies.of(position, schema);
+    long now = System.nanoTime();
+    if (now - nextSample >= 0) {
+      nextSample = now + INTERVAL_NANOS;
+      source.put(SourceInfo.TIMESTAMP_USEC_KEY, source.get(SourceInfo.TIMESTAMP_US_KEY));
+    }
+    return source;
+  }
+}

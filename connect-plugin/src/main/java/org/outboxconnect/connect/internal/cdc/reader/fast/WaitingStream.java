@@ -1,0 +1,92 @@
+package org.outboxconnect.connect.internal.cdc.reader.fast;
+
+import io.debezium.connector.postgresql.connection.Lsn;
+import io.debezium.connector.postgresql.connection.ReplicationStream;
+import java.sql.SQLException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.outboxconnect.connect.internal.cdc.reader.SocketPace;
+
+/** Waits on the socket where Debezium would sleep. */
+@SuppressWarnings("try") // the close method of Debezium's interface declares Exception
+final class WaitingStream implements ReplicationStream {
+
+  private final ReplicationStream stream;
+  private final HandOver handOver;
+  private final int idleMillis;
+  private final SocketPace pace = new SocketPace();
+
+  WaitingStream(ReplicationStream stream, HandOver handOver, int idleMillis) {
+    this.stream = stream;
+    this.handOver = handOver;
+    this.idleMillis = idleMillis;
+  }
+
+  /** Returns false after the idle time, so that Debezium can check whether it has been stopped. */
+  @Override
+  public boolean readPending(ReplicationMessageProcessor processor)
+      throws SQLException, InterruptedException {
+    if (!handOver.awaitRoom(idleMillis)) {
+      return false;
+    } else if (next(processor)) {
+      return true;
+    }
+    if (pace.pauseIfBusy() && next(processor)) {
+      return true;
+    }
+    handOver.release();
+    // One deadline for all rounds, because the server's keep-alives also end a wait.
+    long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(idleMillis);
+    while (SocketPace.awaitBytes(deadline)) {
+      if (next(processor)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean next(ReplicationMessageProcessor processor)
+      throws SQLException, InterruptedException {
+    boolean found = stream.readPending(processor);
+    if (found) {
+      pace.count();
+    }
+    return found;
+  }
+
+  @Override
+  public void read(ReplicationMessageProcessor processor)
+      throws SQLException, InterruptedException {
+    stream.read(processor);
+  }
+
+  @Override
+  public void flushLsn(Lsn lsn) throws SQLException {
+    stream.flushLsn(lsn);
+  }
+
+  @Override
+  public Lsn lastReceivedLsn() {
+    return stream.lastReceivedLsn();
+  }
+
+  @Override
+  public Lsn startLsn() {
+    return stream.startLsn();
+  }
+
+  @Override
+  public void startKeepAlive(ExecutorService executor) {
+    stream.startKeepAlive(executor);
+  }
+
+  @Override
+  public void stopKeepAlive() {
+    stream.stopKeepAlive();
+  }
+
+  @Override
+  public void close() throws Exception {
+    stream.close();
+  }
+}

@@ -1,0 +1,96 @@
+package org.outboxconnect.connect.internal.cdc.reader.fast;
+
+import io.debezium.config.Configuration;
+import io.debezium.connector.base.QueueProviderService;
+import io.debezium.connector.base.QueueProviderServiceProvider;
+import io.debezium.connector.postgresql.PostgresConnectorConfig;
+import io.debezium.connector.postgresql.PostgresConnectorTask;
+import io.debezium.connector.postgresql.PostgresOffsetContext;
+import io.debezium.connector.postgresql.PostgresPartition;
+import io.debezium.connector.postgresql.PostgresSchema;
+import io.debezium.connector.postgresql.connection.PostgresConnection;
+import io.debezium.connector.postgresql.connection.ReplicationConnection;
+import io.debezium.connector.postgresql.connection.ReplicationStream;
+import io.debezium.pipeline.ChangeEventSourceCoordinator;
+import io.debezium.pipeline.ErrorHandler;
+import io.debezium.service.spi.ServiceRegistry;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.sql.SQLException;
+import java.util.List;
+import org.apache.kafka.connect.source.SourceRecord;
+
+/** Debezium's task, woken by events instead of timers. */
+public final class WakingTask extends PostgresConnectorTask {
+
+  private final HandOver handOver;
+  private final int idleMillis;
+
+  /**
+   * Creates the task.
+   *
+   * @param maxRecords the most records in a batch
+   * @param maxSize the size at which a batch is full, in characters and bytes
+   * @param idleMillis the longest that a poll, or stopping, waits when there are no events
+   */
+  public WakingTask(int maxRecords, long maxSize, int idleMillis) {
+    this.handOver = new HandOver(maxRecords, maxSize);
+    this.idleMillis = idleMillis;
+  }
+
+  @Override
+  public ChangeEventSourceCoordinator<PostgresPartition, PostgresOffsetContext> start(
+      Configuration config) {
+    ChangeEventSourceCoordinator<PostgresPartition, PostgresOffsetContext> started =
+        super.start(config);
+    SampledSummary.install(started);
+    return started;
+  }
+
+  /** Not through a service manifest, which every Debezium connector of the folder would load. */
+  @Override
+  protected void registerServiceProviders(ServiceRegistry registry) {
+    super.registerServiceProviders(registry);
+    registry.registerServiceProvider(
+        new QueueProviderServiceProvider() {
+          @Override
+          public QueueProviderService createService(Configuration config, ServiceRegistry all) {
+            return new QueueProviderService(handOver);
+          }
+        });
+  }
+
+  @Override
+  protected ReplicationConnection buildReplicationConnection(
+      PostgresConnection jdbc, PostgresSchema schema, PostgresConnectorConfig config)
+      throws SQLException {
+    ReplicationConnection connection = super.buildReplicationConnection(jdbc, schema, config);
+    return (ReplicationConnection)
+        Proxy.newProxyInstance(
+            ReplicationConnection.class.getClassLoader(),
+            new Class<?>[] {ReplicationConnection.class},
+            (proxy, method, arguments) -> {
+              try {
+                Object result = method.invoke(connection, arguments);
+                return result instanceof ReplicationStream stream
+                    ? new WaitingStream(stream, handOver, idleMillis)
+                    : result;
+              } catch (InvocationTargetException failure) {
+                throw failure.getTargetException();
+              }
+            });
+  }
+
+  @Override
+  public List<SourceRecord> doPoll() throws InterruptedException {
+    boolean hasFailed = getErrorHandler().map(ErrorHandler::getProducerThrowable).isPresent();
+    return hasFailed ? super.doPoll() : handOver.take(idleMillis); // Debezium's poll throws it
+  }
+
+  /** Debezium confirms the offset at the start of the next poll. */
+  @Override
+  public void commit() throws InterruptedException {
+    super.commit();
+    handOver.wake();
+  }
+}

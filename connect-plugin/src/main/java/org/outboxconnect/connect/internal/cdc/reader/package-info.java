@@ -1,0 +1,8 @@
+/**
+ * The two ways to stream a slot: Debezium's task, and the direct reader. Debezium is used only
+ * through Connect's API, except in {@code fast}.
+ */
+@NullMarked
+package org.outboxconnect.connect.internal.cdc.reader;
+
+import org.jspecify.annotations.NullMarked;

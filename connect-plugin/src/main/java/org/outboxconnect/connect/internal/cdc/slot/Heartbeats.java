@@ -1,0 +1,53 @@
+package org.outboxconnect.connect.internal.cdc.slot;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.TimeUnit;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.delivery.Receipt;
+import org.outboxconnect.relay.internal.engine.Ticker;
+
+/**
+ * Says when a session's next heartbeat is due. Each carries the time of the newest earlier one up
+ * to which Kafka has acknowledged every record, so that {@code outbox_status} need not wait for an
+ * offset flush.
+ */
+public final class Heartbeats {
+
+  private record Sent(Receipt receipt, long commitMicros) {}
+
+  private final Duration interval;
+  private final Ticker ticker;
+  private final Deque<Sent> inFlight = new ArrayDeque<>();
+  private long acknowledgedMicros;
+  private long reportedMicros;
+  private long nextNanos;
+
+  public Heartbeats(Duration interval, Ticker ticker) {
+    this.interval = interval;
+    this.ticker = ticker;
+    this.nextNanos = ticker.nanos();
+  }
+
+  /** Notes a heartbeat that has come back through the slot. */
+  public void sent(Position heartbeat, Receipt receipt) {
+    inFlight.add(new Sent(receipt, heartbeat.commitMicros()));
+  }
+
+  /** One is due early when the relay has caught up, so that a restart adds less to the age. */
+  public boolean isDue() {
+    while (!inFlight.isEmpty() && inFlight.getFirst().receipt.isAcknowledged()) {
+      acknowledgedMicros = inFlight.removeFirst().commitMicros;
+    }
+    return ticker.nanos() - nextNanos >= 0
+        || acknowledgedMicros - reportedMicros > 3 * TimeUnit.MICROSECONDS.convert(interval);
+  }
+
+  /** Starts the next interval, and returns the time that its heartbeat carries. */
+  public long begin() {
+    reportedMicros = acknowledgedMicros;
+    nextNanos = ticker.nanos() + interval.toNanos();
+    return acknowledgedMicros;
+  }
+}

@@ -1,0 +1,141 @@
+package org.outboxconnect.connect.internal.cdc.slot;
+
+import java.sql.SQLException;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.apache.kafka.connect.errors.RetriableException;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.store.SlotStore;
+import org.outboxconnect.connect.internal.cdc.store.SpillStore;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.contract.internal.postgresql.PgOutput;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides where a session resumes.
+ *
+ * <p>The slot always has every undelivered event, but also delivered ones: it trails the offset
+ * that Connect stores, and a crash rewinds it. That offset can suppress those duplicates, but after
+ * a restore it belongs to another WAL history, in which it would skip new events. LSN, system
+ * identifier and timeline prove nothing, because a restored copy can repeat them all. So the slot
+ * moves to an offset only if it contains that offset's transaction.
+ */
+public final class Slot {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Slot.class);
+
+  /**
+   * Temporary files, disk, memory, program limits and cancellation. A peek stores whole
+   * transactions, so it would fail on every retry, whereas streaming stores nothing.
+   */
+  private static final String OVER_A_LIMIT = "53...|54...|57014";
+
+  private final SlotStore store;
+  private final CdcConfig config;
+
+  public Slot(SlotStore store, CdcConfig config) {
+    this.store = store;
+    this.config = config;
+  }
+
+  /**
+   * Moves the slot up to a stored offset, if that is proven to belong to this WAL history.
+   *
+   * @return the offset if it can be used to suppress duplicates, otherwise {@link Position#NONE}
+   */
+  public Position resume(Position stored) throws SQLException {
+    long confirmed = store.idlePosition();
+    if (!stored.isFrom(config)) {
+      return Position.NONE;
+    }
+    if (stored.commitLsn() > confirmed) {
+      try {
+        if (!store.contains(stored)) {
+          return reject(stored);
+        }
+      } catch (SQLException e) {
+        if (!isOverALimit(e)) {
+          throw e;
+        }
+        LOG.warn(
+            "Cannot verify the stored offset, so the events of slot [{}] after LSN {} are sent again: {}. [Hint: to avoid such duplicates, raise that limit for the connector's role]",
+            config.slot(),
+            PgOutput.lsnText(confirmed),
+            e.getMessage());
+        return stored; // it covers only a transaction with its ID and commit time
+      }
+      advanceTo(stored);
+    } else if (stored.isFromDebezium()
+        && stored.commitLsn() > 0
+        && stored.commitLsn() < confirmed) {
+      // For this connector's own offsets, the database's record of confirmations shows the same.
+      store.reportGap(
+          "slot \"%s\" is at %s, beyond the stored offset %s"
+              .formatted(
+                  config.slot(),
+                  PgOutput.lsnText(confirmed),
+                  PgOutput.lsnText(stored.commitLsn())));
+    }
+    return stored;
+  }
+
+  /**
+   * Moves the slot past the last spilled transaction, if it still has that one. The spill was then
+   * interrupted before it had confirmed, or a crash has undone its confirmation. Without the proof
+   * or the standbys, the slot keeps its position, which causes duplicates.
+   *
+   * <p>A task that parks waits for the standbys instead. Repeated events change their order among
+   * the held ones until all are repeated, and a later session would move the slot past the rest.
+   */
+  public void passSpilled(SpillStore.State spills) throws SQLException, InterruptedException {
+    Position last = spills.lastSpilled();
+    if (last.commitLsn() <= store.idlePosition() || !provablyHas(last)) {
+      return;
+    } else if (store.awaitStandbys(spills.installation())) {
+      advanceTo(last);
+    } else if (new ConnectorModel(config.given()).parks()) {
+      throw new RetriableException(
+          "Slot [%s] waits until its standbys have the spilled events, which a failover would otherwise lose. [Hint: check the standbys]"
+              .formatted(config.slot()));
+    }
+  }
+
+  private void advanceTo(Position position) throws SQLException {
+    store.recordConfirmation(position.commitLsn());
+    store.advanceTo(position.commitLsn());
+  }
+
+  private boolean provablyHas(Position position) throws SQLException {
+    try {
+      return store.contains(position);
+    } catch (SQLException e) {
+      if (isOverALimit(e)) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  private static boolean isOverALimit(SQLException failure) {
+    return String.valueOf(failure.getSQLState()).matches(OVER_A_LIMIT);
+  }
+
+  /** Reports that a stored offset belongs to another WAL history, and returns what replaces it. */
+  public Position reject(Position stored) throws SQLException {
+    long confirmed = store.idlePosition();
+    String reason =
+        ("the stored offset %s belongs to another WAL history than slot \"%s\" at %s, so a restore or"
+                + " promotion has undone commits that were already published")
+            .formatted(
+                PgOutput.lsnText(stored.commitLsn()), config.slot(), PgOutput.lsnText(confirmed));
+    store.reportGap(reason);
+    if (config.requiresExactlyOnce()) {
+      throw new ConnectException(
+          ("Cannot resume exactly once: %s. [Hint: no event is lost; run outboxctl recover, or stop the connector, delete its"
+                  + " offsets and resume it, which sends the events in the slot again]")
+              .formatted(reason));
+    }
+    return Position.NONE;
+  }
+}

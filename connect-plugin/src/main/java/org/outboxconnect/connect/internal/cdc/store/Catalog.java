@@ -1,0 +1,35 @@
+package org.outboxconnect.connect.internal.cdc.store;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import org.outboxconnect.connect.internal.cdc.change.Column;
+
+/** What the database knows about the tables and messages that a stream carries. */
+public interface Catalog {
+
+  /**
+   * The quoted schemas in which the migrations ran, as {@link #findInstallations} last saw them.
+   */
+  List<String> installations();
+
+  /** Each tenant schema may have run its own migrations. */
+  void findInstallations() throws SQLException;
+
+  /** The columns of an outbox, by name. */
+  Map<String, Column> columns(String schema, String table) throws SQLException;
+
+  /** Whether the rows of a table that no registry lists can be events. */
+  boolean mayBeOutbox(String schema, String table, List<String> columns) throws SQLException;
+
+  /**
+   * Whether such a table is a backup or an archive, which is published only because all tables are.
+   *
+   * @param transactionId has inserted into it
+   */
+  boolean isCopy(String schema, String table, long transactionId)
+      throws SQLException, InterruptedException;
+
+  /** The latest commit time of a message with this prefix that is for this slot. */
+  double messagesUntilMicros(String prefix) throws SQLException;
+}

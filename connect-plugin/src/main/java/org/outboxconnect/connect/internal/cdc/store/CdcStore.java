@@ -1,0 +1,50 @@
+package org.outboxconnect.connect.internal.cdc.store;
+
+import java.sql.SQLException;
+import java.util.Optional;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+
+/**
+ * One connection to one server. It never reconnects, so all that it says is about the same WAL
+ * history, and after a failure it is of no further use. Threads may share it.
+ */
+public interface CdcStore extends AutoCloseable {
+
+  /** Checks server, slot and publication, and registers the relay. It throws at a problem. */
+  Findings register() throws SQLException;
+
+  /**
+   * Writes a heartbeat row, which returns through the slot.
+   *
+   * @param acknowledgedMicros the commit time of the newest heartbeat up to which Kafka has
+   *     acknowledged every record, or 0
+   */
+  void writeHeartbeat(Findings findings, long acknowledgedMicros) throws SQLException;
+
+  SlotStore slot();
+
+  FallbackStore fallbackRows();
+
+  Catalog catalog();
+
+  Probes probes();
+
+  /** Makes a session the only one that may add to the held events of an installation. */
+  HeldStore takeHeld(String installation, String session) throws SQLException;
+
+  /** Makes a session the only reader of spilled changes. Empty if the schema is older than V19. */
+  Optional<SpillStore> takeSpilled(Findings findings, String session, Position stored)
+      throws SQLException;
+
+  /** Starts streaming at the slot's position. */
+  ChangeStream stream(Position.Origin origin) throws SQLException;
+
+  /** From now on, runs an action when the server shuts down, even if the task is not polled. */
+  void onShutdown(Runnable action);
+
+  /** Throws if that action has run. */
+  void throwIfShutDown() throws SQLException;
+
+  @Override
+  void close();
+}

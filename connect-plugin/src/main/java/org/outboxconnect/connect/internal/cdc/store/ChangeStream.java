@@ -1,0 +1,37 @@
+package org.outboxconnect.connect.internal.cdc.store;
+
+import java.sql.SQLException;
+import java.util.List;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.delivery.Receipt;
+
+/** Decodes the slot for one session, from the slot's position on. */
+public interface ChangeStream extends AutoCloseable {
+
+  /**
+   * The next changes in the form of Debezium's change events, each with a {@link Position} as its
+   * offset. It returns none after a short wait.
+   */
+  List<SourceRecord> poll() throws SQLException, InterruptedException;
+
+  /** Whether the changes of the last poll precede all of this cluster's, whatever their LSNs. */
+  default boolean isInherited() {
+    return false;
+  }
+
+  /** Throws if the stream may have omitted a change of an outbox before this moment. */
+  default void verify(Moment moment) throws SQLException {}
+
+  /**
+   * Call it before the next poll. The receipt covers the record of every change of the last poll,
+   * except those that are held or dropped.
+   */
+  default void sent(Receipt receipt) {}
+
+  /** Lets the slot advance to the commit LSN of a position. Any thread may call it. */
+  void confirm(Position position) throws SQLException, InterruptedException;
+
+  @Override
+  void close();
+}

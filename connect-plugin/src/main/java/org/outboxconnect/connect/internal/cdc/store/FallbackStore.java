@@ -1,0 +1,44 @@
+package org.outboxconnect.connect.internal.cdc.store;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.cdc.change.Flag;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+
+/** The rows that writers have left in the outboxes, because they could not rely on the slot. */
+public interface FallbackStore {
+
+  /** A moment, and whether the slot had fallback rows to publish after it. */
+  record Observation(Moment moment, boolean hasFallbackRows) {}
+
+  /**
+   * The first flags, in the order of their writes.
+   *
+   * @param completeUntil an LSN below which no committed flag is missing
+   */
+  record Flags(List<Flag> flags, long completeUntil) {}
+
+  /** The stream has ended, or is not this server's. */
+  final class InactiveSlotException extends SQLException {
+    private static final long serialVersionUID = 1;
+
+    public InactiveSlotException(String slot) {
+      super("Slot [%s] is no longer being read".formatted(slot), "08006");
+    }
+  }
+
+  /** Throws {@link InactiveSlotException} unless the slot is being read. */
+  Observation observe() throws SQLException;
+
+  /** Returns a page of flags more than the given number, if there are that many. */
+  Flags flags(int inFlight) throws SQLException;
+
+  /** The record of each flagged row that is still unpublished, with the given offset. */
+  Map<Flag, SourceRecord> read(Flag.Table table, List<Flag> flags, Position offset)
+      throws SQLException;
+
+  /** Deletes the flags, and deletes or marks their rows. */
+  void delete(List<Flag> flags) throws SQLException;
+}

@@ -1,0 +1,18 @@
+package org.outboxconnect.connect.internal.cdc.store;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * What a check of the database has found, if nothing prevents streaming.
+ *
+ * @param installationOfOutbox of each outbox in the publication, which is given as schema.table
+ * @param activeInstallations those that have a table in the publication
+ */
+public record Findings(
+    Map<String, String> installationOfOutbox,
+    Set<String> activeInstallations,
+    List<String> heartbeatInstallations,
+    List<String> warnings,
+    List<String> gaps) {}

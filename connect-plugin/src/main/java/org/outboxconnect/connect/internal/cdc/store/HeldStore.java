@@ -1,0 +1,107 @@
+package org.outboxconnect.connect.internal.cdc.store;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The parked and held events that one installation has for the slot. Each has a sequence number,
+ * and the events of an aggregate leave in that order. An aggregate is known by its hash.
+ */
+public interface HeldStore {
+
+  /**
+   * A row of an outbox as texts.
+   *
+   * @param types the names of {@code ColumnType}
+   */
+  record Columns(List<String> names, List<String> types, List<@Nullable String> texts) {
+
+    /** False for a malformed message. */
+    public boolean isEvent() {
+      return names.contains("payload");
+    }
+  }
+
+  /**
+   * Why an event is held.
+   *
+   * @param rule what a parked event has violated
+   */
+  record HoldReason(HeldState state, @Nullable String rule) {}
+
+  /**
+   * An event to store.
+   *
+   * @param table schema.table; null if the event names none
+   * @param lsn 0 for a fallback row
+   * @param commitMicros 0 if it is unknown
+   */
+  record NewRow(
+      String id,
+      @Nullable String table,
+      long lsn,
+      long commitMicros,
+      long aggregate,
+      String topic,
+      HoldReason reason,
+      Columns columns) {}
+
+  /**
+   * A stored event.
+   *
+   * @param columns null if it is parked, or waits for an event before its page
+   */
+  record Row(
+      long sequence,
+      boolean isLast,
+      long aggregate,
+      String topic,
+      HeldState state,
+      String schema,
+      String table,
+      @Nullable Columns columns) {}
+
+  /** A stored event that stays for another reason than before. */
+  record Update(long sequence, String topic, HoldReason reason) {}
+
+  /**
+   * What operators have left.
+   *
+   * @param count rises whenever one retries or discards an event
+   * @param parkedTopics those that have refused two events in a short time
+   */
+  record OperatorChanges(long count, List<String> missingTopics, List<String> parkedTopics) {}
+
+  /** Passes on each aggregate that has rows. */
+  void forEachAggregate(LongConsumer action) throws SQLException;
+
+  /** Those of the aggregates that have rows. */
+  List<Long> heldAmong(long[] aggregates) throws SQLException;
+
+  /** Empty if the count is still the known one. */
+  Optional<OperatorChanges> operatorChanges(long knownCount) throws SQLException;
+
+  /**
+   * Appends events in one durable transaction, and returns the sequence number of the first. An
+   * event that is already stored moves to the end instead. It keeps its number if it is a fallback
+   * row, or if an earlier session has stored a fallback row of its aggregate behind it.
+   */
+  long append(List<NewRow> rows) throws SQLException;
+
+  /** The highest sequence number that was ever given out. Only a restore lowers it. */
+  long lastSequence() throws SQLException;
+
+  /** The next rows after a sequence number. */
+  List<Row> page(long afterSequence) throws SQLException;
+
+  void update(List<Update> updates) throws SQLException;
+
+  /** Parks an event that Kafka has refused. The second of a topic also holds that topic. */
+  void parkRefused(long sequence, String topic, String cause) throws SQLException;
+
+  /** Deletes acknowledged events, and marks their retained rows. */
+  void delete(List<Long> sequences) throws SQLException;
+}

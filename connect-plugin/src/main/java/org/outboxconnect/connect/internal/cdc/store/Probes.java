@@ -1,0 +1,25 @@
+package org.outboxconnect.connect.internal.cdc.store;
+
+import java.sql.SQLException;
+import org.apache.kafka.connect.errors.RetriableException;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+
+/** Checks that the stream still carries the rows of each outbox. It decides nothing about order. */
+public interface Probes {
+
+  /** Call it before writing a heartbeat. It does nothing while the previous round is open. */
+  void beginRound() throws SQLException;
+
+  /** Notes a row of an outbox, and returns whether it is an event rather than a probe. */
+  boolean noteRow(SourceRecord record, Position position);
+
+  void noteHeartbeat(Position position);
+
+  /**
+   * Ends the round once the stream has passed its samples.
+   *
+   * @throws RetriableException if a probe is lost; nothing more may be confirmed then
+   */
+  void endRoundIfDue(long startLsn) throws SQLException;
+}

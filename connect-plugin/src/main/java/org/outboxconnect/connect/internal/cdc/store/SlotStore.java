@@ -1,0 +1,40 @@
+package org.outboxconnect.connect.internal.cdc.store;
+
+import java.sql.SQLException;
+import java.util.Optional;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+
+/** The replication slot, its standbys, and what the database records about it. */
+public interface SlotStore {
+
+  /** The confirmed LSN. It throws while the slot is in use, because then it can still change. */
+  long idlePosition() throws SQLException;
+
+  /**
+   * Whether the slot has the transaction of a position, by its ID and commit time. That transaction
+   * either ends at the position's commit LSN, or is the next one after it.
+   */
+  boolean contains(Position position) throws SQLException;
+
+  /** Must precede every confirmation, or the slot looks as if something else had moved it. */
+  void recordConfirmation(long lsn) throws SQLException;
+
+  /** Confirms an LSN while the slot is idle. */
+  void advanceTo(long lsn) throws SQLException;
+
+  void recordUndecodable() throws SQLException;
+
+  void reportGap(String reason) throws SQLException;
+
+  /** No change has been written at or after this LSN. */
+  long endOfWal() throws SQLException;
+
+  /** All that has been committed is before this LSN. */
+  long flushedLsn() throws SQLException;
+
+  /** A standby that could take the slot over, and has not received the WAL up to an LSN. */
+  Optional<String> standbyBehind(String installation, long lsn) throws SQLException;
+
+  /** Waits a few seconds, and returns whether the standbys have all that is committed. */
+  boolean awaitStandbys(String installation) throws SQLException, InterruptedException;
+}

@@ -1,0 +1,54 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import java.util.List;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the {@link SendGate} gives for a batch of records: the only way to learn that Kafka has
+ * them. A receipt also covers all earlier records, and a record that an SMT has dropped counts as
+ * acknowledged. Thread-safe.
+ */
+public final class Receipt {
+
+  /** Covers no record. */
+  public static final Receipt NOTHING = new Receipt(null, 0, List.of());
+
+  private final @Nullable SendGate gate;
+
+  /** How many records the gate had with the batch. */
+  private final long end;
+
+  private final List<SourceRecord> batch;
+
+  Receipt(@Nullable SendGate gate, long end, List<SourceRecord> batch) {
+    this.gate = gate;
+    this.end = end;
+    this.batch = batch;
+  }
+
+  /** Whether its own batch has no record. */
+  public boolean isEmpty() {
+    return batch.isEmpty();
+  }
+
+  public boolean isAcknowledged() {
+    return gate == null || gate.hasSettled(end);
+  }
+
+  /** Returns whether it is acknowledged, after waiting for that. */
+  public boolean await(long maxMillis) throws InterruptedException {
+    return gate == null || gate.awaitSettled(end, maxMillis);
+  }
+
+  /** The receipt that ends with one record of the batch; for any other record, this one. */
+  @SuppressWarnings("ReferenceEquality") // two records can be equal
+  public Receipt upTo(SourceRecord record) {
+    for (int i = 0; i < batch.size(); i++) {
+      if (batch.get(i) == record) {
+        return new Receipt(gate, end - batch.size() + i + 1, List.of(record));
+      }
+    }
+    return this;
+  }
+}

@@ -1,0 +1,72 @@
+package org.outboxconnect.contract.internal.postgresql;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Collection;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Queries;
+
+/**
+ * Decides which changes of a slot can be events. The connector and {@code outboxctl spill} share
+ * it, because a change that a spill drops is gone for the connector too.
+ */
+public final class OutboxChanges {
+
+  private static final List<String> EVENT_COLUMNS =
+      List.of("id", "aggregate_type", "aggregate_id", "event_type", "payload", "headers");
+
+  private static final String PREFIX = "outbox.";
+  private static final int MAX_PREFIX = 200; // longer than that of any table
+
+  /**
+   * The events of an adopted table arrive through its outbox. A publication of all tables has no
+   * column lists, so there an outbox shows its position, unlike an archive of an adopted table.
+   */
+  private static final String ADOPTED =
+      """
+      SELECT EXISTS (
+          SELECT FROM pg_trigger JOIN pg_class AS class ON class.oid = tgrelid JOIN pg_namespace AS namespace ON namespace.oid = relnamespace
+          WHERE tgname = 'outbox_forward' AND nspname = ?::name AND relname = ?::name)
+        OR NOT ? AND EXISTS (SELECT FROM pg_publication WHERE pubname = ?::name AND puballtables)
+      """;
+
+  private OutboxChanges() {}
+
+  /**
+   * Whether the rows of a table that no registry lists can be events. The slot can hold those of an
+   * outbox that was renamed, replaced or dropped.
+   */
+  public static boolean mayBeOutbox(
+      Connection database,
+      String publication,
+      String schema,
+      String table,
+      Collection<String> columns)
+      throws SQLException {
+    return columns.containsAll(EVENT_COLUMNS)
+        && !Queries.one(
+            database,
+            ADOPTED,
+            row -> row.getBoolean(1),
+            schema,
+            table,
+            columns.contains("position"),
+            publication);
+  }
+
+  /** Whether a row of an outbox is the connector's own probe, which is never published. */
+  public static boolean isProbe(@Nullable Object aggregateType, @Nullable Object eventType) {
+    return "org.outboxconnect.Probe".equals(eventType) && "outbox-probe".equals(aggregateType);
+  }
+
+  /** Whether a message is meant for an outbox; in any case, as in Debezium's lists of prefixes. */
+  public static boolean isMeantForOutbox(String prefix) {
+    return prefix.regionMatches(true, 0, PREFIX, 0, PREFIX.length());
+  }
+
+  /** The part of a prefix that decides whose message it is. Anybody can choose a very long one. */
+  public static String significantPart(String prefix) {
+    return prefix.substring(0, Math.min(prefix.length(), MAX_PREFIX));
+  }
+}

@@ -1,0 +1,154 @@
+package org.outboxconnect.contract.internal.postgresql;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Parses the messages of pgoutput, protocol version 1, for the connector and for {@code outboxctl
+ * spill}. A spill stores messages that the connector reads later, so both must see the same in
+ * them.
+ */
+public final class PgOutput {
+
+  /** PostgreSQL counts its microseconds from the year 2000. */
+  public static final long POSTGRES_EPOCH_MICROS = 946_684_800_000_000L;
+
+  /** For a replication connection. These determine the text of values. */
+  public static final SessionSettings SESSION =
+      SessionSettings.BASE.with("bytea_output", "hex").with("TimeZone", "UTC");
+
+  /** One message. */
+  public sealed interface Message {}
+
+  /** Starts a transaction, which its ID and commit time identify. */
+  public record Begin(long transactionId, long commitMicros) implements Message {}
+
+  /** Ends a transaction, whose commit record ends at this LSN. */
+  public record Commit(long endLsn) implements Message {}
+
+  /**
+   * Describes a table before its first insert, and again after it has changed.
+   *
+   * @param columnTypes the OID of each column's type, in the order of a row's values
+   */
+  public record Relation(int oid, String schema, String table, Map<String, Integer> columnTypes)
+      implements Message {}
+
+  /** A new row. Its values are parsed only on demand, because most rows may be of other tables. */
+  public record Insert(int relationOid, ByteBuffer row) implements Message {
+
+    /** The text of each column, or null. */
+    public @Nullable String[] values() {
+      ByteBuffer fields = row.duplicate();
+      @Nullable String[] values = new String[fields.getShort()];
+      for (int i = 0; i < values.length; i++) {
+        byte kind = fields.get();
+        if (kind == 't') {
+          values[i] = text(fields, fields.getInt());
+        } else if (kind != 'n') {
+          throw new UnexpectedMessageException("a value of kind " + kind);
+        }
+      }
+      return values;
+    }
+  }
+
+  /** A message from {@code pg_logical_emit_message}. */
+  public record Emitted(boolean isTransactional, long lsn, String prefix, ByteBuffer content)
+      implements Message {}
+
+  /** An update, delete, truncate, type or origin. */
+  public record Ignored() implements Message {}
+
+  /** The server has sent what this version of the protocol does not have. */
+  public static final class UnexpectedMessageException extends IllegalArgumentException {
+    private static final long serialVersionUID = 1;
+
+    private UnexpectedMessageException(String what) {
+      super(what);
+    }
+  }
+
+  private PgOutput() {}
+
+  /** Leaves the buffer's position unchanged. */
+  public static Message parse(ByteBuffer message) {
+    ByteBuffer fields = message.duplicate();
+    byte kind = fields.get();
+    return switch (kind) {
+      case 'B' -> begin(fields);
+      case 'C' -> commit(fields);
+      case 'R' -> relation(fields);
+      case 'I' -> insert(fields);
+      case 'M' -> emitted(fields);
+      case 'U', 'D', 'T', 'Y', 'O' -> new Ignored();
+      default -> throw new UnexpectedMessageException("a message of kind " + kind);
+    };
+  }
+
+  /** As PostgreSQL writes an LSN. */
+  public static String lsnText(long lsn) {
+    return "%X/%X".formatted(lsn >>> 32, lsn & 0xFFFF_FFFFL);
+  }
+
+  private static Begin begin(ByteBuffer fields) {
+    fields.getLong(); // where the commit record starts
+    long micros = fields.getLong() + POSTGRES_EPOCH_MICROS;
+    return new Begin(Integer.toUnsignedLong(fields.getInt()), micros);
+  }
+
+  private static Commit commit(ByteBuffer fields) {
+    fields.get(); // flags
+    fields.getLong(); // where the commit record starts
+    return new Commit(fields.getLong());
+  }
+
+  private static Relation relation(ByteBuffer fields) {
+    int oid = fields.getInt();
+    String schema = name(fields);
+    String table = name(fields);
+    fields.get(); // replica identity
+    Map<String, Integer> types = new LinkedHashMap<>();
+    for (int left = fields.getShort(); left > 0; left--) {
+      fields.get(); // whether it is part of the key
+      types.put(name(fields), fields.getInt());
+      fields.getInt(); // type modifier
+    }
+    return new Relation(oid, schema, table, types);
+  }
+
+  private static Insert insert(ByteBuffer fields) {
+    int oid = fields.getInt();
+    fields.get(); // a new row
+    return new Insert(oid, fields);
+  }
+
+  private static Emitted emitted(ByteBuffer fields) {
+    boolean isTransactional = (fields.get() & 1) != 0;
+    long lsn = fields.getLong();
+    String prefix = name(fields);
+    int length = fields.getInt();
+    return new Emitted(isTransactional, lsn, prefix, fields.limit(fields.position() + length));
+  }
+
+  /** Reads a text that ends with a zero byte. */
+  private static String name(ByteBuffer fields) {
+    int length = 0;
+    while (fields.get(fields.position() + length) != 0) {
+      length++;
+    }
+    String name = text(fields, length);
+    fields.get();
+    return name;
+  }
+
+  private static String text(ByteBuffer fields, int length) {
+    int start = fields.position();
+    fields.position(start + length);
+    return new String(fields.array(), fields.arrayOffset() + start, length, UTF_8);
+  }
+}
