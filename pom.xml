@@ -52,6 +52,7 @@
     <module>replication-slot-monitor</module>
     <module>examples/demo</module>
     <module>examples/document-stores</module>
+    <module>testing/cdc-simulation</module>
     <module>testing/store-tests</module>
     <module>testing/repository-tests</module>
     <module>testing/benchmarks</module>

@@ -1,0 +1,299 @@
+package org.outboxconnect.simulation;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.store.CdcStore;
+import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
+import org.outboxconnect.simulation.Schedule.Action;
+
+/**
+ * Runs the CDC relay's production classes on one thread, between a database, a worker and a broker
+ * in memory. A seed fixes the setup and every step. {@link Ledger} checks the guarantees after each
+ * step; when the faults stop, everything has to be delivered, and the tables have to be empty.
+ */
+final class CdcSimulation {
+
+  private static final int STEPS_WITH_FAULTS = 1_500;
+  private static final int MAX_STEPS_TO_DRAIN = 60_000;
+
+  private final long seed;
+  private final Defect defect;
+  private final Schedule schedule;
+  private final CdcConfig config;
+  private final MemoryServer server;
+  private final MemoryCommands commands;
+  private final MemoryBroker broker = new MemoryBroker();
+  private final Ledger ledger;
+  private final MemoryWorker worker;
+  private final int pageRows;
+  private final int interleavedPercent;
+  private final List<Action> actions = new ArrayList<>();
+  private MemoryStore connection;
+  private MemorySpill spill;
+  private MemoryServer.Copy backup;
+
+  CdcSimulation(long seed, Defect defect) {
+    this.seed = seed;
+    this.defect = defect;
+    this.schedule = new Schedule(seed);
+    boolean parks = schedule.chance(85);
+    boolean isExactlyOnce = schedule.chance(30);
+    this.config = config(parks, isExactlyOnce);
+    this.server =
+        new MemoryServer(schedule, schedule.oneOf(List.of(MemoryServer.Standby.values())));
+    this.commands = new MemoryCommands(server);
+    this.ledger = new Ledger(server, isExactlyOnce);
+    this.worker =
+        new MemoryWorker(config, this::connect, this::disconnect, broker, schedule, ledger);
+    this.pageRows = schedule.between(1, 4);
+    this.interleavedPercent = schedule.oneOf(List.of(0, 10, 30));
+    schedule.note(
+        "parks: %s, exactly-once: %s, standby: %s, page: %d"
+            .formatted(parks, isExactlyOnce, server.standby, pageRows));
+    addWork(new Writers(server, schedule, ledger, parks));
+    addFaults();
+  }
+
+  static CdcConfig config(boolean parks, boolean isExactlyOnce) {
+    Map<String, String> settings = new HashMap<>();
+    for (String required :
+        List.of("database.hostname", "database.dbname", "database.user", "topic.prefix")) {
+      settings.put(required, "outbox");
+    }
+    settings.put("reader", "direct");
+    settings.put("heartbeat.interval.ms", "1000");
+    settings.put("retriable.restart.connector.wait.ms", "250");
+    settings.put("exactly.once.support", isExactlyOnce ? "required" : "requested");
+    settings.put("transforms", "guard,outbox");
+    settings.put("transforms.guard.type", "org.outboxconnect.smt.OutboxGuard");
+    settings.put("transforms.guard.on.violation", parks ? "park" : "fail");
+    settings.put("transforms.guard.payload.max.bytes", Integer.toString(Event.GUARD_LIMIT));
+    settings.put("transforms.outbox.type", "io.debezium.transforms.outbox.EventRouter");
+    settings.put("transforms.outbox.route.by.field", "aggregate_type");
+    settings.put("transforms.outbox.route.topic.replacement", "${routedByValue}");
+    return new CdcConfig(settings);
+  }
+
+  private CdcStore connect() {
+    connection = new MemoryStore(server, schedule, config, pageRows);
+    return new StoreCalls(this::interleave, schedule, defect).wrap(CdcStore.class, connection);
+  }
+
+  private void disconnect() {
+    if (connection != null) {
+      connection.close();
+    }
+    if (server.slotReader() instanceof MemoryStream stream) {
+      stream.close();
+    }
+  }
+
+  /** Each seed has its own speeds, so that some have a backlog, a slow broker or a slow standby. */
+  private void addWork(Writers writers) {
+    actions.add(new Action(200, worker::runTaskThread));
+    sometimes(40, worker::runBackgroundThread);
+    sometimes(80, worker::transmit);
+    sometimes(80, worker::acknowledge);
+    sometimes(20, worker::flushOffsets);
+    sometimes(10, worker::watch);
+    sometimes(20, writers::write);
+    sometimes(15, writers::endTransaction);
+    sometimes(15, () -> server.replicate(schedule.between(1, 8)));
+    sometimes(15, server::synchronizeSlot);
+    sometimes(2, server::checkpoint);
+    sometimes(3, this::resolveEvent);
+    sometimes(3, this::repairTopics);
+    sometimes(4, this::recover);
+    sometimes(30, this::continueSpill);
+  }
+
+  private void sometimes(int weight, Runnable action) {
+    actions.add(new Action(weight * schedule.oneOf(List.of(1, 2, 4)), action));
+  }
+
+  /** Each seed has only some kinds of fault, or they would hide each other's effects. */
+  private void addFaults() {
+    inSomeSeeds(70, 5, worker::kill);
+    inSomeSeeds(40, 3, () -> worker.stop("it is restarted"));
+    inSomeSeeds(40, 3, noted("end the task's connections", this::disconnect));
+    inSomeSeeds(40, 2, () -> breakTopic(Access.DENIED));
+    inSomeSeeds(30, 2, () -> breakTopic(Access.MISSING));
+    inSomeSeeds(40, 2, noted("crash the server", server::crash));
+    inSomeSeeds(45, 3, this::startOrInterruptSpill);
+    inSomeSeeds(20, 1, changingHistory("lose the slot", server::dropSlot));
+    inSomeSeeds(20, 3, this::backUpOrRestore);
+    inSomeSeeds(
+        server.standby == MemoryServer.Standby.NONE ? 0 : 50,
+        2,
+        changingHistory("promote the standby", server::promoteStandby));
+  }
+
+  private void inSomeSeeds(int percent, int weight, Runnable fault) {
+    if (schedule.chance(percent)) {
+      sometimes(weight, fault);
+    }
+  }
+
+  private Runnable noted(String step, Runnable action) {
+    return () -> {
+      schedule.note(step);
+      action.run();
+    };
+  }
+
+  private Runnable changingHistory(String step, Runnable fault) {
+    return () -> {
+      fault.run();
+      backup = null;
+      schedule.note(
+          "%s: the WAL ends at %d, %s".formatted(step, server.flushedLsn(), server.slot()));
+      ledger.historyChanged();
+    };
+  }
+
+  private void backUpOrRestore() {
+    MemoryServer.Copy copy = backup;
+    if (copy == null) {
+      backup = server.backUp();
+    } else {
+      changingHistory("restore a snapshot", () -> server.restore(copy)).run();
+    }
+  }
+
+  private void breakTopic(Access access) {
+    String topic = schedule.oneOf(Writers.AGGREGATE_TYPES);
+    schedule.note("topic " + topic + " is " + access);
+    broker.set(topic, access);
+  }
+
+  private void repairTopics() {
+    if (broker.repairTopics()) {
+      schedule.note("repair the topics");
+    }
+  }
+
+  private void resolveEvent() {
+    if (commands.stoppedEvents().isEmpty()) {
+      return;
+    }
+    String id = schedule.oneOf(commands.stoppedEvents()).id();
+    String event = " #" + Event.numberOf(id);
+    schedule.runOneOf(
+        List.of(
+            new Action(1, noted("retry" + event, () -> commands.retry(id))),
+            new Action(3, noted("correct" + event, () -> commands.correctAndRetry(id))),
+            new Action(
+                1,
+                noted(
+                    "discard" + event,
+                    () -> {
+                      commands.discard(id);
+                      ledger.discarded(id);
+                    }))));
+  }
+
+  private void recover() {
+    worker.deleteOffsetOfOtherHistory();
+    if (server.slot() == null) {
+      noted("recreate the slot", commands::repairSlot).run();
+    } else {
+      commands.resend().forEach(event -> schedule.note("resend #" + event.number()));
+    }
+  }
+
+  private boolean isSpilling() {
+    return spill != null && spill.isRunning();
+  }
+
+  private void startOrInterruptSpill() {
+    if (isSpilling()) {
+      noted("interrupt the spill", spill::interrupt).run();
+    } else {
+      spill =
+          MemorySpill.start(server, defect != Defect.SPILL_CONFIRMS_BEFORE_THE_STANDBY_HAS_THE_ROWS)
+              .orElse(null);
+      schedule.note(spill == null ? "spill refuses" : "start a spill");
+    }
+  }
+
+  private void continueSpill() {
+    if (isSpilling()) {
+      spill.step(schedule.between(1, 10));
+      schedule.note(
+          "spill: %d rows, slot at %d"
+              .formatted(server.tables().spilled.size(), server.slot().confirmedLsn()));
+    }
+  }
+
+  /** Between two calls of the task. */
+  private void interleave() {
+    ledger.checkNothingIsLost();
+    while (schedule.chance(interleavedPercent)) {
+      step();
+    }
+  }
+
+  private void step() {
+    schedule.blockFor(schedule.between(0, 10));
+    schedule.runOneOf(actions);
+    ledger.checkNothingIsLost();
+  }
+
+  /** Throws an error with the seed and its steps if a guarantee does not hold. */
+  Ledger run() {
+    try {
+      for (int step = 0; step < STEPS_WITH_FAULTS; step++) {
+        step();
+      }
+      drain();
+      ledger.checkGaps();
+      return ledger;
+    } catch (AssertionError | RuntimeException failure) {
+      throw new AssertionError(
+          "Seed %d: %s. Repeat it with -Dsimulation.first=%d -Dsimulation.seeds=1. Its steps:%n%s%nSeed %d: %s"
+              .formatted(
+                  seed,
+                  failure.getMessage(),
+                  seed,
+                  String.join("\n", schedule.steps()),
+                  seed,
+                  failure.getMessage()),
+          failure);
+    }
+  }
+
+  private void drain() {
+    schedule.note("the faults and the writers stop");
+    broker.repairTopics();
+    actions.clear();
+    actions.add(new Action(6, worker::runTaskThread));
+    Stream.<Runnable>of(worker::transmit, worker::acknowledge)
+        .forEach(work -> actions.add(new Action(3, work)));
+    Stream.<Runnable>of(
+            worker::runBackgroundThread,
+            worker::flushOffsets,
+            worker::watch,
+            () -> server.replicate(8),
+            this::resolveEvent,
+            this::recover,
+            this::continueSpill)
+        .forEach(work -> actions.add(new Action(1, work)));
+    for (int step = 0;
+        server.slot() == null || !server.tables().areDrained() || !ledger.outstanding().isEmpty();
+        step++) {
+      if (step == MAX_STEPS_TO_DRAIN) {
+        throw new AssertionError(
+            "The relay does not finish, and has not delivered " + ledger.outstanding());
+      }
+      step();
+    }
+  }
+
+  List<String> steps() {
+    return schedule.steps();
+  }
+}

@@ -1,0 +1,332 @@
+package org.outboxconnect.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.assertj.core.api.Assertions.tuple;
+
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Test;
+import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
+import org.outboxconnect.connect.internal.cdc.change.Flag;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.config.Problem;
+import org.outboxconnect.connect.internal.cdc.store.CdcStore;
+import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
+import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
+import org.outboxconnect.connect.internal.cdc.store.Findings;
+import org.outboxconnect.connect.internal.cdc.store.HeldState;
+import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+import org.outboxconnect.connect.internal.cdc.store.SpillStore;
+import org.outboxconnect.simulation.Event.Mode;
+import org.outboxconnect.stack.process.Wait;
+
+/** What the simulation assumes about PostgreSQL and outboxctl. Both implementations must pass. */
+@DisplayNameGeneration(ReplaceUnderscores.class)
+abstract class CdcStoreContract {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final long A = 1;
+  private static final long B = 2;
+
+  private final List<AutoCloseable> open = new ArrayList<>();
+  private CdcStore store;
+  private Findings findings;
+  private String session;
+
+  abstract CdcConfig config();
+
+  abstract CdcStore connect() throws SQLException;
+
+  /** In one transaction. Without a slot, the events become fallback rows. */
+  abstract void write(List<Event> events) throws SQLException;
+
+  abstract void dropSlot() throws SQLException;
+
+  /** Returns false if the command refuses. */
+  abstract boolean spill();
+
+  abstract void recover();
+
+  abstract void retry(String id) throws SQLException;
+
+  abstract void discard(String id) throws SQLException;
+
+  abstract boolean hasGap() throws SQLException;
+
+  void beginSession() throws Exception {
+    endSession();
+    store = connect();
+    open.add(store);
+    findings = store.register();
+    session = UUID.randomUUID().toString();
+    Wait.require("an idle slot", TIMEOUT, () -> catchThrowable(store.slot()::idlePosition) == null);
+  }
+
+  void endSession() throws Exception {
+    for (AutoCloseable each : open) {
+      each.close();
+    }
+    open.clear();
+  }
+
+  @Test
+  void should_stream_each_mode_in_order_until_it_is_confirmed() throws Exception {
+    beginSession();
+    write(List.of(event(1, Mode.TRANSIENT), event(2, Mode.WAL_MESSAGE)));
+    write(List.of(event(3, Mode.RETAINED)));
+    ChangeStream stream = stream();
+    List<SourceRecord> first = read(stream);
+    assertThat(numbers(first)).containsExactly(1, 2, 3);
+    assertThatThrownBy(store.slot()::idlePosition).isInstanceOf(SQLException.class);
+
+    beginSession();
+    Position third = Position.of(first.get(2));
+    assertThat(store.slot().contains(third)).isTrue();
+    assertThat(
+            store
+                .slot()
+                .contains(
+                    Position.endOf(
+                        third.transactionId(), third.commitMicros() + 1, third.commitLsn())))
+        .isFalse();
+    store.slot().recordConfirmation(third.commitLsn());
+    store.slot().advanceTo(third.commitLsn());
+
+    assertThat(store.slot().contains(Position.of(first.get(1)))).isFalse();
+    List<SourceRecord> again = read(stream());
+    assertThat(numbers(again)).containsExactly(3);
+    assertThat(Position.of(again.get(0)).identity()).isEqualTo(third.identity());
+    beginSession();
+    assertThat(hasGap()).isFalse();
+  }
+
+  @Test
+  void should_report_a_gap_if_the_slot_has_moved_without_a_record_of_it() throws Exception {
+    beginSession();
+    write(List.of(event(1, Mode.TRANSIENT)));
+    store.slot().advanceTo(store.slot().flushedLsn());
+
+    beginSession();
+
+    assertThat(hasGap()).isTrue();
+  }
+
+  @Test
+  void should_move_a_repeated_event_to_the_end_unless_an_inherited_fallback_row_is_behind_it()
+      throws Exception {
+    beginSession();
+    HeldStore earlier = held();
+    assertThat(earlier.append(List.of(queued(1, 100, A), queued(2, 0, A), queued(3, 300, B))))
+        .isEqualTo(1);
+    session = UUID.randomUUID().toString();
+    HeldStore held = held();
+    assertThatThrownBy(() -> earlier.append(List.of(queued(9, 900, A))))
+        .isInstanceOf(SQLException.class);
+
+    assertThat(held.append(List.of(queued(4, 0, B)))).isEqualTo(4);
+    held.append(List.of(queued(1, 100, A), queued(2, 0, A), queued(3, 300, B)));
+
+    assertThat(held.page(0))
+        .extracting(HeldStore.Row::sequence, row -> row.columns().texts().get(0))
+        .containsExactly(tuple(1L, "1"), tuple(2L, "2"), tuple(4L, "4"), tuple(7L, "3"));
+    assertThat(held.lastSequence()).isEqualTo(7);
+    held.delete(List.of(1L, 2L));
+    assertThat(held.heldAmong(new long[] {A, B})).containsExactly(B);
+    Set<Long> aggregates = new HashSet<>();
+    held.forEachAggregate(aggregates::add);
+    assertThat(aggregates).containsExactly(B);
+  }
+
+  @Test
+  void should_withhold_the_content_of_events_that_wait_and_follow_an_operator() throws Exception {
+    beginSession();
+    HeldStore held = held();
+    held.append(
+        List.of(queued(1, 100, A), queued(2, 200, A), queued(3, 300, B), queued(4, 400, B)));
+    held.parkRefused(1, "order", "too large");
+    assertThat(held.operatorChanges(-1).orElseThrow().parkedTopics()).isEmpty();
+    held.parkRefused(3, "order", "too large");
+    held.update(
+        List.of(
+            new HeldStore.Update(
+                4, "order", new HeldStore.HoldReason(HeldState.TOPIC_MISSING, null))));
+
+    HeldStore.OperatorChanges before = held.operatorChanges(-1).orElseThrow();
+    assertThat(before.parkedTopics()).containsExactly("order");
+    assertThat(before.missingTopics()).containsExactly("order");
+    assertThat(held.operatorChanges(before.count())).isEmpty();
+    assertThat(held.page(1))
+        .extracting(row -> row.columns() != null, HeldStore.Row::isLast)
+        .containsExactly(tuple(false, false), tuple(false, false), tuple(true, true));
+
+    retry(event(1, Mode.TRANSIENT).id());
+    discard(event(3, Mode.TRANSIENT).id());
+
+    assertThat(held.operatorChanges(before.count()).orElseThrow().parkedTopics()).isEmpty();
+    assertThat(held.page(0))
+        .extracting(HeldStore.Row::sequence, HeldStore.Row::state)
+        .containsExactly(
+            tuple(1L, HeldState.QUEUED),
+            tuple(2L, HeldState.QUEUED),
+            tuple(4L, HeldState.TOPIC_MISSING));
+  }
+
+  @Test
+  void should_spill_exactly_what_the_slot_would_have_streamed() throws Exception {
+    beginSession();
+    assertThat(spill()).as("before a connector has offered to send them").isFalse();
+    SpillStore earlier = spilled(Position.NONE);
+    write(List.of(event(1, Mode.TRANSIENT), event(2, Mode.WAL_MESSAGE)));
+    write(List.of(event(3, Mode.RETAINED)));
+    ChangeStream stream = stream();
+    List<SourceRecord> streamed = read(stream);
+    stream.close();
+    Wait.require("an idle slot", TIMEOUT, () -> catchThrowable(store.slot()::idlePosition) == null);
+
+    assertThat(spill()).isTrue();
+    assertThat(spill()).as("again").isTrue();
+
+    assertThatThrownBy(() -> earlier.page(Long.MIN_VALUE)).isInstanceOf(SQLException.class);
+    beginSession();
+    Position third = Position.of(streamed.get(2));
+    SpillStore spills = spilled(third);
+    List<SpillStore.Row> rows = spills.page(Long.MIN_VALUE);
+    assertThat(rows)
+        .extracting(SpillStore.Row::lsn)
+        .hasSize(4)
+        .startsWith(
+            streamed.stream().map(change -> Position.of(change).lsn()).toArray(Long[]::new));
+    assertThat(rows)
+        .extracting(row -> row.relation() != null, row -> row.change() != null)
+        .containsExactly(
+            tuple(true, true), tuple(false, true), tuple(true, true), tuple(false, false));
+    assertThat(spills.state().isOffsetStale()).isTrue();
+    assertThat(spills.state().lastSpilled().transactionId())
+        .isEqualTo(rows.get(3).transaction().id());
+    assertThat(store.slot().idlePosition())
+        .isGreaterThanOrEqualTo(spills.state().lastSpilled().commitLsn());
+    assertThat(spills.sequenceOf(third)).hasValue(rows.get(2).sequence());
+    assertThat(read(stream())).isEmpty();
+    assertThat(hasGap()).isFalse();
+
+    long last = rows.get(3).sequence();
+    assertThat(spills.delete(Long.MIN_VALUE, last)).isEqualTo(new SpillStore.Deleted(last, 3));
+    assertThat(spilled(third).state().isOffsetStale()).as("until Connect stores another").isTrue();
+    assertThat(spilled(Position.NONE).state().isOffsetStale()).isFalse();
+  }
+
+  @Test
+  void should_keep_fallback_rows_without_a_slot_and_report_the_gap_at_its_recovery()
+      throws Exception {
+    beginSession();
+    write(List.of(event(1, Mode.TRANSIENT)));
+    dropSlot();
+    assertThatThrownBy(store::register).isInstanceOf(Problem.Blocked.class);
+    write(List.of(event(2, Mode.WAL_MESSAGE), event(3, Mode.TRANSIENT)));
+
+    recover();
+
+    beginSession();
+    FallbackStore fallback = store.fallbackRows();
+    assertThatThrownBy(fallback::observe).isInstanceOf(FallbackStore.InactiveSlotException.class);
+    assertThat(read(stream())).isEmpty();
+    assertThat(hasGap()).isTrue();
+    FallbackStore.Observation observed = fallback.observe();
+    assertThat(observed.hasFallbackRows()).isTrue();
+    List<Flag> flags = fallback.flags(0).flags();
+    assertThat(flags).allMatch(flag -> flag.lsn() < observed.moment().lsn());
+    Map<Flag, SourceRecord> rows = fallback.read(flags.get(0).table(), flags, Position.NONE);
+    assertThat(numbers(flags.stream().map(rows::get).toList())).containsExactly(2, 3);
+
+    fallback.delete(flags);
+
+    assertThat(fallback.observe().hasFallbackRows()).isFalse();
+    assertThat(fallback.read(flags.get(0).table(), flags, Position.NONE)).isEmpty();
+  }
+
+  @Test
+  void should_resend_the_retained_rows_of_a_lost_slot_unless_they_are_held() throws Exception {
+    beginSession();
+    write(
+        List.of(
+            event(1, Mode.RETAINED),
+            event(2, Mode.RETAINED),
+            event(3, Mode.TRANSIENT),
+            event(4, Mode.RETAINED)));
+    held().append(List.of(queued(2, 200, A)));
+    dropSlot();
+
+    recover();
+
+    beginSession();
+    assertThat(numbers(read(stream()))).containsExactly(1, 4);
+  }
+
+  private static Event event(int number, Mode mode) {
+    return new Event(number, "order", "a", mode, Event.Payload.VALID);
+  }
+
+  private static HeldStore.NewRow queued(int number, long lsn, long aggregate) {
+    return new HeldStore.NewRow(
+        event(number, Mode.TRANSIENT).id(),
+        "public.outbox",
+        lsn,
+        0,
+        aggregate,
+        "order",
+        new HeldStore.HoldReason(HeldState.QUEUED, null),
+        new HeldStore.Columns(
+            List.of("payload"), List.of("TEXT"), List.of(Integer.toString(number))));
+  }
+
+  private HeldStore held() throws SQLException {
+    return store.takeHeld("public", session);
+  }
+
+  private SpillStore spilled(Position stored) throws SQLException {
+    return store.takeSpilled(findings, session, stored).orElseThrow();
+  }
+
+  private ChangeStream stream() throws SQLException {
+    ChangeStream stream =
+        store.stream(
+            new Position.Origin(Position.source(config()), session, store.slot().idlePosition()));
+    open.add(0, stream);
+    return stream;
+  }
+
+  /** The events up to a new heartbeat. */
+  private List<SourceRecord> read(ChangeStream stream) throws SQLException {
+    long end = store.slot().endOfWal();
+    store.writeHeartbeat(findings, 0);
+    List<SourceRecord> changes = new ArrayList<>();
+    Wait.require(
+        "the heartbeat",
+        TIMEOUT,
+        () -> {
+          changes.addAll(stream.poll());
+          return changes.stream()
+              .anyMatch(
+                  change ->
+                      Position.of(change).lsn() >= end && change.topic().endsWith("heartbeat"));
+        });
+    return changes.stream().filter(change -> !change.topic().endsWith("heartbeat")).toList();
+  }
+
+  private List<Integer> numbers(List<SourceRecord> records) {
+    ChangeInspector inspector = new ChangeInspector(config().given());
+    return records.stream().map(inspector::eventId).map(Event::numberOf).toList();
+  }
+}

@@ -1,0 +1,108 @@
+package org.outboxconnect.simulation;
+
+import java.util.List;
+import java.util.Optional;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.cdc.change.Flag;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
+import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
+import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+import org.outboxconnect.connect.internal.cdc.store.SlotStore;
+import org.outboxconnect.connect.internal.cdc.store.SpillStore;
+
+/**
+ * Mistakes that the simulation has to catch. Each changes one call between the relay and its store,
+ * which has the effect of removing one safeguard from the relay.
+ */
+enum Defect {
+  NONE,
+  CONFIRMS_BEFORE_A_HELD_ROW_IS_DURABLE,
+  RELEASES_BEFORE_THE_SESSION_HAS_CAUGHT_UP,
+  DELETES_AN_UNSENT_SPILLED_PAGE,
+  TRUSTS_THE_OFFSET_OF_A_RESTORED_SERVER,
+  TRUSTS_AN_OFFSET_WHOSE_HELD_ROWS_A_RESTORE_HAS_UNDONE,
+  LEAVES_A_REPEATED_EVENT_IN_ITS_PLACE,
+  FORGETS_THE_HELD_AGGREGATES_AT_A_RESTART,
+  OVERLOOKS_FALLBACK_ROWS,
+  DELETES_A_FALLBACK_ROW_WHEN_IT_IS_READ,
+  CONFIRMS_WHAT_IT_HAS_ONLY_READ,
+  CONFIRMS_WITHOUT_A_RECORD_OF_IT,
+  SPILL_CONFIRMS_BEFORE_THE_STANDBY_HAS_THE_ROWS;
+
+  @SuppressWarnings("unchecked") // the arguments of the named methods
+  Object apply(StoreCalls.Call call) throws Throwable {
+    Object[] arguments = call.arguments();
+    switch (this) {
+      case CONFIRMS_BEFORE_A_HELD_ROW_IS_DURABLE -> {
+        if (call.is(SlotStore.class, "standbyBehind")) {
+          return Optional.empty();
+        }
+      }
+      case RELEASES_BEFORE_THE_SESSION_HAS_CAUGHT_UP -> {
+        if (call.is(SlotStore.class, "endOfWal")) {
+          return 0L;
+        }
+      }
+      case DELETES_AN_UNSENT_SPILLED_PAGE -> {
+        if (call.is(SpillStore.class, "delete")) {
+          SpillStore store = (SpillStore) call.target();
+          List<SpillStore.Row> next = store.page((Long) arguments[1]);
+          arguments[1] = next.isEmpty() ? arguments[1] : next.get(next.size() - 1).sequence();
+        }
+      }
+      case TRUSTS_THE_OFFSET_OF_A_RESTORED_SERVER -> {
+        if (call.is(SlotStore.class, "contains")) {
+          return true;
+        }
+      }
+      case TRUSTS_AN_OFFSET_WHOSE_HELD_ROWS_A_RESTORE_HAS_UNDONE -> {
+        if (call.is(HeldStore.class, "lastSequence")) {
+          return Long.MAX_VALUE;
+        }
+      }
+      case LEAVES_A_REPEATED_EVENT_IN_ITS_PLACE -> {
+        if (call.is(HeldStore.class, "append")) {
+          Tables tables = ((MemoryHeldStore) call.target()).store().server.tables();
+          arguments[0] =
+              ((List<HeldStore.NewRow>) arguments[0])
+                  .stream().filter(row -> !tables.isHeld(row.id())).toList();
+        }
+      }
+      case FORGETS_THE_HELD_AGGREGATES_AT_A_RESTART -> {
+        if (call.is(HeldStore.class, "forEachAggregate")) {
+          return null;
+        }
+      }
+      case OVERLOOKS_FALLBACK_ROWS -> {
+        if (call.is(FallbackStore.class, "observe")) {
+          return new FallbackStore.Observation(
+              ((FallbackStore.Observation) call.proceed()).moment(), false);
+        }
+      }
+      case DELETES_A_FALLBACK_ROW_WHEN_IT_IS_READ -> {
+        if (call.is(FallbackStore.class, "read")) {
+          Object rows = call.proceed();
+          ((FallbackStore) call.target()).delete((List<Flag>) arguments[1]);
+          return rows;
+        }
+      }
+      case CONFIRMS_WHAT_IT_HAS_ONLY_READ -> {
+        if (call.is(ChangeStream.class, "poll")) {
+          List<SourceRecord> changes = (List<SourceRecord>) call.proceed();
+          for (SourceRecord change : changes) {
+            ((ChangeStream) call.target()).confirm(Position.of(change));
+          }
+          return changes;
+        }
+      }
+      case CONFIRMS_WITHOUT_A_RECORD_OF_IT -> {
+        if (call.is(SlotStore.class, "recordConfirmation")) {
+          return null;
+        }
+      }
+      case NONE, SPILL_CONFIRMS_BEFORE_THE_STANDBY_HAS_THE_ROWS -> {}
+    }
+    return call.proceed();
+  }
+}

@@ -1,0 +1,52 @@
+package org.outboxconnect.simulation;
+
+import java.util.UUID;
+
+/** An event that a simulated service writes. */
+record Event(String id, String aggregateType, String aggregateId, Mode mode, Payload payload) {
+
+  enum Mode {
+    TRANSIENT,
+    RETAINED,
+    WAL_MESSAGE
+  }
+
+  enum Payload {
+    VALID("valid"),
+    /** The broker refuses it, and nothing lets the task expect that. */
+    UNKNOWN_SCHEMA("alien"),
+    /** The broker refuses it. It is larger than all accepted ones, so the task sends it alone. */
+    OVER_TOPIC_LIMIT("x".repeat(100)),
+    /** The task's own rules refuse it. */
+    OVER_GUARD_LIMIT("x".repeat(2 * GUARD_LIMIT));
+
+    final String json;
+
+    Payload(String text) {
+      this.json = '"' + text + '"';
+    }
+  }
+
+  static final int GUARD_LIMIT = 4_096;
+
+  Event(int number, String aggregateType, String aggregateId, Mode mode, Payload payload) {
+    this(new UUID(0, number).toString(), aggregateType, aggregateId, mode, payload);
+  }
+
+  int number() {
+    return numberOf(id);
+  }
+
+  String aggregate() {
+    return aggregateType + "/" + aggregateId;
+  }
+
+  static int numberOf(String id) {
+    return (int) UUID.fromString(id).getLeastSignificantBits();
+  }
+
+  @Override
+  public String toString() {
+    return "#%d (%s, %s, %s)".formatted(number(), aggregate(), mode, payload);
+  }
+}

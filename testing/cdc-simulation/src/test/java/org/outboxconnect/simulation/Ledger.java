@@ -1,0 +1,185 @@
+package org.outboxconnect.simulation;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/** Knows what was committed and what Kafka has, and checks the guarantees against them. */
+final class Ledger {
+
+  private final MemoryServer server;
+  private final boolean isExactlyOnce;
+  private final Map<String, Event> everCommitted = new HashMap<>();
+
+  /** In the order of their commits, each with the LSN at which that starts. */
+  private final Map<Event, Long> undelivered = new LinkedHashMap<>();
+
+  private final Set<Event> delivered = new HashSet<>();
+  private final Set<Event> discarded = new HashSet<>();
+
+  /** Were only in a slot that is gone. */
+  private final Set<Event> lost = new HashSet<>();
+
+  /** The known ordering exceptions apply to these. */
+  private final Set<Event> mayBeOvertaken = new HashSet<>();
+
+  /** Exactly-once does not hide the duplicates of these. */
+  private final Set<Event> mayRepeat = new HashSet<>();
+
+  private boolean mayHaveGap;
+  private int duplicates;
+  private Tables checkedTables;
+  private MemoryServer.SlotState checkedSlot;
+
+  Ledger(MemoryServer server, boolean isExactlyOnce) {
+    this.server = server;
+    this.isExactlyOnce = isExactlyOnce;
+  }
+
+  void committed(MemoryServer.Commit commit) {
+    for (MemoryServer.Change change : commit.changes()) {
+      everCommitted.put(change.event().id(), change.event());
+      undelivered.put(change.event(), commit.startLsn());
+    }
+    noteMixedWrites(commit.changes().stream().map(MemoryServer.Change::event).toList());
+    if (server.slot() == null) {
+      noteLostEvents();
+    }
+  }
+
+  /** A fallback row can overtake the events that its own transaction has left in the slot. */
+  private void noteMixedWrites(List<Event> events) {
+    Set<String> fallingBack = new HashSet<>();
+    for (int i = events.size() - 1; i >= 0; i--) {
+      Event event = events.get(i);
+      if (server.tables().isFallbackRow(event.id())) {
+        fallingBack.add(event.aggregate());
+      } else if (fallingBack.contains(event.aggregate())) {
+        mayBeOvertaken.add(event);
+      }
+    }
+  }
+
+  private Event eventOf(String id) {
+    Event event = everCommitted.get(id);
+    require(event != null, "Event %s was never committed", id);
+    return event;
+  }
+
+  void discarded(String id) {
+    discarded.add(eventOf(id));
+    mayBeOvertaken.add(eventOf(id));
+  }
+
+  /** Kafka has refused an event while later ones were in flight. */
+  void refusedUnexpectedly(String id) {
+    mayBeOvertaken.add(eventOf(id));
+  }
+
+  /** Call it after the slot was dropped, or the server was replaced with an older copy. */
+  void historyChanged() {
+    mayHaveGap = true;
+    mayRepeat.addAll(everCommitted.values());
+    undelivered.values().removeIf(commitLsn -> commitLsn >= server.flushedLsn());
+    if (server.slot() == null && checkedSlot != null) {
+      // The slot can no longer repeat these, which corrects the order of held events.
+      undelivered.keySet().stream()
+          .filter(event -> undelivered.get(event) >= checkedSlot.confirmedLsn())
+          .forEach(mayBeOvertaken::add);
+    }
+    noteLostEvents();
+  }
+
+  private void noteLostEvents() {
+    Set<String> stored = server.tables().storedEvents();
+    undelivered.forEach(
+        (event, commitLsn) -> {
+          boolean isOlderThanSlot = server.slot() == null || commitLsn < server.slot().createdLsn();
+          if (isOlderThanSlot && !stored.contains(event.id())) {
+            mayBeOvertaken.add(event);
+            lost.add(event);
+          }
+        });
+  }
+
+  void offsetsDeleted() {
+    mayRepeat.addAll(everCommitted.values());
+  }
+
+  void delivered(String id) {
+    Event event = eventOf(id);
+    if (!delivered.add(event)) {
+      duplicates++;
+      require(
+          !isExactlyOnce || mayRepeat.contains(event),
+          "%s arrived twice under exactly-once",
+          event);
+    } else if (undelivered.containsKey(event)) {
+      undelivered.keySet().stream()
+          .takeWhile(earlier -> !earlier.equals(event))
+          .filter(earlier -> earlier.aggregate().equals(event.aggregate()))
+          .forEach(
+              earlier ->
+                  require(mayBeOvertaken.contains(earlier), "%s has overtaken %s", event, earlier));
+      undelivered.remove(event);
+    }
+  }
+
+  /** Holds after every step. */
+  void checkNothingIsLost() {
+    if (server.tables().equals(checkedTables) && Objects.equals(server.slot(), checkedSlot)) {
+      return;
+    }
+    checkedTables = server.tables();
+    checkedSlot = server.slot();
+    Set<String> stored = checkedTables.storedEvents();
+    if (isExactlyOnce) {
+      stored.forEach(id -> mayRepeat.add(eventOf(id)));
+      if (!checkedTables.spilled.isEmpty()) { // the stored offset proves nothing beside a spill
+        mayRepeat.addAll(everCommitted.values());
+      }
+    }
+    undelivered.forEach(
+        (event, commitLsn) -> {
+          boolean isInSlot = server.slot() != null && commitLsn >= server.slot().confirmedLsn();
+          require(
+              isInSlot
+                  || stored.contains(event.id())
+                  || discarded.contains(event)
+                  || lost.contains(event),
+              "%s is lost",
+              event);
+        });
+  }
+
+  /** What still has to arrive. A retained row survives its slot. */
+  List<Event> outstanding() {
+    return undelivered.keySet().stream()
+        .filter(event -> !discarded.contains(event))
+        .filter(event -> !lost.contains(event) || event.mode() == Event.Mode.RETAINED)
+        .toList();
+  }
+
+  void checkGaps() {
+    require(lost.isEmpty() || !server.gaps.isEmpty(), "No gap covers %s", lost);
+    require(mayHaveGap || server.gaps.isEmpty(), "Nothing has caused the gaps %s", server.gaps);
+  }
+
+  int deliveredEvents() {
+    return delivered.size();
+  }
+
+  int duplicates() {
+    return duplicates;
+  }
+
+  private static void require(boolean condition, String format, Object... values) {
+    if (!condition) {
+      throw new AssertionError(format.formatted(values));
+    }
+  }
+}

@@ -1,0 +1,82 @@
+package org.outboxconnect.simulation;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import org.outboxconnect.connect.internal.cdc.store.HeldState;
+import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+
+/** What {@code outboxctl parked} and {@code outboxctl recover} do to a {@link MemoryServer}. */
+record MemoryCommands(MemoryServer server) {
+
+  /** The events that an operator can retry or discard. */
+  List<Tables.HeldRow> stoppedEvents() {
+    return server.tables().held.values().stream()
+        .filter(row -> row.state() != HeldState.QUEUED)
+        .toList();
+  }
+
+  void retry(String id) {
+    resolve(id, row -> row.in(HeldState.QUEUED, Tables.Refusal.NONE));
+  }
+
+  void correctAndRetry(String id) {
+    resolve(
+        id,
+        row -> {
+          List<String> texts = new ArrayList<>(row.columns().texts());
+          texts.set(row.columns().names().indexOf("payload"), Event.Payload.VALID.json);
+          return row.withColumns(
+                  new HeldStore.Columns(row.columns().names(), row.columns().types(), texts))
+              .in(HeldState.QUEUED, Tables.Refusal.NONE);
+        });
+  }
+
+  void discard(String id) {
+    resolve(id, row -> null);
+    server.update(tables -> tables.outbox.remove(id));
+  }
+
+  private void resolve(String id, UnaryOperator<Tables.HeldRow> change) {
+    server.update(
+        tables -> {
+          tables.operatorChanges++;
+          tables.held.replaceAll(
+              (sequence, row) ->
+                  row.id().equals(id) && row.state() != HeldState.QUEUED ? change.apply(row) : row);
+          tables.held.values().removeIf(Objects::isNull);
+        });
+  }
+
+  /** The first step of a recovery. */
+  void repairSlot() {
+    if (server.slot() == null) {
+      server.gaps.add("the slot does not exist");
+      server.createSlot();
+    }
+  }
+
+  /** The retained rows that are older than the slot, and that nothing else will send. */
+  List<Event> missedRows() {
+    Set<String> stored = server.tables().storedEvents();
+    return server.tables().outbox.values().stream()
+        .filter(row -> row.commitLsn() < server.slot().createdLsn())
+        .map(Tables.OutboxRow::event)
+        .filter(event -> !stored.contains(event.id()))
+        .toList();
+  }
+
+  /** The second step, which waits for the fallback rows. Returns what it has resent. */
+  List<Event> resend() {
+    if (server.slot() == null || !server.tables().flags().isEmpty() || missedRows().isEmpty()) {
+      return List.of();
+    }
+    List<Event> missed = missedRows();
+    MemoryServer.Transaction transaction = server.begin();
+    missed.forEach(event -> transaction.write(event, false));
+    transaction.commit();
+    return missed;
+  }
+}

@@ -1,0 +1,169 @@
+package org.outboxconnect.simulation;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.LongConsumer;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
+import org.outboxconnect.connect.internal.cdc.store.HeldState;
+import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+import org.outboxconnect.simulation.Tables.HeldRow;
+import org.outboxconnect.simulation.Tables.Refusal;
+
+/** The held events of a {@link MemoryServer}. */
+record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
+
+  private NavigableMap<Long, HeldRow> rows() throws SQLException {
+    return store.connected().tables().held;
+  }
+
+  @Override
+  public void forEachAggregate(LongConsumer action) throws SQLException {
+    rows().values().stream().mapToLong(HeldRow::aggregate).distinct().forEach(action);
+  }
+
+  @Override
+  public List<Long> heldAmong(long[] aggregates) throws SQLException {
+    List<Long> held = rows().values().stream().map(HeldRow::aggregate).toList();
+    return LongStream.of(aggregates).boxed().filter(held::contains).toList();
+  }
+
+  @Override
+  public Optional<OperatorChanges> operatorChanges(long knownCount) throws SQLException {
+    long count = store.connected().tables().operatorChanges;
+    if (count == knownCount) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new OperatorChanges(
+            count,
+            topicsOf(row -> row.state() == HeldState.TOPIC_MISSING),
+            topicsOf(row -> row.refusal() == Refusal.HOLDS_TOPIC)));
+  }
+
+  private List<String> topicsOf(Predicate<HeldRow> condition) throws SQLException {
+    return rows().values().stream().filter(condition).map(HeldRow::topic).distinct().toList();
+  }
+
+  @Override
+  public long append(List<NewRow> rows) throws SQLException {
+    Tables before = store.connected().tables();
+    if (!session.equals(before.heldSession)) {
+      throw new SQLException("Another session has taken over the slot", "55006");
+    }
+    store.server.update(after -> rows.forEach(row -> append(row, before, after)));
+    return before.lastHeld + 1;
+  }
+
+  @Override
+  public long lastSequence() throws SQLException {
+    return store.connected().tables().lastHeld;
+  }
+
+  /** One statement handles all rows, so each sees the table as it was before. */
+  private static void append(NewRow row, Tables before, Tables after) {
+    long sequence = ++after.lastHeld;
+    Optional<Long> known =
+        before.held.keySet().stream()
+            .filter(each -> isSameEvent(before.held.get(each), row))
+            .findFirst();
+    if (known.isEmpty()) {
+      after.held.put(
+          sequence,
+          new HeldRow(
+              row.id(),
+              row.lsn(),
+              row.aggregate(),
+              row.topic(),
+              row.reason().state(),
+              Refusal.NONE,
+              row.columns()));
+    } else if (mayMove(known.get(), before) && after.held.containsKey(known.get())) {
+      after.held.put(sequence, after.held.remove(known.get()).withLsn(row.lsn()));
+    }
+  }
+
+  private static boolean isSameEvent(HeldRow held, NewRow row) {
+    return held.id().equals(row.id()) && (row.lsn() == 0 || row.lsn() == held.lsn());
+  }
+
+  private static boolean mayMove(long sequence, Tables tables) {
+    HeldRow row = tables.held.get(sequence);
+    return !row.isFallbackRow()
+        && tables.held.tailMap(sequence, false).entrySet().stream()
+            .noneMatch(
+                later ->
+                    later.getKey() <= tables.lastHeldBeforeSession
+                        && later.getValue().isFallbackRow()
+                        && later.getValue().aggregate() == row.aggregate());
+  }
+
+  @Override
+  public List<Row> page(long afterSequence) throws SQLException {
+    NavigableMap<Long, HeldRow> rows = rows();
+    List<Long> waiting =
+        rows.headMap(afterSequence, true).values().stream().map(HeldRow::aggregate).toList();
+    List<Row> page = new ArrayList<>();
+    for (long sequence :
+        rows.tailMap(afterSequence, false).keySet().stream().limit(store.pageRows).toList()) {
+      HeldRow row = rows.get(sequence);
+      boolean isFree = row.state() != HeldState.PARKED && !waiting.contains(row.aggregate());
+      page.add(
+          new Row(
+              sequence,
+              sequence == rows.lastKey(),
+              row.aggregate(),
+              row.topic(),
+              row.state(),
+              "public",
+              "outbox",
+              isFree ? row.columns() : null));
+    }
+    return page;
+  }
+
+  @Override
+  public void update(List<Update> updates) throws SQLException {
+    if (!updates.isEmpty()) {
+      store
+          .connected()
+          .update(
+              tables ->
+                  updates.forEach(
+                      update ->
+                          tables.held.computeIfPresent(
+                              update.sequence(),
+                              (same, row) -> row.in(update.reason().state(), Refusal.NONE))));
+    }
+  }
+
+  @Override
+  public void parkRefused(long sequence, String topic, String cause) throws SQLException {
+    Refusal refusal =
+        topicsOf(row -> row.refusal() != Refusal.NONE).contains(topic)
+            ? Refusal.HOLDS_TOPIC
+            : Refusal.OF_EVENT;
+    store.server.update(
+        tables ->
+            tables.held.computeIfPresent(
+                sequence, (same, row) -> row.in(HeldState.PARKED, refusal)));
+  }
+
+  @Override
+  public void delete(List<Long> sequences) throws SQLException {
+    if (!sequences.isEmpty()) {
+      store
+          .connected()
+          .update(
+              tables ->
+                  sequences.stream()
+                      .map(tables.held::remove)
+                      .filter(Objects::nonNull)
+                      .forEach(row -> tables.outbox.remove(row.id())));
+    }
+  }
+}

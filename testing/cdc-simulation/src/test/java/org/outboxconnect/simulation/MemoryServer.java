@@ -1,0 +1,285 @@
+package org.outboxconnect.simulation;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.outboxconnect.connect.internal.cdc.change.Flag;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+
+/** PostgreSQL in memory: a WAL, the tables, one slot, and optionally a standby. */
+final class MemoryServer {
+
+  private static final long RECORD_BYTES = 8;
+  private static final Flag.Table OUTBOX = new Flag.Table("public", "public", "outbox");
+
+  /**
+   * A record of the WAL that a slot decodes.
+   *
+   * @param event null for a heartbeat
+   * @param relation null for a logical decoding message
+   */
+  @SuppressWarnings("ArrayRecordComponent")
+  record Change(long lsn, Event event, byte[] relation, byte[] message) {}
+
+  /** A committed transaction. A slot has it until it is confirmed beyond {@code startLsn}. */
+  record Commit(
+      long id, long micros, long startLsn, long endLsn, List<Change> changes, Tables tables) {
+
+    boolean hasIdentityOf(Position position) {
+      return id == position.transactionId() && micros == position.commitMicros();
+    }
+  }
+
+  /** The events that committed before {@code createdLsn} were never in this slot. */
+  record SlotState(long createdLsn, long confirmedLsn) {}
+
+  /** A copy of the server's files. Its slot is null if it has none. */
+  record Copy(List<Commit> commits, SlotState slot) {}
+
+  enum Standby {
+    NONE,
+    /** It takes the slot over, but the slot's reader can be ahead of it. */
+    ASYNCHRONOUS,
+    /** As with {@code synchronized_standby_slots}. */
+    AHEAD_OF_READER
+  }
+
+  /** An open transaction. */
+  final class Transaction {
+    private final long id = ++lastTransactionId;
+    private final List<Change> changes = new ArrayList<>();
+    private final Map<Event, Flag> rows = new LinkedHashMap<>();
+
+    /** Writes as the function for the event's mode does. */
+    void write(Event event, boolean asFallbackRow) {
+      if (event.mode() == Event.Mode.WAL_MESSAGE && !asFallbackRow) {
+        changes.add(
+            new Change(append() + RECORD_BYTES, event, null, Wire.message(event, endOfWal)));
+        append();
+        return;
+      }
+      changes.add(new Change(append(), event, Wire.OUTBOX, Wire.row(event)));
+      if (asFallbackRow) {
+        rows.put(event, new Flag(OUTBOX, append(), event.number(), event.id()));
+      } else if (event.mode() == Event.Mode.RETAINED) {
+        rows.put(event, null);
+      }
+    }
+
+    /** Inserts retained rows that share an LSN, as {@code COPY} does. */
+    void copy(List<Event> events) {
+      long lsn = append();
+      for (Event event : events) {
+        changes.add(new Change(lsn, event, Wire.OUTBOX, Wire.row(event)));
+        rows.put(event, null);
+      }
+    }
+
+    void writeHeartbeat() {
+      changes.add(new Change(append(), null, Wire.HEARTBEATS, Wire.heartbeat()));
+    }
+
+    Commit commit() {
+      return commit(tables -> {});
+    }
+
+    private Commit commit(Consumer<Tables> update) {
+      Tables after = tables().copy();
+      update.accept(after);
+      long start = append();
+      rows.forEach(
+          (event, flag) -> after.outbox.put(event.id(), new Tables.OutboxRow(event, flag, start)));
+      Commit commit = new Commit(id, schedule.micros(), start, endOfWal, changes, after);
+      commits.add(commit);
+      return commit;
+    }
+  }
+
+  final Standby standby;
+
+  /** The possible gaps that an operator has been shown. */
+  final List<String> gaps = new ArrayList<>();
+
+  private final Schedule schedule;
+  private List<Commit> commits =
+      new ArrayList<>(List.of(new Commit(0, 0, 0, RECORD_BYTES, List.of(), new Tables())));
+  private long endOfWal = RECORD_BYTES;
+  private long lastTransactionId;
+  private int starts;
+  private SlotState slot = new SlotState(RECORD_BYTES, RECORD_BYTES);
+  private SlotState slotOnDisk = slot;
+  private Object slotReader;
+  private long standbyLsn = RECORD_BYTES;
+  private SlotState standbySlot = slot;
+
+  MemoryServer(Schedule schedule, Standby standby) {
+    this.schedule = schedule;
+    this.standby = standby;
+  }
+
+  private long append() {
+    endOfWal += RECORD_BYTES;
+    return endOfWal - RECORD_BYTES;
+  }
+
+  Transaction begin() {
+    return new Transaction();
+  }
+
+  /** Changes tables that are not published, in a transaction of its own. */
+  void update(Consumer<Tables> update) {
+    begin().commit(update);
+  }
+
+  Tables tables() {
+    return lastCommit().tables;
+  }
+
+  private Commit lastCommit() {
+    return commits.get(commits.size() - 1);
+  }
+
+  long endOfWal() {
+    return endOfWal;
+  }
+
+  long flushedLsn() {
+    return lastCommit().endLsn;
+  }
+
+  /** Connections and open transactions end when this changes. */
+  int starts() {
+    return starts;
+  }
+
+  /** Null if there is no slot. */
+  SlotState slot() {
+    return slot;
+  }
+
+  /** The transactions that a slot at this LSN decodes. */
+  List<Commit> commitsFrom(long lsn) {
+    int first = commits.size();
+    while (first > 0 && commits.get(first - 1).startLsn >= lsn) {
+      first--;
+    }
+    return commits.subList(first, commits.size()).stream()
+        .filter(commit -> !commit.changes.isEmpty())
+        .toList();
+  }
+
+  /** The slot's reader gets the commits that end up to here. */
+  long readableLsn() {
+    return standby == Standby.AHEAD_OF_READER ? standbyLsn : flushedLsn();
+  }
+
+  /** Null while the slot is idle. */
+  Object slotReader() {
+    return slotReader;
+  }
+
+  /** Ends the previous reader's connection. */
+  void giveSlotTo(Object reader) {
+    slotReader = reader;
+  }
+
+  void releaseSlot(Object reader) {
+    if (reader.equals(slotReader)) {
+      slotReader = null;
+    }
+  }
+
+  void confirm(long lsn) {
+    slot = new SlotState(slot.createdLsn, Math.max(slot.confirmedLsn, lsn));
+  }
+
+  /** Whether something else than the connector or a spill has moved the slot. */
+  boolean hasSlotSkipped() {
+    return tables().announcedLsn != 0 && slot.confirmedLsn > tables().announcedLsn;
+  }
+
+  /** As {@code outbox_cdc_confirm}. */
+  void announce(Tables tables, long lsn) {
+    if (hasSlotSkipped()) {
+      gaps.add("the slot was recreated or advanced");
+    }
+    tables.announcedLsn = Math.max(tables.announcedLsn, Math.max(lsn, slot.confirmedLsn));
+  }
+
+  void dropSlot() {
+    slot = null;
+    slotOnDisk = null;
+    standbySlot = null;
+    slotReader = null;
+  }
+
+  void createSlot() {
+    update(tables -> {}); // a new slot starts after a record of its own
+    slot = new SlotState(endOfWal, endOfWal);
+    slotOnDisk = slot;
+  }
+
+  void checkpoint() {
+    slotOnDisk = slot;
+  }
+
+  boolean isStandbyBehind(long lsn) {
+    return standby != Standby.NONE && standbyLsn < lsn;
+  }
+
+  /** Sends the standby some of the commits that it lacks. */
+  void replicate(int mostCommits) {
+    commits.stream()
+        .filter(commit -> commit.endLsn > standbyLsn)
+        .limit(mostCommits)
+        .toList()
+        .forEach(commit -> standbyLsn = commit.endLsn);
+  }
+
+  void synchronizeSlot() {
+    if (slot != null && slot.confirmedLsn <= standbyLsn) {
+      standbySlot = slot;
+    }
+  }
+
+  /** The slot returns to its position at the last checkpoint. */
+  void crash() {
+    startFrom(backUp());
+  }
+
+  void promoteStandby() {
+    startFrom(
+        new Copy(
+            commits.stream().filter(commit -> commit.endLsn <= standbyLsn).toList(), standbySlot));
+    gaps.add("the server was promoted");
+    rebuildStandby();
+  }
+
+  Copy backUp() {
+    return new Copy(List.copyOf(commits), slotOnDisk);
+  }
+
+  /** From a storage snapshot, which nothing marks as a restored one. */
+  void restore(Copy copy) {
+    startFrom(copy);
+    rebuildStandby();
+  }
+
+  /** The LSNs and transaction IDs after the copy's last commit are used again. */
+  private void startFrom(Copy copy) {
+    starts++;
+    commits = new ArrayList<>(copy.commits);
+    endOfWal = flushedLsn();
+    lastTransactionId = commits.stream().mapToLong(Commit::id).max().orElseThrow();
+    slot = copy.slot;
+    slotOnDisk = slot;
+    slotReader = null;
+  }
+
+  private void rebuildStandby() {
+    standbyLsn = flushedLsn();
+    standbySlot = slot;
+  }
+}

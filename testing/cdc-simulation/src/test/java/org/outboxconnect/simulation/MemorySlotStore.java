@@ -1,0 +1,79 @@
+package org.outboxconnect.simulation;
+
+import java.sql.SQLException;
+import java.util.Optional;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.store.SlotStore;
+
+/** The slot of a {@link MemoryServer}. */
+record MemorySlotStore(MemoryStore store) implements SlotStore {
+
+  @Override
+  public long idlePosition() throws SQLException {
+    MemoryServer server = store.connected();
+    if (server.slot() == null || server.slotReader() != null) {
+      throw new SQLException("The slot is missing or in use", "55006");
+    }
+    return server.slot().confirmedLsn();
+  }
+
+  @Override
+  public boolean contains(Position position) throws SQLException {
+    for (MemoryServer.Commit commit : store.server.commitsFrom(idlePosition())) {
+      if (commit.hasIdentityOf(position)) {
+        return true;
+      } else if (commit.startLsn() >= position.commitLsn()) {
+        break;
+      }
+    }
+    return false;
+  }
+
+  @Override
+  public void recordConfirmation(long lsn) throws SQLException {
+    if (store.connected().slot() != null) {
+      store.server.update(tables -> store.server.announce(tables, lsn));
+    }
+  }
+
+  @Override
+  public void advanceTo(long lsn) throws SQLException {
+    if (lsn < idlePosition()) {
+      throw new SQLException("The slot is beyond that LSN", "55000");
+    }
+    store.server.confirm(Math.min(lsn, store.server.flushedLsn()));
+  }
+
+  @Override
+  public void recordUndecodable() {
+    throw new AssertionError("This slot is always decodable");
+  }
+
+  @Override
+  public void reportGap(String reason) throws SQLException {
+    store.connected().gaps.add(reason);
+  }
+
+  @Override
+  public long endOfWal() throws SQLException {
+    return store.connected().endOfWal();
+  }
+
+  @Override
+  public long flushedLsn() throws SQLException {
+    return store.connected().flushedLsn();
+  }
+
+  @Override
+  public Optional<String> standbyBehind(String installation, long lsn) throws SQLException {
+    return store.connected().isStandbyBehind(lsn) ? Optional.of("standby") : Optional.empty();
+  }
+
+  @Override
+  public boolean awaitStandbys(String installation) throws SQLException {
+    if (store.schedule.chance(70)) {
+      store.connected().replicate(Integer.MAX_VALUE);
+    }
+    return standbyBehind(installation, flushedLsn()).isEmpty();
+  }
+}

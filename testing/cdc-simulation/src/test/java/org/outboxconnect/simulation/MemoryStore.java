@@ -1,0 +1,191 @@
+package org.outboxconnect.simulation;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.cdc.change.Column;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.config.Problem;
+import org.outboxconnect.connect.internal.cdc.store.Catalog;
+import org.outboxconnect.connect.internal.cdc.store.CdcStore;
+import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
+import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
+import org.outboxconnect.connect.internal.cdc.store.Findings;
+import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+import org.outboxconnect.connect.internal.cdc.store.Probes;
+import org.outboxconnect.connect.internal.cdc.store.SlotStore;
+import org.outboxconnect.connect.internal.cdc.store.SpillStore;
+
+/** A connection to a {@link MemoryServer}. {@link CdcStoreContract} keeps it like PostgreSQL's. */
+final class MemoryStore implements CdcStore, Catalog, Probes {
+
+  private static final Findings FINDINGS =
+      new Findings(
+          Map.of("public.outbox", "public"),
+          Set.of("public"),
+          List.of("public"),
+          List.of(),
+          List.of());
+
+  final MemoryServer server;
+  final Schedule schedule;
+  final CdcConfig config;
+
+  /** Small, so that few events reach every boundary. */
+  final int pageRows;
+
+  private final int serverStarts;
+  private boolean isClosed;
+
+  MemoryStore(MemoryServer server, Schedule schedule, CdcConfig config, int pageRows) {
+    this.server = server;
+    this.schedule = schedule;
+    this.config = config;
+    this.pageRows = pageRows;
+    this.serverStarts = server.starts();
+  }
+
+  /** The server, as long as this connection reaches it. */
+  MemoryServer connected() throws SQLException {
+    if (isClosed || serverStarts != server.starts()) {
+      throw new SQLException("The connection has ended", "08006");
+    }
+    return server;
+  }
+
+  @Override
+  public Findings register() throws SQLException {
+    if (connected().slot() == null) {
+      throw new Problem.Blocked(new Problem("slot.name", "the slot does not exist", "recover it"));
+    } else if (server.hasSlotSkipped() || server.tables().announcedLsn == 0) {
+      server.update(tables -> server.announce(tables, 0));
+    }
+    return FINDINGS;
+  }
+
+  @Override
+  public void writeHeartbeat(Findings findings, long acknowledgedMicros) throws SQLException {
+    MemoryServer.Transaction transaction = connected().begin();
+    transaction.writeHeartbeat();
+    transaction.commit();
+  }
+
+  @Override
+  public SlotStore slot() {
+    return new MemorySlotStore(this);
+  }
+
+  @Override
+  public FallbackStore fallbackRows() {
+    return new MemoryFallbackStore(this);
+  }
+
+  @Override
+  public HeldStore takeHeld(String installation, String session) throws SQLException {
+    connected()
+        .update(
+            tables -> {
+              tables.heldSession = session;
+              tables.lastHeldBeforeSession = tables.lastHeld;
+            });
+    return new MemoryHeldStore(this, session);
+  }
+
+  @Override
+  public Optional<SpillStore> takeSpilled(Findings findings, String session, Position stored)
+      throws SQLException {
+    connected()
+        .update(
+            tables -> {
+              tables.hasSpillReader = true;
+              tables.spillSession = session;
+              if (!tables.spilled.isEmpty()) {
+                tables.staleOffsetMicros = stored.commitMicros();
+              }
+            });
+    Tables tables = server.tables();
+    SpillStore.State state =
+        new SpillStore.State(
+            "public",
+            tables.staleOffsetMicros == stored.commitMicros(),
+            Long.MIN_VALUE,
+            tables.lastSpilledTransaction);
+    return Optional.of(new MemorySpillStore(this, session, state));
+  }
+
+  @Override
+  public ChangeStream stream(Position.Origin origin) throws SQLException {
+    return new MemoryStream(this, origin, slot().idlePosition());
+  }
+
+  @Override
+  public void onShutdown(Runnable action) {}
+
+  @Override
+  public void throwIfShutDown() {}
+
+  @Override
+  public void close() {
+    isClosed = true;
+  }
+
+  // There is one outbox, and its definition never changes.
+
+  @Override
+  public Catalog catalog() {
+    return this;
+  }
+
+  @Override
+  public List<String> installations() {
+    return FINDINGS.heartbeatInstallations();
+  }
+
+  @Override
+  public void findInstallations() {}
+
+  @Override
+  public Map<String, Column> columns(String schema, String table) {
+    return Column.OF_AN_OUTBOX;
+  }
+
+  @Override
+  public boolean mayBeOutbox(String schema, String table, List<String> columns) {
+    return table.equals("outbox");
+  }
+
+  @Override
+  public boolean isCopy(String schema, String table, long transactionId) {
+    return false;
+  }
+
+  @Override
+  public double messagesUntilMicros(String prefix) {
+    return Double.POSITIVE_INFINITY;
+  }
+
+  // The server decodes every row, so no probe is needed.
+
+  @Override
+  public Probes probes() {
+    return this;
+  }
+
+  @Override
+  public void beginRound() {}
+
+  @Override
+  public boolean noteRow(SourceRecord record, Position position) {
+    return true;
+  }
+
+  @Override
+  public void noteHeartbeat(Position position) {}
+
+  @Override
+  public void endRoundIfDue(long startLsn) {}
+}

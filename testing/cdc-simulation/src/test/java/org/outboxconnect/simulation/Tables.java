@@ -1,0 +1,137 @@
+package org.outboxconnect.simulation;
+
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import org.outboxconnect.connect.internal.cdc.change.Flag;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.store.HeldState;
+import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+import org.outboxconnect.connect.internal.cdc.store.SpillStore;
+
+/** The content of the tables. Each commit makes a copy, so that a server can return to any. */
+final class Tables {
+
+  /**
+   * An unpublished row of the outbox.
+   *
+   * @param flag null unless it is a fallback row
+   * @param commitLsn where the commit of its insert starts
+   */
+  record OutboxRow(Event event, Flag flag, long commitLsn) {}
+
+  /** A parked or held row of {@code outbox_held}. */
+  record HeldRow(
+      String id,
+      long lsn,
+      long aggregate,
+      String topic,
+      HeldState state,
+      Refusal refusal,
+      HeldStore.Columns columns) {
+
+    HeldRow withLsn(long newLsn) {
+      return new HeldRow(id, newLsn, aggregate, topic, state, refusal, columns);
+    }
+
+    HeldRow in(HeldState newState, Refusal newRefusal) {
+      return new HeldRow(id, lsn, aggregate, topic, newState, newRefusal, columns);
+    }
+
+    HeldRow withColumns(HeldStore.Columns corrected) {
+      return new HeldRow(id, lsn, aggregate, topic, state, refusal, corrected);
+    }
+
+    boolean isFallbackRow() {
+      return lsn == 0;
+    }
+  }
+
+  enum Refusal {
+    NONE,
+    OF_EVENT,
+    HOLDS_TOPIC
+  }
+
+  /**
+   * A spilled row of {@code outbox_held}.
+   *
+   * @param event null for a heartbeat
+   */
+  record SpilledRow(SpillStore.Row row, Event event) {}
+
+  final Map<String, OutboxRow> outbox = new LinkedHashMap<>();
+  final NavigableMap<Long, HeldRow> held = new TreeMap<>();
+  final NavigableMap<Long, SpilledRow> spilled = new TreeMap<>();
+
+  /** The highest confirmation that the connector or a spill has announced; 0 if unknown. */
+  long announcedLsn;
+
+  String heldSession;
+  long lastHeld;
+  long lastHeldBeforeSession;
+  long operatorChanges;
+
+  boolean hasSpillReader;
+  String spillSession;
+  long lastSpilled = -1_000_000;
+  long staleOffsetMicros = -1;
+  Position lastSpilledTransaction = Position.endOf(0, 0, 0);
+
+  Tables copy() {
+    Tables copy = new Tables();
+    copy.outbox.putAll(outbox);
+    copy.held.putAll(held);
+    copy.spilled.putAll(spilled);
+    copy.announcedLsn = announcedLsn;
+    copy.heldSession = heldSession;
+    copy.lastHeld = lastHeld;
+    copy.lastHeldBeforeSession = lastHeldBeforeSession;
+    copy.operatorChanges = operatorChanges;
+    copy.hasSpillReader = hasSpillReader;
+    copy.spillSession = spillSession;
+    copy.lastSpilled = lastSpilled;
+    copy.staleOffsetMicros = staleOffsetMicros;
+    copy.lastSpilledTransaction = lastSpilledTransaction;
+    return copy;
+  }
+
+  List<Flag> flags() {
+    return outbox.values().stream()
+        .map(OutboxRow::flag)
+        .filter(Objects::nonNull)
+        .sorted(Comparator.comparingLong(Flag::lsn).thenComparingLong(Flag::position))
+        .toList();
+  }
+
+  boolean isHeld(String id) {
+    return held.values().stream().anyMatch(row -> row.id.equals(id));
+  }
+
+  /** The IDs of the held and spilled events, and of the fallback rows. */
+  Set<String> storedEvents() {
+    Set<String> ids = new HashSet<>();
+    held.values().forEach(row -> ids.add(row.id));
+    spilled.values().stream()
+        .filter(row -> row.event != null)
+        .forEach(row -> ids.add(row.event.id()));
+    outbox.values().stream()
+        .filter(row -> row.flag != null)
+        .forEach(row -> ids.add(row.event.id()));
+    return ids;
+  }
+
+  boolean isFallbackRow(String id) {
+    return outbox.containsKey(id) && outbox.get(id).flag != null;
+  }
+
+  boolean areDrained() {
+    return held.isEmpty() && spilled.isEmpty() && flags().isEmpty();
+  }
+}

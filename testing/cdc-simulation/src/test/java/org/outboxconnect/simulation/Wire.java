@@ -1,0 +1,116 @@
+package org.outboxconnect.simulation;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.ByteArrayOutputStream;
+import org.outboxconnect.contract.internal.postgresql.PgOutput;
+
+/** Writes the messages of pgoutput, so that the simulation includes the real decoder. */
+final class Wire {
+
+  private static final int OUTBOX_OID = 1;
+  private static final int HEARTBEAT_OID = 2;
+  private static final int TEXT = 25;
+  private static final int UUID_TYPE = 2950;
+  private static final int JSONB = 3802;
+
+  static final byte[] OUTBOX =
+      relation(OUTBOX_OID, "outbox", 6)
+          .column("id", UUID_TYPE)
+          .column("aggregate_type", TEXT)
+          .column("aggregate_id", TEXT)
+          .column("event_type", TEXT)
+          .column("payload", JSONB)
+          .column("headers", JSONB)
+          .bytes();
+  static final byte[] HEARTBEATS =
+      relation(HEARTBEAT_OID, "outbox_heartbeat", 1).column("slot_name", TEXT).bytes();
+
+  private final ByteArrayOutputStream out = new ByteArrayOutputStream();
+
+  private Wire(char kind) {
+    out.write(kind);
+  }
+
+  static byte[] begin(long transactionId, long micros) {
+    return new Wire('B')
+        .number(0, 8)
+        .number(micros - PgOutput.POSTGRES_EPOCH_MICROS, 8)
+        .number(transactionId, 4)
+        .bytes();
+  }
+
+  static byte[] commit(long endLsn) {
+    return new Wire('C').number(0, 1).number(0, 8).number(endLsn, 8).number(0, 8).bytes();
+  }
+
+  static byte[] heartbeat() {
+    return insert(HEARTBEAT_OID, "outbox");
+  }
+
+  static String[] columnsOf(Event event) {
+    return new String[] {
+      event.id(), event.aggregateType(), event.aggregateId(), "Changed", event.payload().json, "{}"
+    };
+  }
+
+  static byte[] row(Event event) {
+    return insert(OUTBOX_OID, columnsOf(event));
+  }
+
+  static byte[] message(Event event, long lsn) {
+    String content =
+        "{\"id\":\"%s\",\"aggregate_type\":\"%s\",\"aggregate_id\":\"%s\",\"event_type\":\"Changed\",\"headers\":{},\"payload\":%s}"
+            .formatted(
+                event.id(), event.aggregateType(), event.aggregateId(), event.payload().json);
+    return new Wire('M')
+        .number(1, 1)
+        .number(lsn, 8)
+        .name("outbox.public.outbox")
+        .sized(content)
+        .bytes();
+  }
+
+  private static byte[] insert(int relation, String... values) {
+    Wire insert = new Wire('I').number(relation, 4).number('N', 1).number(values.length, 2);
+    for (String value : values) {
+      insert.number('t', 1).sized(value);
+    }
+    return insert.bytes();
+  }
+
+  private static Wire relation(int oid, String table, int columns) {
+    return new Wire('R')
+        .number(oid, 4)
+        .name("public")
+        .name(table)
+        .number('d', 1)
+        .number(columns, 2);
+  }
+
+  private Wire column(String name, int type) {
+    return number(0, 1).name(name).number(type, 4).number(-1, 4);
+  }
+
+  private Wire number(long value, int bytes) {
+    for (int shift = 8 * (bytes - 1); shift >= 0; shift -= 8) {
+      out.write((int) (value >> shift));
+    }
+    return this;
+  }
+
+  private Wire name(String text) {
+    out.writeBytes(text.getBytes(UTF_8));
+    return number(0, 1);
+  }
+
+  private Wire sized(String text) {
+    byte[] bytes = text.getBytes(UTF_8);
+    number(bytes.length, 4).out.writeBytes(bytes);
+    return this;
+  }
+
+  private byte[] bytes() {
+    return out.toByteArray();
+  }
+}

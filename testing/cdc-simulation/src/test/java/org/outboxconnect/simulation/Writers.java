@@ -1,0 +1,91 @@
+package org.outboxconnect.simulation;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** Services whose transactions overlap. Each locks an aggregate before it writes its event. */
+final class Writers {
+
+  static final List<String> AGGREGATE_TYPES = List.of("order", "invoice");
+  private static final int MAX_OPEN = 3;
+
+  private record Open(MemoryServer.Transaction transaction, int serverStarts, List<Event> events) {}
+
+  private final MemoryServer server;
+  private final Schedule schedule;
+  private final Ledger ledger;
+  private final int aggregatesPerType;
+  private final int badPercent;
+  private final int fallbackPercent;
+  private final List<Open> open = new ArrayList<>();
+  private int lastNumber;
+
+  Writers(MemoryServer server, Schedule schedule, Ledger ledger, boolean writeBadEvents) {
+    this.server = server;
+    this.schedule = schedule;
+    this.ledger = ledger;
+    this.aggregatesPerType = schedule.between(1, 3);
+    this.badPercent = writeBadEvents ? schedule.oneOf(List.of(0, 5, 15, 30)) : 0;
+    this.fallbackPercent = schedule.oneOf(List.of(0, 0, 5, 25));
+  }
+
+  void write() {
+    open.removeIf(writer -> writer.serverStarts != server.starts());
+    if (open.isEmpty() || (open.size() < MAX_OPEN && schedule.chance(30))) {
+      open.add(new Open(server.begin(), server.starts(), new ArrayList<>()));
+    }
+    Open writer = schedule.oneOf(open);
+    Event event =
+        next(
+            schedule.oneOf(AGGREGATE_TYPES),
+            "a" + schedule.between(1, aggregatesPerType),
+            schedule.oneOf(List.of(Event.Mode.values())));
+    if (isLockedByAnother(event, writer)) {
+      return;
+    }
+    writer.events.add(event);
+    // A writer's check of the slot can be out of date, either way.
+    boolean asFallbackRow = schedule.chance(server.slot() == null ? 90 : fallbackPercent);
+    if (!asFallbackRow && event.mode() == Event.Mode.RETAINED && schedule.chance(20)) {
+      Event second = next(event.aggregateType(), event.aggregateId(), event.mode());
+      writer.transaction.copy(List.of(event, second));
+      schedule.note("copy " + event + " and " + second);
+    } else {
+      writer.transaction.write(event, asFallbackRow);
+      schedule.note("write " + event + (asFallbackRow ? " as a fallback row" : ""));
+    }
+  }
+
+  private Event next(String aggregateType, String aggregateId, Event.Mode mode) {
+    Event.Payload payload =
+        schedule.chance(badPercent)
+            ? schedule.oneOf(List.of(Event.Payload.values()))
+            : Event.Payload.VALID;
+    return new Event(++lastNumber, aggregateType, aggregateId, mode, payload);
+  }
+
+  private boolean isLockedByAnother(Event event, Open writer) {
+    return open.stream()
+        .filter(other -> !other.equals(writer))
+        .flatMap(other -> other.events.stream())
+        .anyMatch(written -> written.aggregate().equals(event.aggregate()));
+  }
+
+  void endTransaction() {
+    open.removeIf(writer -> writer.serverStarts != server.starts());
+    if (open.isEmpty()) {
+      return;
+    }
+    Open writer = schedule.oneOf(open);
+    open.remove(writer);
+    if (schedule.chance(90)) {
+      MemoryServer.Commit commit = writer.transaction.commit();
+      ledger.committed(commit);
+      schedule.note(
+          "commit "
+              + commit.changes().stream().map(change -> change.event().number()).toList()
+              + " at "
+              + commit.startLsn());
+    }
+  }
+}
