@@ -68,7 +68,8 @@ final class CdcSimulation {
     settings.put("heartbeat.interval.ms", "1000");
     settings.put("retriable.restart.connector.wait.ms", "250");
     settings.put("exactly.once.support", isExactlyOnce ? "required" : "requested");
-    settings.put("transforms", "guard,outbox");
+    settings.put("transforms", "message,guard,outbox");
+    settings.put("transforms.message.type", "org.outboxconnect.smt.OutboxMessage");
     settings.put("transforms.guard.type", "org.outboxconnect.smt.OutboxGuard");
     settings.put("transforms.guard.on.violation", parks ? "park" : "fail");
     settings.put("transforms.guard.payload.max.bytes", Integer.toString(Event.GUARD_LIMIT));
@@ -118,6 +119,7 @@ final class CdcSimulation {
   /** Each seed has only some kinds of fault, or they would hide each other's effects. */
   private void addFaults() {
     inSomeSeeds(70, 5, worker::kill);
+    inSomeSeeds(25, 3, worker::interruptNextBatch);
     inSomeSeeds(40, 3, () -> worker.stop("it is restarted"));
     inSomeSeeds(40, 3, noted("end the task's connections", this::disconnect));
     inSomeSeeds(40, 2, () -> breakTopic(Access.DENIED));

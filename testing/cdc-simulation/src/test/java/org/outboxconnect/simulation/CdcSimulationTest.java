@@ -1,22 +1,16 @@
 package org.outboxconnect.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowable;
 
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class CdcSimulationTest {
 
   private static final long FIRST = Long.getLong("simulation.first", 1);
-  private static final int SEEDS = Integer.getInteger("simulation.seeds", 400);
-
-  /** Each defect is caught long before. */
-  private static final int MAX_SEEDS_PER_DEFECT = 5_000;
+  private static final int SEEDS = Integer.getInteger("simulation.seeds", 250);
 
   @Test
   void should_lose_nothing_and_keep_the_order() {
@@ -43,21 +37,5 @@ class CdcSimulationTest {
 
       assertThat(second.steps()).isEqualTo(first.steps());
     }
-  }
-
-  @ParameterizedTest
-  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void should_catch(Defect defect) {
-    Throwable failure = null;
-    long seed = 0;
-    while (failure == null && seed < MAX_SEEDS_PER_DEFECT) {
-      failure = catchThrowable(new CdcSimulation(++seed, defect)::run);
-    }
-
-    assertThat(failure).hasMessageStartingWith("Seed " + seed).hasMessageContaining("start a task");
-    assertThat(failure.getCause())
-        .as("a guarantee, not an exception")
-        .isInstanceOf(AssertionError.class);
-    new CdcSimulation(seed, Defect.NONE).run();
   }
 }

@@ -86,12 +86,21 @@ final class Ledger {
     mayRepeat.addAll(everCommitted.values());
     undelivered.values().removeIf(commitLsn -> commitLsn >= server.flushedLsn());
     if (server.slot() == null && checkedSlot != null) {
-      // The slot can no longer repeat these, which corrects the order of held events.
-      undelivered.keySet().stream()
-          .filter(event -> undelivered.get(event) >= checkedSlot.confirmedLsn())
-          .forEach(mayBeOvertaken::add);
+      noteUnfinishedRepeats(checkedSlot.confirmedLsn());
     }
     noteLostEvents();
+  }
+
+  /** Only the lost slot could have repeated these aggregates' events, to order the held ones. */
+  private void noteUnfinishedRepeats(long confirmedLsn) {
+    List<String> aggregates =
+        undelivered.keySet().stream()
+            .filter(event -> undelivered.get(event) >= confirmedLsn)
+            .map(Event::aggregate)
+            .toList();
+    undelivered.keySet().stream()
+        .filter(event -> aggregates.contains(event.aggregate()))
+        .forEach(mayBeOvertaken::add);
   }
 
   private void noteLostEvents() {

@@ -71,9 +71,7 @@ record MemorySlotStore(MemoryStore store) implements SlotStore {
 
   @Override
   public boolean awaitStandbys(String installation) throws SQLException {
-    if (store.schedule.chance(70)) {
-      store.connected().replicate(Integer.MAX_VALUE);
-    }
-    return standbyBehind(installation, flushedLsn()).isEmpty();
+    // Under load, a standby that lags by more than this wait is never in time.
+    return standbyBehind(installation, Long.MAX_VALUE).isEmpty();
   }
 }

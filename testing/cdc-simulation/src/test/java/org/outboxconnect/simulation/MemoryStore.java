@@ -64,7 +64,14 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
     } else if (server.hasSlotSkipped() || server.tables().announcedLsn == 0) {
       server.update(tables -> server.announce(tables, 0));
     }
-    return FINDINGS;
+    List<String> rejectedOffsets =
+        server.gaps.stream().filter(gap -> gap.startsWith("the stored offset")).toList();
+    return new Findings(
+        FINDINGS.installationOfOutbox(),
+        FINDINGS.activeInstallations(),
+        FINDINGS.heartbeatInstallations(),
+        List.of(),
+        rejectedOffsets);
   }
 
   @Override

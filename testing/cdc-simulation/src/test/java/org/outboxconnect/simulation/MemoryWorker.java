@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
 import org.apache.kafka.connect.errors.ConnectException;
+import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.SimulatedTask;
 import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
 import org.outboxconnect.connect.internal.cdc.change.Position;
@@ -25,6 +26,14 @@ final class MemoryWorker {
 
     Killed() {
       super(null, null, false, false);
+    }
+  }
+
+  private static final class InterruptedPoll extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    InterruptedPoll() {
+      super("a poll has failed before the gate had its records");
     }
   }
 
@@ -50,6 +59,7 @@ final class MemoryWorker {
   private SimulatedDelivery delivery;
   private MemoryProducer producer;
   private SimulatedTask task;
+  private boolean interruptsNextBatch;
   private int callsInProgress;
   private int stalledChecks;
 
@@ -115,9 +125,9 @@ final class MemoryWorker {
 
   private void poll() {
     try {
-      call(() -> task.poll().forEach(producer::send));
-    } catch (Problem.Blocked slotIsMissing) {
-      stop(slotIsMissing.getMessage());
+      call(() -> task.poll(this::admit).forEach(producer::send));
+    } catch (Problem.Blocked | InterruptedPoll failure) {
+      stop(failure.getMessage());
     } catch (ConnectException failure) {
       if (!String.valueOf(failure.getMessage()).startsWith("Cannot resume exactly once")) {
         throw failure;
@@ -125,6 +135,18 @@ final class MemoryWorker {
       needsOffsetReset = true;
       stop("its offset is of another history");
     }
+  }
+
+  void interruptNextBatch() {
+    interruptsNextBatch = true;
+  }
+
+  private List<SourceRecord> admit(List<SourceRecord> records) {
+    if (interruptsNextBatch && !records.isEmpty()) {
+      interruptsNextBatch = false;
+      throw new InterruptedPoll();
+    }
+    return records;
   }
 
   private void call(TaskCall call) {

@@ -5,6 +5,7 @@ import java.util.concurrent.atomic.LongAdder;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.hold.Parking;
 import org.outboxconnect.connect.internal.cdc.read.SentFlags;
+import org.outboxconnect.connect.internal.cdc.slot.Slot;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.smt.internal.plugin.PluginCounters;
 import org.slf4j.Logger;
@@ -16,6 +17,8 @@ final class Progress {
   private static final Logger LOG = LoggerFactory.getLogger(Progress.class);
 
   final SentFlags flags = new SentFlags();
+
+  final Slot.SpillWait spillWait = new Slot.SpillWait();
 
   final PluginCounters counters = new PluginCounters();
   final LongAdder sessions =

@@ -81,7 +81,7 @@ final class Session implements AutoCloseable {
     store.slot().idlePosition();
     Position stored = services.storedOffset().get();
     SpillTable spills = store.takeSpilled(checked, id, stored).map(SpillTable::new).orElse(null);
-    Slot slot = new Slot(store.slot(), config);
+    Slot slot = new Slot(store.slot(), config, progress.spillWait);
     Parking parking = services.parking();
     if (parking != null) {
       stored = unlessHeldEventsDiffer(stored, slot, checked);
@@ -125,7 +125,9 @@ final class Session implements AutoCloseable {
       case NOTHING -> offset;
       // Under exactly-once, no session begins before the offsets of earlier ones are stored.
       case APPENDED -> config.requiresExactlyOnce() ? offset : Position.NONE;
-      case UNDONE -> slot.reject(offset);
+      case UNDONE ->
+          slot.rejectOffset(
+              "the stored offset passes held events that the database no longer has, after a restore, a promotion or a TRUNCATE");
     };
   }
 

@@ -85,4 +85,18 @@ class TopicFaultsIT {
       new TopicFaults(PIPELINE).requireFailureThatNamesMissingTopic(PIPELINE.packagedConnector());
     }
   }
+
+  /** The CDC task can then see only in its thread's stack that it waits for the topic. */
+  @Nested
+  class Without_topic_creation_or_the_interceptor {
+
+    @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
+
+    @Test
+    void should_fail_with_the_name_of_a_deleted_topic() throws Exception {
+      new TopicFaults(PIPELINE)
+          .requireFailureThatNamesMissingTopic(
+              PIPELINE.packagedConnector().without("producer.override.interceptor.classes"));
+    }
+  }
 }

@@ -6,6 +6,8 @@ import org.apache.kafka.connect.source.SourceRecord;
 public record Flag(Table table, long lsn, long position, String id) {
 
   /**
+   * The outbox of a flag.
+   *
    * @param installation the quoted schema of the registry that lists the outbox
    */
   public record Table(String installation, String schema, String name) {

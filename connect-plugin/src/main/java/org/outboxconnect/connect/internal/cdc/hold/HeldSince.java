@@ -13,8 +13,9 @@ public enum HeldSince {
   NOTHING,
 
   /**
-   * More events were stored. A session that began before Connect had stored the offset may have
-   * moved only some of an aggregate's events to the end, and then the slot has to repeat the rest.
+   * More or other events were stored. A session that began before Connect had stored the offset may
+   * have moved only some of an aggregate's events to the end, and then the slot has to repeat the
+   * rest.
    */
   APPENDED,
 
@@ -27,9 +28,12 @@ public enum HeldSince {
     HeldSince found = NOTHING;
     for (String installation : findings.activeInstallations()) {
       long last = store.takeHeld(installation, session).lastSequence();
-      if (last < offset.lastHeld(installation)) {
+      long needed = offset.lastHeld(installation);
+      // After a restore, which is reported as a gap, other events can get the same numbers.
+      boolean mayBeReused = needed > 0 && !findings.gaps().isEmpty();
+      if (last < needed) {
         return UNDONE;
-      } else if (last > offset.lastHeld(installation)) {
+      } else if (last > needed || mayBeReused) {
         found = APPENDED;
       }
     }

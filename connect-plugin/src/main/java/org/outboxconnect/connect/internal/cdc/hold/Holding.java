@@ -45,6 +45,9 @@ public final class Holding {
   /** No record is pending, so the next ones come from the stream or from the table. */
   private record Ready() implements State {}
 
+  /** A page of held events has been returned, and has no receipt yet. */
+  private record PageUnsent(Release release) implements State {}
+
   /** A page of held events is in flight. Nothing else is read until it is deleted. */
   private record Releasing(Release release) implements State {}
 
@@ -113,7 +116,9 @@ public final class Holding {
 
   private List<SourceRecord> advance(Merge merge, Findings findings)
       throws SQLException, InterruptedException {
-    if (state instanceof Releasing releasing) {
+    if (state instanceof PageUnsent) {
+      throw new IllegalStateException("The last page has no receipt");
+    } else if (state instanceof Releasing releasing) {
       if (!awaitAcknowledgments()) {
         return List.of();
       }
@@ -135,6 +140,9 @@ public final class Holding {
 
   /** Takes the receipt for the records that {@link #next} has returned. */
   public void sent(Receipt receipt, Merge merge) {
+    if (state instanceof PageUnsent page) {
+      state = new Releasing(page.release);
+    }
     // The receipt of an empty batch covers no more, and could not tell a page's records apart.
     if (!receipt.isEmpty()) {
       lastReceipt = receipt;
@@ -157,7 +165,7 @@ public final class Holding {
   private List<SourceRecord> release(Release pass, Position offset) throws SQLException {
     isPageDue = false;
     List<SourceRecord> page = pass.nextPage(offset);
-    state = page.isEmpty() ? READY : new Releasing(pass);
+    state = page.isEmpty() ? READY : new PageUnsent(pass);
     return page;
   }
 

@@ -31,10 +31,18 @@ public final class Slot {
    */
   private static final String OVER_A_LIMIT = "53...|54...|57014";
 
+  /** What the standbys have to reach. A task keeps it, or one that lags would never catch up. */
+  public static final class SpillWait {
+    private long lastSpilledMicros;
+    private long storedBeforeLsn;
+  }
+
+  private final SpillWait wait;
   private final SlotStore store;
   private final CdcConfig config;
 
-  public Slot(SlotStore store, CdcConfig config) {
+  public Slot(SlotStore store, CdcConfig config, SpillWait wait) {
+    this.wait = wait;
     this.store = store;
     this.config = config;
   }
@@ -52,7 +60,7 @@ public final class Slot {
     if (stored.commitLsn() > confirmed) {
       try {
         if (!store.contains(stored)) {
-          return reject(stored);
+          return rejectOffset(otherHistory(stored, confirmed));
         }
       } catch (SQLException e) {
         if (!isOverALimit(e)) {
@@ -91,8 +99,15 @@ public final class Slot {
   public void passSpilled(SpillStore.State spills) throws SQLException, InterruptedException {
     Position last = spills.lastSpilled();
     if (last.commitLsn() <= store.idlePosition() || !provablyHas(last)) {
+      wait.lastSpilledMicros = 0;
       return;
-    } else if (store.awaitStandbys(spills.installation())) {
+    } else if (wait.lastSpilledMicros != last.commitMicros()) {
+      wait.lastSpilledMicros = last.commitMicros();
+      wait.storedBeforeLsn = store.flushedLsn();
+    }
+    if (store.standbyBehind(spills.installation(), wait.storedBeforeLsn).isEmpty()
+        || store.awaitStandbys(spills.installation())) {
+      wait.lastSpilledMicros = 0;
       advanceTo(last);
     } else if (new ConnectorModel(config.given()).parks()) {
       throw new RetriableException(
@@ -121,14 +136,15 @@ public final class Slot {
     return String.valueOf(failure.getSQLState()).matches(OVER_A_LIMIT);
   }
 
-  /** Reports that a stored offset belongs to another WAL history, and returns what replaces it. */
-  public Position reject(Position stored) throws SQLException {
-    long confirmed = store.idlePosition();
-    String reason =
-        ("the stored offset %s belongs to another WAL history than slot \"%s\" at %s, so a restore or"
-                + " promotion has undone commits that were already published")
-            .formatted(
-                PgOutput.lsnText(stored.commitLsn()), config.slot(), PgOutput.lsnText(confirmed));
+  private String otherHistory(Position stored, long confirmed) {
+    return ("the stored offset %s belongs to another WAL history than slot \"%s\" at %s, so a restore or"
+            + " promotion has undone commits that were already published")
+        .formatted(
+            PgOutput.lsnText(stored.commitLsn()), config.slot(), PgOutput.lsnText(confirmed));
+  }
+
+  /** Reports why the stored offset cannot be used, and returns what replaces it. */
+  public Position rejectOffset(String reason) throws SQLException {
     store.reportGap(reason);
     if (config.requiresExactlyOnce()) {
       throw new ConnectException(

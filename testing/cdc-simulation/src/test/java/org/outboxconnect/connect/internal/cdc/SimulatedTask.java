@@ -3,6 +3,7 @@ package org.outboxconnect.connect.internal.cdc;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
 import org.outboxconnect.connect.internal.cdc.change.PayloadFormats;
@@ -50,12 +51,14 @@ public final class SimulatedTask {
                 connector.parks() ? new Parking(triage, progress.parking) : null));
   }
 
-  public List<SourceRecord> poll() throws InterruptedException {
+  /** The admission is the last code that can fail before the gate has the records. */
+  public List<SourceRecord> poll(UnaryOperator<List<SourceRecord>> admission)
+      throws InterruptedException {
     delivery.beginPoll();
     if (!delivery.gate.awaitOpen(0)) {
       return List.of();
     } else if (delivery.gate.isEmpty()) {
-      relay.fillGate(records -> records);
+      relay.fillGate(admission::apply);
     }
     return delivery.gate.release();
   }

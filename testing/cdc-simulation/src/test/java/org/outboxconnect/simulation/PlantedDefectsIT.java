@@ -1,0 +1,35 @@
+package org.outboxconnect.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Shows that the simulation would notice a mistake. It needs no server, but many seeds. */
+@Tag("ci")
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class PlantedDefectsIT {
+
+  /** Each defect is caught long before. */
+  private static final int MAX_SEEDS_PER_DEFECT = 5_000;
+
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+  void should_catch(Defect defect) {
+    Throwable failure = null;
+    long seed = 0;
+    while (failure == null && seed < MAX_SEEDS_PER_DEFECT) {
+      failure = catchThrowable(new CdcSimulation(++seed, defect)::run);
+    }
+
+    assertThat(failure).hasMessageStartingWith("Seed " + seed).hasMessageContaining("start a task");
+    assertThat(failure.getCause())
+        .as("a guarantee, not an exception")
+        .isInstanceOf(AssertionError.class);
+    new CdcSimulation(seed, Defect.NONE).run();
+  }
+}
