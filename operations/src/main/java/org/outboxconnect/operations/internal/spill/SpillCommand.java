@@ -109,8 +109,16 @@ public final class SpillCommand extends Subcommand {
         .warning(
             "--above auto spills nothing, because max_slot_wal_keep_size is unlimited. If a connector stalls, its WAL can fill the disk. [Hint: set that limit, or give --above a size that the disk can spare, such as 10GB]");
     for (String slot : slots) {
-      results.add(
-          new Result(slot, "no_limit", 0, 0, StalledSlot.retained(context.database(), slot)));
+      if (StalledSlot.isLost(context.database(), slot)) {
+        context
+            .output()
+            .warning(StalledSlot.refusal(slot, "it is missing or invalidated").toLine());
+        results.add(new Result(slot, "refused", 0, 0, 0));
+        exitCode = ExitCode.FINDINGS;
+      } else {
+        results.add(
+            new Result(slot, "no_limit", 0, 0, StalledSlot.retained(context.database(), slot)));
+      }
     }
   }
 
@@ -120,7 +128,8 @@ public final class SpillCommand extends Subcommand {
 
   private boolean areAllBelow(Set<String> slots, PostgresDatabase database) throws SQLException {
     for (String slot : slots) {
-      if (StalledSlot.retained(database, slot) > threshold(database)) {
+      if (StalledSlot.isLost(database, slot)
+          || StalledSlot.retained(database, slot) > threshold(database)) {
         return false;
       }
     }
@@ -169,7 +178,10 @@ public final class SpillCommand extends Subcommand {
     Context context = plan.context();
     long retained = slot.retained();
     String obstacle = slot.obstacle();
-    if (obstacle != null && isAuto() && retained <= threshold && !slot.isLost()) {
+    if (obstacle != null
+        && isAuto()
+        && retained <= threshold
+        && !StalledSlot.isLost(context.database(), slot.name)) {
       // The chart schedules this for every connector, also for one that can never be spilled.
       context.output().warning(StalledSlot.refusal(slot.name, obstacle).toLine());
       results.add(new Result(slot.name, "refused", 0, 0, retained));

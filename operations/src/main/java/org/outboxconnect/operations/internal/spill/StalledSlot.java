@@ -53,6 +53,11 @@ final class StalledSlot {
     return database.number("SELECT pg_current_wal_lsn() - restart_lsn" + OWN, slot);
   }
 
+  /** Whether a slot is missing or invalidated, and so retains nothing. */
+  static boolean isLost(PostgresDatabase database, String slot) throws SQLException {
+    return !database.holds("SELECT count(restart_lsn) > 0" + OWN, slot);
+  }
+
   static CommandException refusal(String slot, String obstacle) {
     return CommandException.refused(
         "Slot [%s] was not spilled, because %s".formatted(slot, obstacle),
@@ -74,11 +79,6 @@ final class StalledSlot {
 
   long restartLsn() throws SQLException {
     return database.number("SELECT restart_lsn - '0/0'" + OWN, name);
-  }
-
-  /** Whether it is missing or invalidated, and so retains nothing. */
-  boolean isLost() throws SQLException {
-    return restartLsn() == 0;
   }
 
   long confirmedLsn() throws SQLException {

@@ -44,6 +44,8 @@ class ScheduledSpillIT {
     shop.run("SELECT pg_drop_replication_slot('outbox')");
 
     spill().exits(1);
+    limitWal("-1");
+    spill().exits(1);
   }
 
   @Test
