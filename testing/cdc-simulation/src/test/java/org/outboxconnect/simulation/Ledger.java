@@ -85,13 +85,16 @@ final class Ledger {
     mayHaveGap = true;
     mayRepeat.addAll(everCommitted.values());
     undelivered.values().removeIf(commitLsn -> commitLsn >= server.flushedLsn());
-    if (server.slot() == null && checkedSlot != null) {
+    if (checkedSlot != null
+        && (server.slot() == null || server.slot().confirmedLsn() > checkedSlot.confirmedLsn())) {
       noteUnfinishedRepeats(checkedSlot.confirmedLsn());
     }
     noteLostEvents();
   }
 
-  /** Only the lost slot could have repeated these aggregates' events, to order the held ones. */
+  /**
+   * Only the previous slot could have repeated these aggregates' events, to order the held ones.
+   */
   private void noteUnfinishedRepeats(long confirmedLsn) {
     List<String> aggregates =
         undelivered.keySet().stream()
@@ -186,6 +189,7 @@ final class Ledger {
     return duplicates;
   }
 
+  @SuppressWarnings("AnnotateFormatMethod") // the annotation is not on the class path
   private static void require(boolean condition, String format, Object... values) {
     if (!condition) {
       throw new AssertionError(format.formatted(values));

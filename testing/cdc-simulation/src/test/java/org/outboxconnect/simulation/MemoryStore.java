@@ -20,7 +20,7 @@ import org.outboxconnect.connect.internal.cdc.store.Probes;
 import org.outboxconnect.connect.internal.cdc.store.SlotStore;
 import org.outboxconnect.connect.internal.cdc.store.SpillStore;
 
-/** A connection to a {@link MemoryServer}. {@link CdcStoreContract} keeps it like PostgreSQL's. */
+/** A connection to a {@link MemoryServer}. {@link StoreContractTest} keeps it like PostgreSQL's. */
 final class MemoryStore implements CdcStore, Catalog, Probes {
 
   private static final Findings FINDINGS =

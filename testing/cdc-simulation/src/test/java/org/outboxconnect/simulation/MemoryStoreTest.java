@@ -5,7 +5,7 @@ import java.util.Optional;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 
-class MemoryStoreTest extends CdcStoreContract {
+class MemoryStoreTest extends StoreContractTest {
 
   private final Schedule schedule = new Schedule(1);
   private final MemoryServer server = new MemoryServer(schedule, MemoryServer.Standby.NONE);

@@ -34,7 +34,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 
 @Tag("ci")
-class PostgresStoreIT extends CdcStoreContract {
+class PostgresStoreIT extends StoreContractTest {
 
   private static final AtomicInteger DATABASES = new AtomicInteger();
   private static PostgresServer server;

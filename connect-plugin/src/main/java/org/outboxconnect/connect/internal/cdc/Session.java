@@ -63,6 +63,7 @@ final class Session implements AutoCloseable {
     this.services = services;
     this.config = services.config();
     this.progress = services.progress();
+    progress.flags.forgetHeld();
     this.store = services.database().connect();
     this.fallback = new FallbackRows(store, services.ticker());
     this.heartbeats = new Heartbeats(config.heartbeatInterval(), services.ticker());
@@ -84,7 +85,8 @@ final class Session implements AutoCloseable {
     Slot slot = new Slot(store.slot(), config, progress.spillWait);
     Parking parking = services.parking();
     if (parking != null) {
-      stored = unlessHeldEventsDiffer(stored, slot, checked);
+      stored =
+          unlessHeldEventsDiffer(stored, slot, checked, spills != null && spills.isOffsetStale());
       if (!progress.sent.isEmpty()
           && HeldSince.of(progress.sent, store, checked, id) != HeldSince.NOTHING) {
         progress.sent = Position.NONE;
@@ -116,15 +118,15 @@ final class Session implements AutoCloseable {
         PgOutput.lsnText(startLsn));
   }
 
-  private Position unlessHeldEventsDiffer(Position offset, Slot slot, Findings checked)
-      throws SQLException {
+  private Position unlessHeldEventsDiffer(
+      Position offset, Slot slot, Findings checked, boolean isBesideSpill) throws SQLException {
     if (offset.isEmpty() || !offset.isFrom(config)) {
       return offset;
     }
     return switch (HeldSince.of(offset, store, checked, id)) {
       case NOTHING -> offset;
-      // Under exactly-once, no session begins before the offsets of earlier ones are stored.
-      case APPENDED -> config.requiresExactlyOnce() ? offset : Position.NONE;
+      // Under exactly-once, every session has begun at the stored offset, except beside a spill.
+      case APPENDED -> config.requiresExactlyOnce() && !isBesideSpill ? offset : Position.NONE;
       case UNDONE ->
           slot.rejectOffset(
               "the stored offset passes held events that the database no longer has, after a restore, a promotion or a TRUNCATE");

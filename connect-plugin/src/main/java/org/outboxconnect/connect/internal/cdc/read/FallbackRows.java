@@ -1,5 +1,7 @@
 package org.outboxconnect.connect.internal.cdc.read;
 
+import static java.util.Objects.requireNonNull;
+
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -122,7 +124,7 @@ public final class FallbackRows {
     store.delete(due.stream().filter(flag -> !rows.containsKey(flag)).toList());
     return due.stream()
         .filter(rows::containsKey)
-        .<SourceRecord>map(flag -> new Flag.FlaggedRecord(rows.get(flag), flag))
+        .<SourceRecord>map(flag -> new Flag.FlaggedRecord(requireNonNull(rows.get(flag)), flag))
         .toList();
   }
 

@@ -16,6 +16,7 @@ public final class SentFlags {
   private record Sent(Flag flag, Receipt receipt) {}
 
   private final Deque<Sent> sent = new ArrayDeque<>();
+  private final List<Flag> held = new ArrayList<>();
 
   /** For a row whose record Kafka has to acknowledge. */
   public void add(Flag flag, Receipt receipt) {
@@ -24,11 +25,17 @@ public final class SentFlags {
 
   /** For a row whose event is held, also on the standbys. */
   public void addHeld(Flag flag) {
-    sent.addFirst(new Sent(flag, Receipt.NOTHING));
+    held.add(flag);
+  }
+
+  /** Call it when a session begins. Its server may be a restored one, without the held events. */
+  public void forgetHeld() {
+    held.clear();
   }
 
   List<Flag> takeDeletable() {
-    List<Flag> flags = new ArrayList<>();
+    List<Flag> flags = new ArrayList<>(held);
+    held.clear();
     while (!sent.isEmpty() && sent.getFirst().receipt.isAcknowledged()) {
       flags.add(sent.removeFirst().flag);
     }

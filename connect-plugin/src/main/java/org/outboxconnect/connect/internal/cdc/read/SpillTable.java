@@ -29,7 +29,7 @@ public final class SpillTable {
   public Position resume(Slot slot, CdcConfig config, Position stored, Position sent)
       throws SQLException, InterruptedException {
     slot.passSpilled(store.state());
-    if (!store.state().isOffsetStale()) {
+    if (!isOffsetStale()) {
       return slot.resume(stored);
     } else if (deleteBefore(sent)) {
       return sent;
@@ -39,6 +39,11 @@ public final class SpillTable {
     // An offset in the slot does not prove that the spilled changes were sent. And once they are
     // repeated, all that follow them must be, or held events would change places.
     return Position.NONE;
+  }
+
+  /** Whether a session has found spilled changes beside the stored offset. */
+  public boolean isOffsetStale() {
+    return store.state().isOffsetStale();
   }
 
   /** Returns false unless the transaction of this position is among the spilled ones. */

@@ -34,7 +34,7 @@ import org.outboxconnect.stack.process.Wait;
 
 /** What the simulation assumes about PostgreSQL and outboxctl. Both implementations must pass. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-abstract class CdcStoreContract {
+abstract class StoreContractTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final long A = 1;
