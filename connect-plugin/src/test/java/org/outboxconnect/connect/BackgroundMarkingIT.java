@@ -16,7 +16,7 @@ import org.outboxconnect.relay.internal.engine.Marker;
 import org.outboxconnect.stack.process.Wait;
 
 /** During a backlog, the task returns the next batch while it marks the previous ones. */
-@Tag("ci")
+@Tag("extended")
 class BackgroundMarkingIT {
 
   private static final int EVENTS = 3_000;

@@ -17,7 +17,7 @@ import org.outboxconnect.stack.process.WorkFolder;
  * With {@code synchronous_commit=off} others see a transaction before it is on disk, and a crash of
  * the server undoes it. Its events must not have been sent by then.
  */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class CrashedServerIT {
 

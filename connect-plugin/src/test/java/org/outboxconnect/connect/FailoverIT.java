@@ -18,7 +18,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 
 /** The primary dies with a commit that its standby has missed, and the standby is promoted. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class FailoverIT {
 

@@ -23,7 +23,7 @@ import org.outboxconnect.stack.process.WorkFolder;
 import org.outboxconnect.testing.RequiredTool;
 
 /** A task loses its locks when its process is frozen, but not when it is merely not polled. */
-@Tag("ci")
+@Tag("extended")
 @RequiredTool("kill")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class FrozenWorkerIT {

@@ -25,7 +25,7 @@ import org.outboxconnect.stack.postgres.PgBouncer;
 import org.outboxconnect.testing.RequiredTool;
 
 /** What the connector says of its configuration before it runs, and on which key. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class PollingOutboxSourceIT {
 

@@ -19,7 +19,7 @@ import org.outboxconnect.relay.internal.engine.HeldEvents;
 import org.outboxconnect.stack.process.Wait;
 
 /** What the task reads and marks, and when. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class PollingOutboxTaskIT {
 

@@ -22,7 +22,7 @@ import org.outboxconnect.schema.SchemaScripts;
 
 /** An operator changes the table or its sequence under a running task. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class TableChangesIT {
 
   private static final int QUIET = 5;

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.testing.RequiredTool;
 
 /** Every run starts a whole stack, so each test covers as many options as it can. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 @RequiredTool("bash")
 class DemoIT {
@@ -30,7 +30,6 @@ class DemoIT {
   }
 
   @Test
-  @Tag("extended")
   void should_deliver_wal_messages_on_the_oldest_worker() throws Exception {
     RunDemo run = assertGoodRun(0, "--mode", "wal-message", "--connect-version", "3.7");
 
@@ -67,7 +66,6 @@ class DemoIT {
 
   /** The store contract runs the connector on MySQL and MariaDB only. */
   @ParameterizedTest
-  @Tag("extended")
   @ValueSource(strings = "sqlite")
   void should_deliver_from_another_store_when_the_worker_is_killed(String store) throws Exception {
     assertDeliveredFrom(store, "polling");

@@ -28,7 +28,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 @ParameterizedClass(name = "{0}")
 @EnumSource(OutboxMode.class)
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class AutosaveIT {
 
   @RegisterExtension static final OutboxDatabase database = OutboxDatabase.named("autosave");

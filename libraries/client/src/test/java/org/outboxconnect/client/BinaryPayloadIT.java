@@ -21,7 +21,7 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Bytes and tombstones on their way into PostgreSQL. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class BinaryPayloadIT {
 

@@ -30,7 +30,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 @ParameterizedClass(name = "{0}")
 @EnumSource(OutboxMode.class)
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class HostileConditionsIT {
 
   @RegisterExtension static final OutboxDatabase database = OutboxDatabase.named("hostile");

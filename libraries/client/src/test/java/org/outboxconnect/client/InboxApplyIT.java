@@ -33,7 +33,7 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.postgresql.PGConnection;
 
 /** Recording and applying in one call. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class InboxApplyIT {
 

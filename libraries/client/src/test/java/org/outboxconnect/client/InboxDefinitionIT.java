@@ -30,7 +30,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /** Inbox tables that someone has altered, and sessions with other settings. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class InboxDefinitionIT {
 
   @RegisterExtension

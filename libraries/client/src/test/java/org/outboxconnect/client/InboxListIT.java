@@ -24,7 +24,7 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Many messages in one statement. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class InboxListIT {
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * alternate.
  */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class IsolationIT {
 
   @RegisterExtension static final OutboxDatabase database = OutboxDatabase.named("isolation");

@@ -34,7 +34,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Connections that break at any moment: business row and all its events, or nothing. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class RandomCutsIT {
 

@@ -29,7 +29,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /** What a caller sees of errors that only the server knows: the rule, and none of the values. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class ServerRefusalIT {
 
   @RegisterExtension

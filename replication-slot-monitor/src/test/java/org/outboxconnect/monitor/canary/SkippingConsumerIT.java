@@ -27,7 +27,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 
 /** A relay that confirms what it never sends: to the slot nothing waits, in Kafka nothing comes. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class SkippingConsumerIT {
 

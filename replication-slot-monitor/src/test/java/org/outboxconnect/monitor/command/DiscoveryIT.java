@@ -38,7 +38,7 @@ import org.postgresql.replication.LogSequenceNumber;
 import org.postgresql.replication.PGReplicationStream;
 
 /** A monitor that is given only a database. Heartbeats are written and confirmed in SQL. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class DiscoveryIT {
 
@@ -74,7 +74,6 @@ class DiscoveryIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"outbox_write", "outbox_append", "outbox_emit"})
-  @Tag("extended")
   void should_know_at_the_first_poll_how_long_the_relay_has_been_stopped(String function)
       throws Exception {
     sql("SELECT outbox_set_relay('cdc', true)");
@@ -116,7 +115,6 @@ class DiscoveryIT {
   }
 
   @Test
-  @Tag("extended")
   void should_keep_a_finding_while_the_table_is_locked() throws Exception {
     beat();
     stopped8MinutesAgo();
@@ -145,7 +143,6 @@ class DiscoveryIT {
   }
 
   @Test
-  @Tag("extended")
   void should_count_a_spilled_event_from_its_commit_when_the_slot_has_no_lag() throws Exception {
     sql(
         "SELECT outbox_set_relay('cdc')",
@@ -185,7 +182,6 @@ class DiscoveryIT {
   }
 
   @Test
-  @Tag("extended")
   void should_give_the_relay_one_poll_to_publish_a_released_event() throws Exception {
     park();
     try (Monitor monitor = start(Duration.ofMillis(100))) {
@@ -216,7 +212,6 @@ class DiscoveryIT {
   }
 
   @Test
-  @Tag("extended")
   void should_name_the_roles_of_the_installation() throws Exception {
     sql(
         "SELECT pg_drop_replication_slot('outbox')",
@@ -237,7 +232,6 @@ class DiscoveryIT {
   }
 
   @Test
-  @Tag("extended")
   void should_report_a_connector_that_can_be_or_is_a_synchronous_standby() throws Exception {
     beat();
     try {
@@ -297,7 +291,6 @@ class DiscoveryIT {
   }
 
   @Test
-  @Tag("extended")
   void should_report_a_disabled_adoption_and_dead_letters() throws Exception {
     try (Connection admin = DATABASE.server().connect()) {
       SchemaScripts.INBOX.apply(admin);

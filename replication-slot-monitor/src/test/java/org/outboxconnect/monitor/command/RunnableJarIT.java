@@ -22,7 +22,7 @@ import org.outboxconnect.stack.process.ChildProcess;
 import org.outboxconnect.stack.process.WorkFolder;
 
 /** The one jar that is handed out, as it is after the build. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class RunnableJarIT {
 

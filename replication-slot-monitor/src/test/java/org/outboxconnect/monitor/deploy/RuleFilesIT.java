@@ -18,7 +18,7 @@ import org.outboxconnect.testing.RequiredTool;
 /** What Prometheus itself says about the rules. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
 @RequiredTool("promtool")
-@Tag("ci")
+@Tag("extended")
 class RuleFilesIT {
 
   static List<Path> ruleFiles() {

@@ -2,7 +2,7 @@ package org.outboxconnect.monitor.deploy;
 
 import org.junit.jupiter.api.Tag;
 
-@Tag("ci")
+@Tag("extended")
 class RunbooksOn18IT extends RunbooksIT {
 
   RunbooksOn18IT() {

@@ -28,7 +28,7 @@ import org.outboxconnect.stack.process.Wait;
  * Clients that never finish their request don't keep others out for ever. In a process of its own,
  * because the JDK's server reads its limits once.
  */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class SlowClientIT {
 

@@ -29,7 +29,7 @@ import org.outboxconnect.stack.net.TcpProxy;
 import org.outboxconnect.stack.process.Wait;
 
 /** The monitor is never the outage, and gets over that of its server. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class HarmlessIT {
 

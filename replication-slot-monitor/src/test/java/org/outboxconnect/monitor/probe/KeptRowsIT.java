@@ -29,7 +29,7 @@ import org.outboxconnect.stack.process.WorkFolder;
  * Rows that stay in an outbox because its slot isn't there, as {@code outbox_write} leaves them.
  */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class KeptRowsIT {
 
   private static final String KEEP =

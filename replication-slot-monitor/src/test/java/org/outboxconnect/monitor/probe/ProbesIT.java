@@ -42,7 +42,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 
 /** What each role sees on the oldest and the newest server; what is hidden is said to be so. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ProbesIT {
 

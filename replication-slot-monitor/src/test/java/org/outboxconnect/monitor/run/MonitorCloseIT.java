@@ -32,7 +32,7 @@ import org.outboxconnect.monitor.watch.ServerAccess;
 import org.outboxconnect.stack.process.Wait;
 
 /** A poll that outlives the patience of the monitor that is being closed. */
-@Tag("ci") // a connection attempt takes five seconds
+@Tag("extended") // a connection attempt takes five seconds
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class MonitorCloseIT {
 

@@ -136,7 +136,7 @@ class MonitorIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_get_over_a_killed_server_with_threads_as_many_as_before() throws Exception {
     try (Monitor monitor = monitor()) {
       awaitUp(monitor);
@@ -229,7 +229,7 @@ class MonitorIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_drop_the_history_when_an_older_backup_takes_the_servers_place() throws Exception {
     server.stop();
     Path data = work.path().resolve("postgres-1/data");
@@ -284,7 +284,7 @@ class MonitorIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_keep_memory_flat_when_the_server_is_down_for_long() throws Exception {
     MonitorConfig quick = config(server.jdbcUrl(), null, Duration.ofMillis(20));
     try (Monitor monitor = Monitor.start(quick, InstantSource.system())) {

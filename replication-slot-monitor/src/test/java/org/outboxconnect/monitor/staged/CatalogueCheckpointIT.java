@@ -18,7 +18,7 @@ import org.outboxconnect.stack.process.Wait;
 
 /** Beside the catalogue: a frozen consumer whose slot is at the cap stops all checkpoints. */
 @OnServers
-@Tag("ci")
+@Tag("extended")
 class CatalogueCheckpointIT extends CatalogueServer {
 
   private static final Duration GENEROUS = Duration.ofSeconds(30);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.Consumer;
 import org.outboxconnect.monitor.Consumer.Manner;
@@ -14,6 +15,7 @@ import org.outboxconnect.monitor.verdict.Verdict;
 import org.outboxconnect.stack.process.Wait;
 
 /** A consumer is connected and confirms nothing, or Kafka Connect calls it well. */
+@Tag("extended")
 @OnServers
 class CatalogueConfirmationIT extends CatalogueServer {
 

@@ -24,7 +24,7 @@ import org.outboxconnect.stack.process.Wait;
 
 /** Slots that nobody knows, consumers that come and go, and what is not the slot at all. */
 @OnServers
-@Tag("ci")
+@Tag("extended")
 class CatalogueOthersIT extends CatalogueServer {
 
   private static final Duration GENEROUS = Duration.ofSeconds(30);

@@ -21,6 +21,7 @@ import org.outboxconnect.monitor.verdict.Verdict;
 import org.outboxconnect.stack.process.Wait;
 
 /** Lost slots, silent gaps, horizons, publications, and what Kafka Connect has given up. */
+@Tag("extended")
 @OnServers
 class CatalogueSlotsIT extends CatalogueServer {
 
@@ -46,7 +47,6 @@ class CatalogueSlotsIT extends CatalogueServer {
   }
 
   @Test
-  @Tag("ci")
   void should_stay_critical_for_days_and_over_a_restart_until_the_slot_is_made_anew()
       throws Exception {
     lose();

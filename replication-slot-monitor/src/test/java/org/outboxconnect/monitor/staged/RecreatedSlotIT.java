@@ -24,7 +24,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 
 /** A slot that was dropped and made anew between two looks looks like the old one, only further. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class RecreatedSlotIT {
 

@@ -4,7 +4,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Tag("ci")
+@Tag("extended")
 @ParameterizedClass(name = "PostgreSQL {0}")
 @ValueSource(ints = 18)
 class StagedSlotsOn18IT extends StagedSlotsIT {}

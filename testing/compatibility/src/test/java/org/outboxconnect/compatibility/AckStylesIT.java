@@ -18,7 +18,7 @@ import org.outboxconnect.stack.process.ChildProcess;
 import org.outboxconnect.stack.process.JavaCommand;
 
 /** A process dies between the commit of its listeners' effects and their acknowledgments. */
-@Tag("ci")
+@Tag("extended")
 class AckStylesIT {
 
   @AfterEach
@@ -33,7 +33,6 @@ class AckStylesIT {
 
   /** That release kept the inbox row of every record. */
   @Test
-  @Tag("extended")
   void should_repeat_nothing_after_a_crash_of_0_4_0() throws Exception {
     Release.V0_4_0.assumeBuilt();
     crashAndContinue(Release.V0_4_0.name(), 1);

@@ -25,7 +25,7 @@ import org.outboxconnect.schema.SchemaScripts;
  * {@code @Idempotent} derives the ID in the inbox from the record. The current starter must derive
  * the same, or it would apply the records that a release has applied once more.
  */
-@Tag("ci")
+@Tag("extended")
 class IdempotentUpgradeIT {
 
   private final List<String> sent = new ArrayList<>();
@@ -45,7 +45,6 @@ class IdempotentUpgradeIT {
   }
 
   @ParameterizedTest(name = "from {0}")
-  @Tag("extended")
   @MethodSource("earlierReleases")
   void should_skip_the_records_that_a_release_has_applied(Release release) throws Exception {
     release.assumeBuilt();

@@ -24,7 +24,7 @@ import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
 /** Values that an earlier chart accepted must still give a connector that the worker accepts. */
-@Tag("ci")
+@Tag("extended")
 @RequiredTool("helm")
 class ReleasedChartIT {
 
@@ -86,7 +86,6 @@ class ReleasedChartIT {
   }
 
   @ParameterizedTest
-  @Tag("extended")
   @MethodSource("connectors")
   void should_keep_the_settings_of_the_last_chart_that_did_not_park(Map<String, ?> values)
       throws Exception {

@@ -9,7 +9,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 
+@Tag("extended")
 @QuarkusTest
 @TestProfile(QuarkusXaIT.Xa.class)
 class QuarkusXaIT extends QuarkusIT {

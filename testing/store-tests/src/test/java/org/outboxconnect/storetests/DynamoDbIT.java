@@ -39,7 +39,7 @@ import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
 import software.amazon.awssdk.services.dynamodb.model.TransactWriteItemsRequest;
 import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
 
-@Tag("ci")
+@Tag("extended")
 @SuppressWarnings("try")
 @RequiredTool("moto_server")
 class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
@@ -59,7 +59,6 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   }
 
   @Test
-  @Tag("extended")
   void should_extend_a_request_in_order_and_recognize_a_faster_writer() {
     store.install();
     List<OutboxEvent> events = List.of(received.event("a"), received.event("a"));
@@ -80,7 +79,6 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   }
 
   @Test
-  @Tag("extended")
   void should_tell_a_duplicate_from_a_failed_condition_of_the_handler() {
     store.install();
     DynamoDbShop.createTable(client, store.name);
@@ -109,7 +107,6 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   }
 
   @Test
-  @Tag("extended")
   void should_write_the_largest_event_and_refuse_what_exceeds_a_limit() {
     store.install();
     IntFunction<OutboxEvent> binary =
@@ -136,7 +133,6 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   }
 
   @Test
-  @Tag("extended")
   void should_deliver_and_report_while_the_stream_is_broken() throws Exception {
     store.install();
     try (AutoCloseable broken = DynamoDbTestStore.SERVER.deny("GetRecords");
@@ -152,7 +148,6 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   }
 
   @Test
-  @Tag("extended")
   void should_send_nothing_twice_while_marks_are_throttled() throws Exception {
     store.install();
     List<OutboxEvent> events =
@@ -170,7 +165,6 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   }
 
   @ParameterizedTest
-  @Tag("extended")
   @ValueSource(strings = {"Query", "None"})
   void should_continue_after_the_events_of_a_backup_whose_counter_is_behind(String denied)
       throws Exception {
@@ -191,7 +185,6 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   }
 
   @Test
-  @Tag("extended")
   void should_replay_one_aggregate_without_a_scan() throws Exception {
     store.install();
     store.write(List.of(received.event("a"), received.event("a"), received.event("b")));
@@ -206,7 +199,6 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   }
 
   @Test
-  @Tag("extended")
   void should_get_credentials_for_an_sso_profile_with_only_its_archive(@TempDir Path home)
       throws Exception {
     store.install();

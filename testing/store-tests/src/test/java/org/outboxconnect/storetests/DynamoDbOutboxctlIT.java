@@ -8,6 +8,7 @@ import org.outboxconnect.testing.RequiredTool;
  * The long cases are slow on the emulator. The document stores share their commands, and {@link
  * DynamoDbContractIT} checks how DynamoDB releases, discards, replays and cleans up.
  */
+@Tag("extended")
 @RequiredTool("moto_server")
 class DynamoDbOutboxctlIT extends AnyStoreOutboxctlIT<TestStore> {
   DynamoDbOutboxctlIT() {

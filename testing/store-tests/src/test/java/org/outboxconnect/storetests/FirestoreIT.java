@@ -13,7 +13,7 @@ import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.firestore.internal.Calls;
 import org.outboxconnect.firestore.internal.FirestoreStore;
 
-@Tag("ci")
+@Tag("extended")
 @NeedsFirestore
 class FirestoreIT extends DocumentStoreIT<FirestoreTestStore> {
 

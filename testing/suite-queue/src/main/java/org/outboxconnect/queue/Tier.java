@@ -8,9 +8,12 @@ import org.junit.platform.engine.TestTag;
 
 /** Which tests a run of the queue has. Of several tags on a test, the latest tier's decides. */
 enum Tier {
-  /** Integration tests without a tag, or with {@code ci}. Maven has run the unit tests. */
+  /** Integration tests with the tag {@code ci}. Maven has run the tests without a tag. */
   GATE,
-  /** Integration tests with the tag {@code extended}, and the unit tests on another JDK. */
+  /**
+   * Integration tests with the tag {@code extended}, those without a tag on further servers, and
+   * the unit tests on another JDK.
+   */
   EXTENDED;
 
   static final String PROPERTY = "outbox.tier";
@@ -29,7 +32,7 @@ enum Tier {
     if (tags.contains("soak")) {
       return false;
     }
-    boolean isExtended = isUnitTest(testClass) || tags.contains("extended");
-    return isExtended == (this == EXTENDED);
+    boolean isInGate = !isUnitTest(testClass) && tags.contains("ci") && !tags.contains("extended");
+    return isInGate == (this == GATE);
   }
 }

@@ -44,7 +44,7 @@ class SuiteQueueTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"gate, should_be_untagged should_be_ci", "extended, should_be_extended"})
+  @CsvSource({"gate, should_be_ci", "extended, should_be_untagged should_be_extended"})
   void should_run_each_test_in_one_tier(String tier, String tests) throws Exception {
     assertThat(run(GENEROUS, recorded(tier, TaggedIT.class))).isTrue();
 

@@ -18,7 +18,7 @@ import org.outboxconnect.smt.internal.message.ConvertedMessage;
 
 /** Which changes become events. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class CapturedEventsIT {
 
   private CdcDatabase database;

@@ -17,7 +17,7 @@ import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.stack.process.Wait;
 
 /** All other tests of the CDC task run on the fast path. */
-@Tag("ci")
+@Tag("extended")
 class FastPathIT {
 
   @AutoClose private final CdcDatabase database;

@@ -20,7 +20,7 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.testing.RequiredTool;
 
 /** A slot that skips the rows of one outbox while its heartbeats arrive. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ProbesIT {
 

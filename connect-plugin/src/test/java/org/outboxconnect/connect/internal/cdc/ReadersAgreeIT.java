@@ -38,7 +38,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.postgresql.PGConnection;
 
 /** Both readers read the same generated slot, and the SMT chain has to give the same records. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ReadersAgreeIT {
 

@@ -16,7 +16,7 @@ import org.outboxconnect.stack.net.TcpProxy;
 import org.outboxconnect.stack.process.Wait;
 
 /** A task fails where retrying cannot help, and only there. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class TaskFailuresIT {
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * A record breaks the connection on which it is handled. OutageIT has the breaks of everybody's.
  */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class BrokenConnectionIT {
 

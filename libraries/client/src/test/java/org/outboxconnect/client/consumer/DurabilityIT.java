@@ -19,7 +19,7 @@ import org.outboxconnect.testing.SuspendedWalWriter;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** PostgreSQL runs with {@code synchronous_commit=off} and is killed after an acknowledgement. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class DurabilityIT {
 

@@ -31,7 +31,7 @@ import org.outboxconnect.stack.process.Wait;
 
 /** Handlers that wait for a dependency, reject a record or hang. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class FailurePolicyIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

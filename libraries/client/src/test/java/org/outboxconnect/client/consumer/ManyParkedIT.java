@@ -27,7 +27,7 @@ import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.schema.SchemaScripts;
 
 /** A busy key has waited for a weekend: each batch and each step of a redrive stays as cheap. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ManyParkedIT {
 

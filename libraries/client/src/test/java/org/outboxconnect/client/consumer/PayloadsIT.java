@@ -43,7 +43,7 @@ import org.outboxconnect.stack.process.Wait;
 
 /** Binary payloads, tombstones and references at the consumer. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class PayloadsIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.client.EndedTransactionException;
 
 /** Records that can't be handled, among others that can. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class PoisonIT {
 

@@ -31,7 +31,7 @@ import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
 
 /** Every way to be in a transaction that docs/guides/frameworks.md shows, in each mode. */
-@Tag("ci")
+@Tag("extended")
 @ParameterizedClass(name = "{0}")
 @EnumSource(OutboxMode.class)
 @DisplayNameGeneration(ReplaceUnderscores.class)

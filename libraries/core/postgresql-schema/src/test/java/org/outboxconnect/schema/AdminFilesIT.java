@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.outboxconnect.schema.SchemaScripts.Script;
 
 /** The administrator's files: run in order, run twice, run too early. */
-@Tag("ci")
+@Tag("extended")
 @ParameterizedClass(name = "PostgreSQL {0}")
 @PostgresVersions
 @DisplayNameGeneration(ReplaceUnderscores.class)

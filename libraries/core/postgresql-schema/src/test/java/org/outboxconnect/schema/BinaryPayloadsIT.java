@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.schema.SchemaScripts.Script;
 
-@Tag("ci")
+@Tag("extended")
 class BinaryPayloadsIT {
 
   private static final String BYTES = "SELECT outbox_%s_bytes('order', '1', 'Placed', %s)";

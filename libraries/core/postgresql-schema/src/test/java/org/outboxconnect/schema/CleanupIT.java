@@ -18,7 +18,7 @@ import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.ParameterizedClass;
 
 /** What {@code outbox_cleanup} deletes, and what it costs everybody else. */
-@Tag("ci")
+@Tag("extended")
 @ParameterizedClass(name = "PostgreSQL {0}")
 @PostgresVersions
 @DisplayNameGeneration(ReplaceUnderscores.class)

@@ -17,7 +17,7 @@ import org.outboxconnect.testing.RequiredTool;
 
 /** PostgreSQL 17.6 reads freed memory if a session decodes a row again after a decoding error. */
 @RequiredTool({"psql", "postgres-17.6"})
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class DecodingErrorIT {
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A partition goes when all its rows are published and confirmed, and not before. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 @OldestInSoak
 class DropPartitionsIT extends DatabasePerTest {
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Tag("ci")
+@Tag("extended")
 class ExplicitTopicsIT {
   private static final String WRITE =
       "SELECT outbox_%s_to('order', '1', 'Placed', %s, topic => %s)";

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Who keeps house needs to know nothing of the events, and can't publish any. */
-@Tag("ci")
+@Tag("extended")
 @ParameterizedClass(name = "PostgreSQL {0}")
 @PostgresVersions
 @DisplayNameGeneration(ReplaceUnderscores.class)

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What the tables of the consumer take, and what they refuse. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 @PostgresVersions
 class InboxConsumerTablesIT extends DatabasePerTest {

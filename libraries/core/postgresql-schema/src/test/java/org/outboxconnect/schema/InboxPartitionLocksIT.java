@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** Keeping up the days of an inbox never makes consumers wait for somebody else's transaction. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 @OldestInSoak
 class InboxPartitionLocksIT extends DatabasePerTest {
 

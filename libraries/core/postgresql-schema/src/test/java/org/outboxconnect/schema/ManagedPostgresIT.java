@@ -22,7 +22,7 @@ import org.postgresql.util.PSQLWarning;
 
 /** Imitates the restrictions and defaults of managed services. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class ManagedPostgresIT {
 
   private static final String WRITE = "SELECT outbox_write('order', '42', 'OrderPlaced', '{}')";

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedClass;
 @ParameterizedClass(name = "PostgreSQL {0}")
 @OldestInSoak
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class MarkBaselineIT {
 
   private static final String UNPUBLISHED =

@@ -17,7 +17,7 @@ import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.WorkFolder;
 
 /** A note that was taken on the old primary is worth as much on the new one as the slot there. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class MarkFailoverIT {
 

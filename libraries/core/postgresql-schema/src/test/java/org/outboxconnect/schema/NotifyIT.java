@@ -21,7 +21,7 @@ import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 
 /** Whom a commit wakes, and how often. */
-@Tag("ci")
+@Tag("extended")
 @ParameterizedClass(name = "PostgreSQL {0}")
 @PostgresVersions
 @DisplayNameGeneration(ReplaceUnderscores.class)

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 
 /** Further outboxes: beside each other, pointed to another slot, partitioned. */
-@Tag("ci")
+@Tag("extended")
 @ParameterizedClass(name = "PostgreSQL {0}")
 @PostgresVersions
 @DisplayNameGeneration(ReplaceUnderscores.class)

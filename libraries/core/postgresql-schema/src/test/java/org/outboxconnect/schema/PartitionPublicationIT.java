@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** The administrator's files on a partitioned outbox. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 @PostgresVersions
 class PartitionPublicationIT extends DatabasePerTest {
 

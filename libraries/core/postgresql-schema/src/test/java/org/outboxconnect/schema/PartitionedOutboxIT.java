@@ -18,7 +18,7 @@ import org.postgresql.util.PSQLException;
 
 /** What is written into a partitioned outbox. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 @PostgresVersions
 class PartitionedOutboxIT extends DatabasePerTest {
 

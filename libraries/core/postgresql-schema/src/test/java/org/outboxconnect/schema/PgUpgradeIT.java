@@ -13,7 +13,7 @@ import org.outboxconnect.testing.RequiredTool;
 import org.outboxconnect.testing.UpgradableCluster;
 
 /** The major upgrade of docs/operations/upgrading.md, with a real pg_upgrade. */
-@Tag("ci")
+@Tag("extended")
 @RequiredTool({"psql", "postgres-17", "postgres-18"})
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class PgUpgradeIT {

@@ -19,7 +19,7 @@ import org.outboxconnect.stack.process.WorkFolder;
 import org.outboxconnect.testing.RequiredTool;
 
 /** Runs the psql commands and SQL statements of the pages on the schema, from top to bottom. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ReadmeIT {
 

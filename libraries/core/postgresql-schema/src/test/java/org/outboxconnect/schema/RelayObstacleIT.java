@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * housekeeping, in words. A row that one keeps the other must not throw away.
  */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class RelayObstacleIT {
 
   private TestDatabase database;

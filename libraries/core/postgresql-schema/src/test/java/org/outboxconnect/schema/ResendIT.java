@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 
 /** Transient rows that were kept come out of a new slot, as they were written. */
-@Tag("ci")
+@Tag("extended")
 @ParameterizedClass(name = "PostgreSQL {0}")
 @PostgresVersions
 @DisplayNameGeneration(ReplaceUnderscores.class)

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ParameterizedClass(name = "PostgreSQL {0}")
 @OldestInSoak
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class ResendRefusalsIT {
 
   private static final String RESEND = "SELECT outbox_resend(keep_rows => false)";

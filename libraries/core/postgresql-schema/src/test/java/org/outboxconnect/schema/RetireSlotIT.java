@@ -21,7 +21,7 @@ import org.outboxconnect.testing.RequiredTool;
 /** recovery/retire_slot.sql drops a slot without losing an event. */
 @RequiredTool("psql")
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class RetireSlotIT {
 
   private static final String SLOTS = "SELECT slot_name FROM pg_replication_slots";

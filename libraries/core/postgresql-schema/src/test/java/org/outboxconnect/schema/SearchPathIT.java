@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedClass;
 @ParameterizedClass(name = "PostgreSQL {0}")
 @PostgresVersions
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class SearchPathIT {
 
   private static final String TRAP = " LANGUAGE plpgsql AS $$ BEGIN RAISE 'trapped'; END $$";

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ParameterizedClass(name = "PostgreSQL {0}")
 @PostgresVersions
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class SerializableIT {
 
   private static final int PAIRS = 60;

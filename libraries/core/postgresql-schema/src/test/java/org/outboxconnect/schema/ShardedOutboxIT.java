@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ParameterizedClass(name = "PostgreSQL {0}")
 @MethodSource("org.outboxconnect.schema.SharedPostgres#shardMajorsWithOldestInSoak")
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 @Tag("repeat")
 class ShardedOutboxIT {
 

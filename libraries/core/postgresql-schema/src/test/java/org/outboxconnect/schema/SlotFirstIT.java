@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @ParameterizedClass(name = "{1} on PostgreSQL {0}")
 @CsvSource({"14, outbox_write", "18, outbox_write", "18, outbox_emit"})
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class SlotFirstIT {
 
   private static final String KEPT =

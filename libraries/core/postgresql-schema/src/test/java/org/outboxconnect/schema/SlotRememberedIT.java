@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @ParameterizedClass(name = "{1} on PostgreSQL {0}")
 @CsvSource({"18, outbox_write", "15, outbox_write", "18, outbox_emit"})
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class SlotRememberedIT {
 
   private static final String KEPT = "SELECT payload FROM outbox WHERE published_at IS NULL";

@@ -15,7 +15,7 @@ import org.outboxconnect.schema.SchemaScripts.Script;
 
 /** The migrations after V4 on a database that is in use. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class UpgradeFromV4IT {
 
   private static final List<Script> MIGRATIONS = SchemaScripts.OUTBOX.scripts();

@@ -29,7 +29,7 @@ import org.outboxconnect.storeadmin.StoreUrl;
 import org.outboxconnect.testing.RequiredTool;
 
 /** Installations and upgrades on each database. */
-@Tag("ci")
+@Tag("extended")
 @Timeout(180)
 class SqlMigratorIT {
 
@@ -54,7 +54,6 @@ class SqlMigratorIT {
   }
 
   @Nested
-  @Tag("extended")
   @RequiredTool("mysqld")
   class OnMySql extends OnAnyDatabase {
     @AutoClose
@@ -66,7 +65,6 @@ class SqlMigratorIT {
   }
 
   @Nested
-  @Tag("extended")
   @RequiredTool("mariadbd")
   class OnMariaDb extends OnAnyDatabase {
     @AutoClose

@@ -14,7 +14,7 @@ import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
 import org.outboxconnect.stack.process.Wait;
 
-@Tag("ci")
+@Tag("extended")
 class CleanupIT {
 
   @RegisterExtension final Installation db = new Installation();

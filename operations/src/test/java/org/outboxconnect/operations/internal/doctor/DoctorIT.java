@@ -25,7 +25,7 @@ import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 
-@Tag("ci")
+@Tag("extended")
 class DoctorIT {
 
   @RegisterExtension final Installation shop = new Installation();
@@ -79,7 +79,6 @@ class DoctorIT {
   }
 
   @Test
-  @Tag("extended")
   void should_be_silent_on_a_good_polling_setup_and_name_each_bad_topic() throws Exception {
     install("--relay=polling");
     shop.append(1, 3, 1);
@@ -141,7 +140,6 @@ class DoctorIT {
   }
 
   @Test
-  @Tag("extended")
   void should_check_the_other_servers_when_one_is_unreachable_or_privileges_are_missing()
       throws Exception {
     shop.installSchema();
@@ -172,7 +170,6 @@ class DoctorIT {
 
   @ParameterizedTest
   @CsvSource({"debezium, Debezium Streaming", "direct, outbox-cdc"})
-  @Tag("extended")
   void should_name_a_setting_that_makes_the_connector_a_synchronous_standby(
       String reader, String application) throws Exception {
     shop.installSchema();
@@ -210,7 +207,6 @@ class DoctorIT {
   }
 
   @Test
-  @Tag("extended")
   void should_name_the_server_settings_that_prevent_or_endanger_cdc() throws Exception {
     try (WorkFolder folder = WorkFolder.create();
         PostgresServer server =
@@ -247,7 +243,6 @@ class DoctorIT {
   }
 
   @Test
-  @Tag("extended")
   void should_accept_the_grants_after_following_its_fix_in_an_odd_schema() throws Exception {
     Ctl ctl = shop.ctl().withoutConnect().withoutKafka().with("OUTBOXCTL_SCHEMA", "Odd 's");
     ctl.run("install", "--yes", "--inbox").exits(0);

@@ -13,7 +13,7 @@ import org.outboxconnect.operations.internal.Installation;
 import org.outboxconnect.schema.SchemaScripts;
 
 /** The rehearsal of {@code install --adopt}, and {@code uninstall --adopt}. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class AdoptIT {
 
@@ -55,7 +55,6 @@ class AdoptIT {
   }
 
   @Test
-  @Tag("extended")
   void should_adopt_a_partitioned_table_beside_a_type_named_outbox_status() throws Exception {
     shop.run(
         "CREATE TYPE outbox_status AS ENUM ('NEW')",
@@ -71,7 +70,6 @@ class AdoptIT {
   }
 
   @Test
-  @Tag("extended")
   void should_rehearse_on_a_released_schema_and_examine_its_adoptions() throws Exception {
     for (SchemaScripts.Script script : SchemaScripts.OUTBOX.scripts().subList(0, 11)) {
       shop.run(script.text());

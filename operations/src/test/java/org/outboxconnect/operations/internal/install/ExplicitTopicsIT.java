@@ -17,7 +17,7 @@ import org.outboxconnect.client.OutboxProducer;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.operations.internal.Installation;
 
-@Tag("ci")
+@Tag("extended")
 class ExplicitTopicsIT {
   @RegisterExtension final Installation shop = new Installation();
 

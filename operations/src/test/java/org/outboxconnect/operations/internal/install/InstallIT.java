@@ -83,7 +83,7 @@ class InstallIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_adopt_a_table_for_polling_with_a_password_reference() throws Exception {
     shop.run(
         "CREATE TABLE outbox (id bigserial PRIMARY KEY, \"order's\" text, event_type text, payload jsonb)",
@@ -116,7 +116,7 @@ class InstallIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_take_over_the_slot_of_a_previous_relay_with_its_events() throws Exception {
     shop.run(
         "CREATE TABLE outboxevent (id uuid PRIMARY KEY, aggregatetype text, aggregateid text, type text, payload bytea)",
@@ -138,7 +138,7 @@ class InstallIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_upgrade_a_released_database_and_its_connector() throws Exception {
     InstallDatabaseIT.installReleased(shop);
     shop.run(
@@ -171,7 +171,7 @@ class InstallIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_leave_the_connector_of_another_service_alone_and_create_shards() throws Exception {
     shop.installSchema();
     shop.start(shop.connector("outbox-cdc.json").named("outbox_2_0"));
@@ -203,7 +203,7 @@ class InstallIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_finish_after_a_kill_and_a_rejected_connector(@TempDir Path folder) throws Exception {
     try (Connection open = shop.dataSource().getConnection();
         Statement statement = open.createStatement()) {
@@ -226,7 +226,7 @@ class InstallIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_apply_a_new_password_and_a_reference_to_an_existing_connector() throws Exception {
     install(shop.ctl(), "--relay=polling", "--no-test-event").exits(0);
     String role = shop.name() + "_connector";
@@ -248,7 +248,7 @@ class InstallIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   void should_say_what_it_has_applied_when_the_connector_is_stopped() throws Exception {
     assertSaysWhatItHasApplied("STOPPED");
   }
@@ -289,7 +289,7 @@ class InstallIT {
   /** This is the command that the monitor advises. */
   @ParameterizedTest
   @ValueSource(strings = {"cdc", "polling"})
-  @Tag("ci")
+  @Tag("extended")
   void should_replace_a_deleted_connector_and_deliver_what_has_waited(String relay)
       throws Exception {
     install(shop.ctl(), "--relay=" + relay, "--no-test-event").exits(0);

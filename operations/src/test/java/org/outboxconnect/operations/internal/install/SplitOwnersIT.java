@@ -18,7 +18,7 @@ import org.outboxconnect.stack.process.WorkFolder;
 
 /** An installation that the roles script of an earlier release has divided between two owners. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
-@Tag("ci")
+@Tag("extended")
 class SplitOwnersIT {
 
   private static final String WRITE = "SELECT outbox_write('order', '1', 'Placed', '{}')";

@@ -15,7 +15,7 @@ import org.outboxconnect.stack.process.WorkFolder;
 import org.outboxconnect.testing.RequiredTool;
 
 /** PostgreSQL 17.6 is below the minimum, and can crash when it decodes again after an error. */
-@Tag("ci")
+@Tag("extended")
 @RequiredTool("postgres-17.6")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class OldMinorIT {

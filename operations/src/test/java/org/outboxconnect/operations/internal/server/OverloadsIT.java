@@ -25,7 +25,7 @@ import org.outboxconnect.schema.SchemaScripts;
  * overload if it matches more arguments exactly, and runs it with the caller's privileges. So each
  * call must have the exact types, although the driver binds a string as varchar.
  */
-@Tag("ci")
+@Tag("extended")
 class OverloadsIT {
 
   private static final String SPRUNG = "A planted overload of ";

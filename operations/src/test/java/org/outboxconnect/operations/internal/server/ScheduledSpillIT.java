@@ -14,7 +14,7 @@ import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
 
 /** The chart runs {@code spill --above auto} every minute, so it may fail only at a real risk. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ScheduledSpillIT {
 

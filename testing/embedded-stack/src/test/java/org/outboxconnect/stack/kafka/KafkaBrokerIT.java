@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 import org.outboxconnect.stack.process.StackException;
 import org.outboxconnect.stack.process.WorkFolder;
 
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 @Timeout(300)
 class KafkaBrokerIT {

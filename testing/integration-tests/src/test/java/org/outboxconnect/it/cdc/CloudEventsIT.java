@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Reads the records of both relays with the CloudEvents SDK. */
-@Tag("ci")
+@Tag("extended")
 class CloudEventsIT {
 
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();

@@ -18,7 +18,7 @@ import org.outboxconnect.stack.process.Wait;
 /**
  * What stops EventRouter or the producer behind it on a real worker, with the guard and without.
  */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class EventRouterTrapsIT {
 

@@ -26,7 +26,7 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.connect.ConnectorFile;
 
 /** The pipeline on a database and a schema with odd names. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class OddNamesPathIT {
 

@@ -27,7 +27,7 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
 
 /** Rows that can't be sent go to the quarantine topic, and the relay goes on. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class OutboxGuardIT {
 

@@ -29,7 +29,7 @@ import org.outboxconnect.stack.EmbeddedStackBuilder;
 /**
  * Every connector file of {@code connector-configs} as it is; ShardedPathIT runs the sharded one.
  */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class PackagedConnectorsIT {
 

@@ -29,7 +29,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.testing.RequiredTool;
 
 /** Where parking works, and where validation refuses it. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ParkingSetupsIT {
 
@@ -198,7 +198,6 @@ class ParkingSetupsIT {
   }
 
   @Nested
-  @Tag("extended")
   class With_one_client_id_for_all_producers {
 
     @RegisterExtension

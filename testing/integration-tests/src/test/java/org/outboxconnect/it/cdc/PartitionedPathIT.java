@@ -22,7 +22,7 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.process.Wait;
 
 /** The packaged connector on an outbox that is cut by days. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class PartitionedPathIT {
 

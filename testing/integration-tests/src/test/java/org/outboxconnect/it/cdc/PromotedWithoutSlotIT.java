@@ -16,7 +16,7 @@ import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 
 /** Before PostgreSQL 17 a standby has no copy of the slot. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class PromotedWithoutSlotIT {
 

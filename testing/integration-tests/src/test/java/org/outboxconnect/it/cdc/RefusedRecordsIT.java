@@ -22,7 +22,7 @@ import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.connect.ConnectorFile;
 
 /** Valid records that their topic refuses. {@link DeniedTopicIT} has the cases that need ACLs. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class RefusedRecordsIT {
 

@@ -20,7 +20,7 @@ import org.outboxconnect.stack.process.Wait;
 /**
  * Retained rows are marked once Kafka has acknowledged them, and not when the relay has read them.
  */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class RetainedMarksIT {
 

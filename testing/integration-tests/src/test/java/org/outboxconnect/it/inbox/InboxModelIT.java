@@ -20,6 +20,7 @@ import org.outboxconnect.testing.RequiredTool;
  * Consumers with an inbox under repeats, failures, rebalances and SIGKILL, each after a plan of its
  * own. {@code -Dinbox.seed=…} runs one plan, {@code -Dinbox.seeds=…} so many from the first on.
  */
+@Tag("extended")
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class InboxModelIT {
@@ -31,7 +32,6 @@ class InboxModelIT {
   @AutoClose private InboxStack stack;
 
   @Test
-  @Tag("ci")
   void should_have_each_effect_once_and_in_order_in_12_plans() throws Exception {
     stack = new InboxStack(false);
     run("ci", 1, 12);

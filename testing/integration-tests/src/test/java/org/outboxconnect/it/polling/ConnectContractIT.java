@@ -8,7 +8,7 @@ import org.outboxconnect.storecontract.HostContract;
 import org.outboxconnect.storecontract.OutboxUnderTest;
 
 /** The host contract for PostgreSQL under {@code PollingOutboxSource}. */
-@Tag("ci")
+@Tag("extended")
 class ConnectContractIT extends HostContract {
 
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();

@@ -19,7 +19,7 @@ import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.stack.process.Wait;
 
 /** A real broker refuses a record for good, and a real worker tells the polling relay. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class RefusedByBrokerIT {
 

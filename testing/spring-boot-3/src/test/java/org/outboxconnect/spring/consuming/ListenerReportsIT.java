@@ -24,7 +24,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.samples.outbox.DoorListeners;
 
 /** Whatever a listener skips, fails on or waits for is visible. */
-@Tag("ci")
+@Tag("extended")
 @ExtendWith(OutputCaptureExtension.class)
 @SoakOnBoot3
 class ListenerReportsIT {

@@ -45,7 +45,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Listeners in one JPA application. */
-@Tag("ci")
+@Tag("extended")
 class ListenersIT {
 
   private static final String PARCELS = "parcel.events";

@@ -37,7 +37,7 @@ import org.springframework.test.context.transaction.TestTransaction;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 
-@Tag("ci")
+@Tag("extended")
 @SpringBootTest(
     classes = OutboxTesterIT.Application.class,
     webEnvironment = SpringBootTest.WebEnvironment.NONE,

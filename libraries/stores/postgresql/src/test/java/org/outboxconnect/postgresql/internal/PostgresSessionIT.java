@@ -28,7 +28,7 @@ import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 
 /** What a session reads, without an engine. */
-@Tag("ci")
+@Tag("extended")
 class PostgresSessionIT {
 
   @RegisterExtension

@@ -34,7 +34,7 @@ import org.outboxconnect.storeadmin.StoreUrl;
 import org.outboxconnect.testing.RequiredTool;
 
 /** What a session reads on each database, without an engine. */
-@Tag("ci")
+@Tag("extended")
 @Timeout(180)
 class SqlSessionIT {
 
@@ -64,7 +64,6 @@ class SqlSessionIT {
   }
 
   @Nested
-  @Tag("extended")
   @RequiredTool("mysqld")
   class OnMySql extends OnMySqlFamily {
     @AutoClose
@@ -76,7 +75,6 @@ class SqlSessionIT {
   }
 
   @Nested
-  @Tag("extended")
   @RequiredTool("mariadbd")
   class OnMariaDb extends OnMySqlFamily {
     @AutoClose

@@ -33,7 +33,7 @@ import org.springframework.transaction.support.DefaultTransactionDefinition;
  * template, and in a listener. Rows, exceptions, settings and borrowed connections must be the
  * same, except for the list in {@link #intended}, which the Spring Boot guide states.
  */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class UnchangedTransactionsIT {
 

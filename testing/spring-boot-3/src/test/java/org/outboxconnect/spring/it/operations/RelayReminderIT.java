@@ -18,7 +18,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.transaction.support.TransactionTemplate;
 
-@Tag("ci")
+@Tag("extended")
 @SoakOnBoot3
 @ExtendWith(OutputCaptureExtension.class)
 class RelayReminderIT {

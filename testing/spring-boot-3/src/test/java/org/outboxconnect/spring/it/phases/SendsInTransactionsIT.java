@@ -58,7 +58,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Each test runs the same application without the starter, and with its topic listed. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 @ExtendWith(OutputCaptureExtension.class)
 class SendsInTransactionsIT {

@@ -24,7 +24,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.kafka.core.KafkaTemplate;
 
 /** Apicurio's serializer registers the schema, and puts its ID into a binary header. */
-@Tag("ci")
+@Tag("extended")
 @SuppressWarnings({"unchecked", "try"})
 class AvroRegistryIT {
 

@@ -166,7 +166,7 @@ class KafkaTemplateIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   @RequiredTool("mysqld")
   @SoakOnBoot3
   void should_send_the_same_records_through_the_outbox_on_mysql(CapturedOutput log)
@@ -310,7 +310,7 @@ class KafkaTemplateIT {
     "spring.cloud.stream.default-binder, kafka",
     "spring.cloud.stream.binders.own.type, kafka"
   })
-  @Tag("ci")
+  @Tag("extended")
   void should_capture_stream_bridge_and_fail_a_send_outside_a_transaction(
       String key, String value) {
     Map<String, Object> properties = with(h2());
@@ -339,7 +339,7 @@ class KafkaTemplateIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   @SoakOnBoot3
   void should_refuse_at_start_what_the_relay_cannot_honour() {
     assertRefused(
@@ -370,7 +370,7 @@ class KafkaTemplateIT {
   }
 
   @Test
-  @Tag("ci")
+  @Tag("extended")
   @SoakOnBoot3
   void should_warn_that_publish_ignores_configured_serializers(CapturedOutput log) {
     Map<String, Object> properties = new HashMap<>(h2());

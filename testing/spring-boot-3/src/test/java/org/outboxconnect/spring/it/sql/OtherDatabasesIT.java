@@ -46,7 +46,7 @@ import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** A JPA application with the starter's defaults, on databases other than PostgreSQL. */
-@Tag("ci")
+@Tag("extended")
 @Timeout(300)
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class OtherDatabasesIT {

@@ -36,7 +36,7 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** The manual's recipe for delayed events, with db-scheduler. */
-@Tag("ci")
+@Tag("extended")
 class DelayedEventsIT {
 
   private static final String TABLES =

@@ -23,7 +23,7 @@ import org.springframework.data.mongodb.core.MongoTemplate;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionTemplate;
 
-@Tag("ci")
+@Tag("extended")
 @RequiredTool("mongod")
 class MongoPublishIT {
 
