@@ -78,13 +78,14 @@ public final class CdcTask extends SourceTask {
   }
 
   @Override
-  public synchronized void start(Map<String, String> settings) {
+  public synchronized void start(Map<String, String> given) {
     SingleRelease.require();
-    config = new CdcConfig(settings);
-    List<Problem> problems = CdcValidation.settingProblems(config);
+    List<Problem> problems = CdcValidation.settingProblems(new CdcConfig(given));
     if (!problems.isEmpty()) {
       throw new Problem.Blocked(problems.get(0));
     }
+    Map<String, String> settings = CdcValidation.withPossiblePolicy(given);
+    config = new CdcConfig(settings);
     formats = new PayloadFormats(settings, config.sendTimes());
     inspector = new ChangeInspector(settings);
     connector = new ConnectorModel(config.given());

@@ -19,11 +19,16 @@ import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.postgres.CdcConnection;
 import org.outboxconnect.connect.internal.cdc.postgres.DatabaseCheck;
 import org.outboxconnect.connect.internal.cdc.reader.DebeziumStream;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.records.internal.guard.UnknownKeys;
 import org.outboxconnect.smt.internal.plugin.SingleRelease;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Answers Connect's {@code config/validate}: the values first, then the database. */
 public final class CdcValidation {
+
+  private static final Logger LOG = LoggerFactory.getLogger(CdcValidation.class);
 
   private CdcValidation() {}
 
@@ -86,10 +91,40 @@ public final class CdcValidation {
     return problems;
   }
 
+  /**
+   * Replaces {@code park} with {@code fail} while the schema cannot store an event. Whoever deploys
+   * the connector may not know its version. {@link RecoveryWatch} restarts the task after the
+   * migration.
+   */
+  static Map<String, String> withPossiblePolicy(Map<String, String> settings) {
+    CdcConfig config = new CdcConfig(settings);
+    if (!new ConnectorModel(config.given()).parks()) {
+      return settings;
+    }
+    Problem tooOld = DatabaseCheck.tooOldToPark(policyKey(config));
+    try (CdcConnection database = CdcConnection.open(config)) {
+      if (!DatabaseCheck.of(database, config).problems.contains(tooOld)) {
+        return settings;
+      }
+    } catch (SQLException | RuntimeException e) {
+      LOG.debug("Cannot check the schema; the task's session reports why", e);
+      return settings;
+    }
+    LOG.warn("An event that cannot be sent fails this task. {}", tooOld.text());
+    Map<String, String> failing = new HashMap<>(settings);
+    failing.put(policyKey(config), "fail");
+    return failing;
+  }
+
+  private static String policyKey(CdcConfig config) {
+    return new ConnectorModel(config.given()).ruleKey("on.violation");
+  }
+
   private static List<Problem> databaseProblems(CdcConfig config) {
     try (CdcConnection database = CdcConnection.open(config)) {
       DatabaseCheck check = DatabaseCheck.of(database, config);
       List<Problem> problems = new ArrayList<>(check.problems);
+      problems.remove(DatabaseCheck.tooOldToPark(policyKey(config)));
       problems.addAll(OwnedSettings.filterProblems(config.given(), check.outboxes));
       if (problems.isEmpty()) {
         problems.addAll(check.harmfulChanges(database, config));

@@ -22,6 +22,8 @@ public final class DatabaseCheck {
       SELECT CASE WHEN pg_is_in_recovery() THEN 'standby' WHEN rolreplication OR rolsuper THEN 'ok' ELSE 'role' END
       FROM pg_roles WHERE rolname = current_user
       """;
+  private static final String HOLDING_SCHEMAS =
+      "SELECT pronamespace::regnamespace::text FROM pg_proc WHERE proname = 'outbox_cdc_hold'";
   private static final String RECOVERY = "follow docs/operations/slot-recovery.md";
 
   public final List<Problem> problems = new ArrayList<>();
@@ -68,17 +70,34 @@ public final class DatabaseCheck {
       findings.requireTables(database, config);
     }
     ConnectorModel connector = new ConnectorModel(config.given());
-    if (connector.parks()
-        && !database
-            .installationsWith("outbox_cdc_hold")
-            .containsAll(findings.activeInstallations)) {
-      findings.problems.add(
-          new Problem(
-              connector.ruleKey("on.violation"),
-              "the outbox schema is older than V19, or the role may not use its table of held events",
-              "run outboxctl install, or the outbox migrations and schema/admin/1_roles.sql; until then, use fail"));
+    if (connector.parks()) {
+      findings.requireHeldTables(database, connector.ruleKey("on.violation"));
     }
     return findings;
+  }
+
+  private void requireHeldTables(CdcConnection database, String key) throws SQLException {
+    if (database.installationsWith("outbox_cdc_hold").containsAll(activeInstallations)) {
+      return;
+    }
+    boolean mayHoldEvents =
+        database.query(HOLDING_SCHEMAS, row -> row.getString(1)).stream()
+            .anyMatch(activeInstallations::contains);
+    problems.add(
+        mayHoldEvents
+            ? new Problem(
+                key,
+                "an outbox schema is older than V19, or the role may not use its table of held events",
+                "run outboxctl install, or the outbox migrations and schema/admin/1_roles.sql; until then, use fail")
+            : tooOldToPark(key));
+  }
+
+  /** No event can be held yet, so a task that finds this at its start applies {@code fail}. */
+  public static Problem tooOldToPark(String policyKey) {
+    return new Problem(
+        policyKey,
+        "the outbox schema is older than V19, so it cannot store parked events",
+        "run outboxctl install, or the outbox migrations and schema/admin/1_roles.sql; until then, a restarted task applies fail");
   }
 
   private void add(String installation, String kind, String detail) {
