@@ -2,14 +2,18 @@ package org.outboxconnect.operations.internal.doctor;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.outboxconnect.contract.internal.TerminalText;
+import org.outboxconnect.internal.standby.StandbyCopy;
 import org.outboxconnect.operations.internal.install.Registration;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.ServerRisks;
 import org.outboxconnect.operations.internal.server.Sql;
+import org.outboxconnect.operations.internal.server.StandbySlots;
 import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.storeadmin.Finding;
@@ -43,6 +47,7 @@ final class DatabaseChecks {
 
   private final PostgresDatabase database;
   private final Report report;
+  private final Set<String> watchedSlots = new HashSet<>();
 
   DatabaseChecks(PostgresDatabase database, Report report) {
     this.database = database;
@@ -74,7 +79,7 @@ final class DatabaseChecks {
           PostgresAdmin.EMPTY);
       return outboxes;
     }
-    for (Finding found : StoreChecks.of(new PostgresAdmin(database))) {
+    for (Finding found : storeFindings(outboxes)) {
       String fix =
           found.rule().equals("outbox-problem")
               ? remedy(Registry.get(database, found.subject()), found.fix())
@@ -90,6 +95,7 @@ final class DatabaseChecks {
     for (Outbox state : outboxes) {
       if (state.needsSlot()) {
         slots(state);
+        copies(state);
       }
     }
     List<String> slots =
@@ -103,6 +109,20 @@ final class DatabaseChecks {
     new GrantChecks(database, report).run(outboxes);
     new AdoptionChecks(database, report).run();
     return outboxes;
+  }
+
+  private List<Finding> storeFindings(List<Outbox> outboxes) throws SQLException {
+    List<Finding> findings = new ArrayList<>(StoreChecks.of(new PostgresAdmin(database)));
+    for (Outbox outbox : outboxes) {
+      List<Finding> own =
+          findings.stream().filter(one -> one.subject().equals(outbox.table())).toList();
+      List<Finding> explained = new StandbySlots(database, outbox).explain(own);
+      if (!explained.equals(own)) {
+        findings.removeAll(own);
+        findings.addAll(explained);
+      }
+    }
+    return findings;
   }
 
   private void withoutRegistry() throws SQLException {
@@ -173,6 +193,28 @@ final class DatabaseChecks {
                     : refused.formatted(row.getString(1), row.getString(2), risk),
             (Object) slots)
         .forEach(text -> report.advise("spill-schedule", text));
+  }
+
+  /** Outboxes that share a slot are watched once, and so is a standby that is at fault. */
+  private void copies(Outbox state) throws SQLException {
+    if (!watchedSlots.add(state.slot()) || report.has("standby-unsynced")) {
+      return;
+    }
+    for (StandbySlots.Entry entry : new StandbySlots(database, state).doubtfulCopies()) {
+      if (entry.copy().isSuspect()) {
+        report.warn(
+            "standby-unsynced",
+            "slot " + state.slot(),
+            entry.copy().problem(entry.name()),
+            "Promoting that standby can lose undelivered events",
+            StandbyCopy.FIX);
+      } else {
+        report.unchecked(
+            "Whether standby [%s] has a usable copy of slot %s"
+                .formatted(entry.name(), state.slot()),
+            "the primary does not show it, or only to pg_monitor. Read pg_replication_slots on that standby (docs/operations/failover.md#prepare).");
+      }
+    }
   }
 
   private void slots(Outbox state) throws SQLException {

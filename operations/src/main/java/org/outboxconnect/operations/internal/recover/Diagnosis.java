@@ -12,6 +12,7 @@ import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Readers;
+import org.outboxconnect.operations.internal.server.StandbySlots;
 
 /** What is wrong with the slots, publications, offsets and rows of one outbox. */
 final class Diagnosis {
@@ -66,6 +67,9 @@ final class Diagnosis {
   /** Unpublished rows that no connector will send by itself. */
   final long strandedRows;
 
+  /** The standbys that its slots wait for, as sentences. Only an operator can repair those. */
+  final List<String> standbys;
+
   private final Context context;
   private final PostgresDatabase database;
 
@@ -82,6 +86,14 @@ final class Diagnosis {
     this.hasChangedPublication = database.holds(PUBLICATION_CHANGED, outbox.table());
     checkHistory();
     this.strandedRows = strandedRows();
+    this.standbys = standbys();
+  }
+
+  List<String> standbys() throws SQLException {
+    return new StandbySlots(database, outbox)
+        .explain(List.of()).stream()
+            .map(found -> found.subject() + ": " + found.message())
+            .toList();
   }
 
   /** Whether Debezium's own class may read the slot. It neither registers nor checks offsets. */

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.operations.internal.cli.ChangeOptions;
@@ -130,8 +131,15 @@ public final class RecoverCommand extends Subcommand {
         control.timeout().toSeconds() + "s");
     context
         .output()
-        .field("findings", diagnoses.stream().flatMap(each -> each.findings().stream()).toList());
+        .field(
+            "findings",
+            diagnoses.stream()
+                .flatMap(each -> Stream.concat(each.findings().stream(), each.standbys.stream()))
+                .toList());
     Plan plan = new Procedure(control, replacement).plan(diagnoses, deleteResent);
+    if (!plan.isEmpty()) { // a step that reads the slot waits for them too
+      diagnoses.forEach(each -> each.standbys.forEach(context.output()::warning));
+    }
     boolean applied = change.apply(plan);
     if (!applied && !plan.isEmpty()) {
       return ExitCode.FINDINGS;
@@ -217,6 +225,7 @@ public final class RecoverCommand extends Subcommand {
       throws SQLException {
     Output output = context.output();
     List<Result> results = new ArrayList<>();
+    List<String> held = new ArrayList<>();
     for (Diagnosis diagnosis : diagnoses) {
       String table = diagnosis.outbox.table();
       OutboxProblem problem = diagnosis.outbox.problem(context.database());
@@ -226,6 +235,10 @@ public final class RecoverCommand extends Subcommand {
               : context.database().text(GAP_START, table);
       if (problem != null) {
         output.error("%s [Hint: %s]".formatted(problem.text(), problem.remedy()));
+      }
+      for (String standby : applied ? diagnosis.standbys() : diagnosis.standbys) {
+        output.error(standby);
+        held.add(table);
       }
       results.add(
           new Result(
@@ -249,7 +262,7 @@ public final class RecoverCommand extends Subcommand {
                         : " that were committed after " + result.deliveredUntil(),
                     result.possibleGap(),
                     Outbox.clearGap(context.database(), result.outbox())));
-      } else if (result.problem() == null) {
+      } else if (result.problem() == null && !held.contains(result.outbox())) {
         output.message(
             result.outbox()
                 + (applied
@@ -257,7 +270,7 @@ public final class RecoverCommand extends Subcommand {
                     : " has a working slot."));
       }
     }
-    return results.stream().allMatch(result -> result.problem() == null)
+    return held.isEmpty() && results.stream().allMatch(result -> result.problem() == null)
         ? ExitCode.OK
         : ExitCode.FINDINGS;
   }

@@ -15,6 +15,9 @@ public final class Rules {
   /** The rule for parked events. */
   public static final String PARKED = "parked-events";
 
+  /** The rule for a relay that is behind. */
+  public static final String DELAYED = "relay-delayed";
+
   private static final Duration MAX_DELAY = Duration.ofSeconds(60);
 
   /**
@@ -51,7 +54,7 @@ public final class Rules {
       findings.add(
           new Finding(
               true,
-              "relay-delayed",
+              DELAYED,
               outbox,
               "The relay is %s behind%s"
                   .formatted(

@@ -17,6 +17,7 @@ import org.outboxconnect.operations.internal.server.OutboxOption;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Readers;
 import org.outboxconnect.operations.internal.server.Registry;
+import org.outboxconnect.operations.internal.server.StandbySlots;
 import org.outboxconnect.storeadmin.Finding;
 import org.outboxconnect.storeadmin.StoreAdmin;
 import picocli.CommandLine.Command;
@@ -55,7 +56,8 @@ public final class StatusCommand extends Subcommand {
   @Override
   protected ExitCode run(Context context) throws SQLException {
     StoreAdmin store = context.store();
-    report.addOutboxes(selected.allBesideInbox(store), limit(), outbox -> List.of());
+    report.addOutboxes(
+        selected.allBesideInbox(store), limit(), outbox -> List.of(), (outbox, found) -> found);
     report.addInbox(store.inbox());
     store.check().stream().filter(Finding::isError).forEach(report::add);
     return report.print(
@@ -71,15 +73,20 @@ public final class StatusCommand extends Subcommand {
     database.requirePrimary();
     StoreAdmin store = context.store();
     report.addInbox(store.inbox());
+    StatusReport.Causes standbys =
+        (outbox, found) ->
+            new StandbySlots(database, Registry.get(database, outbox)).explain(found);
     List<String> homes = selected.isGiven() ? List.of() : database.schemasWith("outbox_registry");
     if (homes.size() < 2) {
-      report.addOutboxes(selected.allBesideInbox(store), limit, outbox -> inspect(context, outbox));
+      report.addOutboxes(
+          selected.allBesideInbox(store), limit, outbox -> inspect(context, outbox), standbys);
     }
     for (String home : homes.size() < 2 ? List.<String>of() : homes) {
       if (database.holds(MAY_READ, home)) {
         database.prefer(home);
         report.schemaOption = " --schema " + TerminalText.shellWord(home);
-        report.addOutboxes(selected.all(store), limit, outbox -> inspect(context, outbox));
+        report.addOutboxes(
+            selected.all(store), limit, outbox -> inspect(context, outbox), standbys);
       } else {
         context
             .output()

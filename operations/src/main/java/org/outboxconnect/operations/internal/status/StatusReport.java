@@ -76,7 +76,13 @@ final class StatusReport {
     List<String> of(String outbox) throws SQLException;
   }
 
-  void addOutboxes(List<OutboxAdmin> all, @Nullable Duration maxDelay, Connectors connectors)
+  /** Adds the causes that only one kind of store has to the findings of an outbox. */
+  interface Causes {
+    List<Finding> explain(String outbox, List<Finding> found) throws SQLException;
+  }
+
+  void addOutboxes(
+      List<OutboxAdmin> all, @Nullable Duration maxDelay, Connectors connectors, Causes causes)
       throws SQLException {
     List<OutboxAdmin.Status> states = all.stream().map(OutboxAdmin::status).toList();
     for (int i = 0; i < all.size(); i++) {
@@ -97,7 +103,7 @@ final class StatusReport {
               status.parked(),
               relay.quarantined(),
               relay.problemCode()));
-      List<Finding> found = Rules.of(name, status, maxDelay);
+      List<Finding> found = causes.explain(name, Rules.of(name, status, maxDelay));
       found.forEach(this::add);
       if (!relay.reportsProgress() && !isSpare) {
         note(
@@ -112,7 +118,7 @@ final class StatusReport {
             "run `outboxctl replay --resume --outbox %s`".formatted(TerminalText.shellWord(name)));
       }
       String error = Rules.blockingError(status);
-      if (error != null && found.stream().noneMatch(each -> each.rule().equals("relay-delayed"))) {
+      if (error != null && found.stream().noneMatch(each -> each.rule().equals(Rules.DELAYED))) {
         note(
             name,
             "The last publish error was: " + error,

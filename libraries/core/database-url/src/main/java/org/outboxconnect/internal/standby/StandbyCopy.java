@@ -1,0 +1,66 @@
+package org.outboxconnect.internal.standby;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a primary can tell about a standby's copy of a failover slot. The standby reports the oldest
+ * {@code catalog_xmin} of its slots, which its physical slot then shows.
+ */
+public enum StandbyCopy {
+  FOLLOWS(""),
+  UNKNOWN(""),
+  ABSENT("it reports no logical slot, or none that is old enough to be a copy"),
+  STALE("it keeps a slot of its own that does not advance, as a former primary does");
+
+  /**
+   * How long a healthy standby can look faulty. A copy follows within 40 seconds, and a slot that a
+   * connector reads on the standby within 85, with the default intervals.
+   */
+  public static final Duration PATIENCE = Duration.ofSeconds(90);
+
+  /** An imperative without a full stop. */
+  public static final String FIX =
+      "read pg_replication_slots on that standby. Drop there a slot of the same name that is invalidated or not synced, and unused physical slots; otherwise check sync_replication_slots, hot_standby_feedback and its log (docs/operations/failover.md#when-the-old-primary-returns)";
+
+  private final String sign;
+
+  StandbyCopy(String sign) {
+    this.sign = sign;
+  }
+
+  /**
+   * Judges one moment, from ages in transactions.
+   *
+   * @param hasReplayed whether the standby is known to have replayed the WAL up to the oldest
+   *     restart_lsn of the failover slots. That takes pg_read_all_stats.
+   * @param xmin of the physical slot
+   * @param catalogXmin of the physical slot
+   * @param own the oldest catalog_xmin of the outbox's failover slots
+   * @param oldest the same for all failover slots, since the standby copies them all
+   */
+  public static StandbyCopy of(
+      boolean hasReplayed, @Nullable Long xmin, @Nullable Long catalogXmin, long own, long oldest) {
+    if (catalogXmin == null || catalogXmin < own) {
+      return ABSENT;
+    } else if (catalogXmin == own) {
+      return FOLLOWS;
+    }
+    // A copy cannot advance before the standby has replayed that far. A recent xmin proves it too,
+    // but the physical slots that a former primary keeps freeze its xmin.
+    return catalogXmin > oldest && (hasReplayed || (xmin != null && xmin <= oldest))
+        ? STALE
+        : UNKNOWN;
+  }
+
+  /** Whether it is a fault once it has lasted for {@link #PATIENCE} with one catalog_xmin. */
+  public boolean isSuspect() {
+    return !sign.isEmpty();
+  }
+
+  /** The fault, for the standby of a physical slot. */
+  public String problem(String standby) {
+    return "The standby of physical slot [%s] shows no sign of a usable failover slot: %s"
+        .formatted(standby, sign);
+  }
+}

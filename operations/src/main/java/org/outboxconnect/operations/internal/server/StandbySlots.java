@@ -1,0 +1,174 @@
+package org.outboxconnect.operations.internal.server;
+
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.internal.standby.StandbyCopy;
+import org.outboxconnect.storeadmin.Finding;
+
+/**
+ * The standbys that the slots of an outbox wait for. It needs no privilege, but sees more with
+ * pg_monitor.
+ */
+public final class StandbySlots {
+
+  /** Columns of PostgreSQL 17 are read as JSON. The extension can also wait for only some. */
+  private static final String ENTRIES =
+      """
+      WITH logical AS (
+        SELECT slot_name = ANY (?::name[]) AND database = current_database() AS is_own, active, age(catalog_xmin) AS age,
+          restart_lsn, to_jsonb(slot) @> '{"failover": true}' AS failover
+        FROM pg_replication_slots AS slot WHERE slot_type = 'logical' AND wal_status <> 'lost')
+      SELECT DISTINCT setting, entry, restart_lsn - '0/0' AS received, pg_current_wal_flush_lsn() - '0/0' AS flushed,
+        CASE WHEN slot_name IS NULL THEN 'does not exist' WHEN slot_type <> 'physical' THEN 'is not a physical slot'
+          WHEN wal_status = 'lost' THEN 'is invalidated' WHEN NOT slot.active THEN 'has no standby connected' END AS fault,
+        catalog_xmin::text, age(slot.xmin)::int8 AS xmin_age, age(catalog_xmin)::int8 AS catalog_age,
+        own.age AS own_age, own.active AS is_read, (SELECT max(age) FROM logical WHERE failover) AS oldest_age,
+        (SELECT replay_lsn FROM pg_stat_replication WHERE pid = active_pid) >= (SELECT min(restart_lsn) FROM logical WHERE failover) AS replayed
+      FROM (SELECT max(age) AS age, bool_and(active) AS active FROM logical WHERE is_own AND failover) AS own,
+      LATERAL (SELECT 'synchronized_standby_slots' WHERE own.age IS NOT NULL
+        UNION ALL SELECT 'pg_failover_slots.standby_slot_names' FROM logical
+        WHERE is_own AND current_setting('pg_failover_slots.standby_slots_min_confirmed', true) = '-1') AS settings (setting),
+      regexp_matches(current_setting(setting, true), '"([^"]*)"|([^\\s,]+)', 'g') AS part,
+      coalesce(part[1], lower(part[2])) AS entry LEFT JOIN pg_replication_slots AS slot ON slot_name = entry
+      ORDER BY 1, 2
+      """;
+
+  /** A standby confirms WAL as soon as it has flushed it. */
+  private static final Duration CONFIRMATION = Duration.ofSeconds(5);
+
+  private static final Duration POLL = Duration.ofMillis(200);
+
+  /** One name in a setting. It has a fault unless a standby streams through it. */
+  public record Entry(
+      String setting,
+      String name,
+      long received,
+      long flushed,
+      @Nullable String fault,
+      @Nullable String catalogXmin,
+      StandbyCopy copy) {}
+
+  private record Watched(Entry first, Entry last) {}
+
+  private final PostgresDatabase database;
+  private final Outbox outbox;
+
+  /** Reads nothing yet. */
+  public StandbySlots(PostgresDatabase database, Outbox outbox) {
+    this.database = database;
+    this.outbox = outbox;
+  }
+
+  /** Adds the entries that hold the slots back to an outbox's findings, as the cause of a delay. */
+  public List<Finding> explain(List<Finding> others) throws SQLException {
+    boolean isDelayed = others.stream().anyMatch(found -> found.rule().equals(Rules.DELAYED));
+    List<Finding> findings = new ArrayList<>();
+    for (Watched each : watch(CONFIRMATION, StandbySlots::isBehind)) {
+      if (each.last.fault != null) {
+        findings.add(holding(each.last, each.last.fault));
+      } else if (isBehind(each) && each.last.received == each.first.received) {
+        findings.add(holding(each.last, "has a standby that is connected but confirms no WAL"));
+      } else if (isBehind(each) && isDelayed) {
+        findings.add(holding(each.last, "has a standby that receives WAL too slowly"));
+      }
+    }
+    boolean isHeld = !findings.isEmpty();
+    String fix = "first repair or remove the standby that its slot waits for";
+    for (Finding found : others) {
+      findings.add(
+          !isHeld || !found.rule().equals(Rules.DELAYED)
+              ? found
+              : new Finding(
+                  true, Rules.DELAYED, found.subject(), found.problem(), found.impact(), fix));
+    }
+    return findings;
+  }
+
+  private static boolean isBehind(Watched entry) {
+    return entry.last.fault == null && entry.last.received < entry.first.flushed;
+  }
+
+  private Finding holding(Entry entry, String fault) {
+    return new Finding(
+        true,
+        "standby-blocks-slot",
+        outbox.table(),
+        "Its slot waits for [%s] in %s, which %s".formatted(entry.name, entry.setting, fault),
+        "Events are not delivered, and WAL accumulates",
+        "let the standby stream through a valid physical slot of that name. If it is gone, remove %s from %s and run `SELECT pg_reload_conf()` (docs/operations/failover.md#when-a-standby-holds-the-slot-back)"
+            .formatted(entry.name, entry.setting));
+  }
+
+  /** The connected standbys that are not proven to follow. A suspect one takes 90 seconds. */
+  public List<Entry> doubtfulCopies() throws SQLException {
+    return watch(StandbyCopy.PATIENCE, each -> each.last.copy.isSuspect() && !hasFollowed(each))
+        .stream()
+        .filter(each -> each.last.copy != StandbyCopy.FOLLOWS && !hasFollowed(each))
+        .map(Watched::last)
+        .filter(entry -> entry.fault == null)
+        .toList();
+  }
+
+  /** A stale slot never moves, and a healthy copy under load may never be seen level. */
+  private static boolean hasFollowed(Watched entry) {
+    return entry.last.copy == StandbyCopy.STALE
+        && (entry.first.copy == StandbyCopy.FOLLOWS
+            || !Objects.equals(entry.first.catalogXmin, entry.last.catalogXmin));
+  }
+
+  /** Reads the entries until none is undecided, or the time is up. */
+  private List<Watched> watch(Duration patience, Predicate<Watched> isUndecided)
+      throws SQLException {
+    long deadline = System.nanoTime() + patience.toNanos();
+    List<Entry> first = read();
+    List<Watched> watched = first.stream().map(entry -> new Watched(entry, entry)).toList();
+    while (watched.stream().anyMatch(isUndecided) && System.nanoTime() - deadline < 0) {
+      LockSupport.parkNanos(POLL.toNanos());
+      watched = new ArrayList<>();
+      for (Entry now : read()) {
+        for (Entry then : first) {
+          if (then.name.equals(now.name) && then.setting.equals(now.setting)) {
+            watched.add(new Watched(then, now));
+          }
+        }
+      }
+    }
+    return watched;
+  }
+
+  private List<Entry> read() throws SQLException {
+    return outbox.needsSlot()
+        ? database.query(
+            ENTRIES, StandbySlots::entry, (Object) outbox.slots().toArray(String[]::new))
+        : List.of();
+  }
+
+  private static Entry entry(ResultSet row) throws SQLException {
+    String setting = row.getString("setting");
+    String fault = row.getString("fault");
+    StandbyCopy copy =
+        StandbyCopy.of(
+            row.getBoolean("replayed"),
+            row.getObject("xmin_age", Long.class),
+            row.getObject("catalog_age", Long.class),
+            row.getLong("own_age"),
+            row.getLong("oldest_age"));
+    // A slot that nothing reads stands still, as a stale one on the standby does.
+    boolean isHidden = fault != null || (copy == StandbyCopy.FOLLOWS && !row.getBoolean("is_read"));
+    return new Entry(
+        setting,
+        row.getString("entry"),
+        row.getLong("received"),
+        row.getLong("flushed"),
+        fault,
+        row.getString("catalog_xmin"),
+        isHidden || setting.startsWith("pg_failover_slots") ? StandbyCopy.UNKNOWN : copy);
+  }
+}
