@@ -296,8 +296,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'Unused slot {{ $labels.slot }} on {{ $labels.server }} is retaining WAL on a standby'
-          description: 'The disk can fill up. Nothing reads this logical slot, and it is not synchronized from the primary.'
+          summary: 'A standby is not synchronizing a slot: see slot {{ $labels.slot }} on {{ $labels.server }}'
+          description: 'A failover can lose events, and the disk can fill up. The standby has an unused logical slot of its own, or shows no sign of a usable copy.'
           runbook_url: docs/runbooks/OutboxSlotOrphaned.md
       - alert: OutboxSlotUnexpected
         expr: subject:outbox_finding_severity:held{finding="slot_unexpected"} >= 2

@@ -154,7 +154,8 @@ public final class Look {
     return new SlotSample(
         new SlotSample.Identity(SLOT, logical, logical ? "pgoutput" : null, logical ? "app" : null),
         new SlotSample.Use(active, active ? pid : null, inactiveFor),
-        new SlotSample.Holds(lsn(restart), logical ? lsn(confirmed) : null, null, catalogXminAge),
+        new SlotSample.Holds(
+            lsn(restart), logical ? lsn(confirmed) : null, null, catalogXminAge, null, null, null),
         new SlotSample.Wal(status, safeBytes, invalidation, null),
         new SlotSample.Flags(false, null, false, synced),
         sender());

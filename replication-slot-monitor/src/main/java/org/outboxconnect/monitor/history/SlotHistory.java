@@ -101,6 +101,11 @@ public final class SlotHistory {
     return marks.outstanding.value() == null ? Duration.ZERO : marks.outstanding.age(lastLook);
   }
 
+  /** How long its standby has shown no sign of a usable failover slot; zero if it shows one. */
+  public Duration unsynced() {
+    return marks.unsynced.value() == null ? Duration.ZERO : marks.unsynced.age(lastLook);
+  }
+
   /** How long {@code restart_lsn} has been unchanged. */
   public Duration restartFlat() {
     return marks.restart.age(lastLook);

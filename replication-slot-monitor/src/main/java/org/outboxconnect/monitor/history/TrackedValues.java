@@ -2,6 +2,7 @@ package org.outboxconnect.monitor.history;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Optional;
 import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.Lsn;
@@ -55,6 +56,9 @@ final class TrackedValues {
   /** Whether it was inactive while Kafka Connect reported its connector as running. */
   final LastChange<Boolean> unused = new LastChange<>();
 
+  /** The catalog_xmin of a physical slot, or 0, while its standby seems to lack a usable copy. */
+  final LastChange<Long> unsynced = new LastChange<>();
+
   /** The insert count once the statistics had caught up with the last confirmation. */
   private long insertedBaseline = NO_BASELINE;
 
@@ -79,6 +83,8 @@ final class TrackedValues {
     ahead.see(committed != null && position != null && position.compareTo(committed) > 0, now);
     outstanding.see(behind != null && behind > ServerHistory.RESIDUE_BYTES ? position : null, now);
     unused.see(connector != null && connector.isSaidToRun() && !slot.use().active(), now);
+    Long catalogXmin = Objects.requireNonNullElse(slot.holds().catalogXmin(), 0L);
+    unsynced.see(sample.copyOn(slot).isSuspect() ? catalogXmin : null, now);
 
     Optional<Long> inserted =
         sample

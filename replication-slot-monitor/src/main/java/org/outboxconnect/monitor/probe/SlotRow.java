@@ -44,7 +44,10 @@ final class SlotRow {
         row.lsnOrNull("restart"),
         row.lsnOrNull("confirmed"),
         row.numberOrNull("xmin_age"),
-        row.numberOrNull("catalog_xmin_age"));
+        row.numberOrNull("catalog_xmin_age"),
+        row.numberOrNull("catalog_xmin"),
+        row.numberOrNull("failover_xmin_age"),
+        row.flagOrNull("failover_replayed"));
   }
 
   private static Wal wal(Row row) throws SQLException {

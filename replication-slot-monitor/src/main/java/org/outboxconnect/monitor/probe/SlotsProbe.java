@@ -21,6 +21,9 @@ import org.outboxconnect.monitor.sample.SlotSample;
  */
 final class SlotsProbe implements Probe<PositionedSlots> {
 
+  private static final String FAILOVER_SLOTS =
+      " FROM pg_catalog.pg_replication_slots WHERE failover AND invalidation_reason IS NULL";
+
   private static final List<GatedColumn> COLUMNS =
       List.of(
           new GatedColumn("two_phase", "bool", Map.of(140000, "sl.two_phase")),
@@ -34,6 +37,14 @@ final class SlotsProbe implements Probe<PositionedSlots> {
               Map.of(170000, "extract(epoch FROM clock_timestamp() - sl.inactive_since)")),
           new GatedColumn("invalidation_reason", "text", Map.of(170000, "sl.invalidation_reason")),
           new GatedColumn("failover", "bool", Map.of(170000, "sl.failover")),
+          new GatedColumn(
+              "failover_xmin_age",
+              "int8",
+              Map.of(170000, "(SELECT max(age(catalog_xmin))::int8" + FAILOVER_SLOTS + ")")),
+          new GatedColumn(
+              "failover_replayed",
+              "bool",
+              Map.of(170000, "snd.replay_lsn >= (SELECT min(restart_lsn)" + FAILOVER_SLOTS + ")")),
           // The column stays true after a promotion, when the slot is no longer a copy.
           new GatedColumn("synced", "bool", Map.of(170000, "sl.synced AND pos.standby")));
 
@@ -51,6 +62,7 @@ final class SlotsProbe implements Probe<PositionedSlots> {
              sl.slot_name, sl.slot_type, sl.plugin, sl.database, sl.active, sl.active_pid,
              sl.wal_status, sl.safe_wal_size,
              age(sl.xmin)::int8 AS xmin_age, age(sl.catalog_xmin)::int8 AS catalog_xmin_age,
+             sl.catalog_xmin::text::int8 AS catalog_xmin,
              sl.restart_lsn - '0/0'::pg_lsn AS restart, sl.confirmed_flush_lsn - '0/0'::pg_lsn AS confirmed,
              snd.application_name, snd.state, snd.sync_state, snd.sent_lsn - '0/0'::pg_lsn AS sent,
              (extract(epoch FROM snd.reply_time) * 1000000)::int8 AS reply_micros,

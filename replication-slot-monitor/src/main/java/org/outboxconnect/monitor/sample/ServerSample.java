@@ -4,9 +4,12 @@ import static java.util.Objects.requireNonNull;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.internal.standby.StandbyCopy;
 
 /**
  * What one poll of one server found. Immutable.
@@ -124,5 +127,33 @@ public record ServerSample(
   /** A copy with the connectors' state from Kafka Connect. */
   public ServerSample withConnectors(Map<String, ConnectSample> found) {
     return new ServerSample(takenAt, postgres, slots, around, outboxes, found, discovery);
+  }
+
+  /** What this primary sees of the outboxes' failover slots on the standby of a physical slot. */
+  public StandbyCopy copyOn(SlotSample standby) {
+    String listed = around.knownSettings().text("synchronized_standby_slots").orElse("");
+    Long oldest = standby.holds().failoverXminAge();
+    if (isStandby()
+        || standby.identity().logical()
+        || !standby.use().active()
+        || oldest == null
+        || !List.of(listed.toLowerCase(Locale.ROOT).split("[\\s,\"]+", -1))
+            .contains(standby.name())) {
+      return StandbyCopy.UNKNOWN;
+    }
+    return slots.stream()
+        .filter(slot -> Boolean.TRUE.equals(slot.flags().failover()) && !slot.isLost())
+        .filter(slot -> outboxOf(slot.name()).isPresent())
+        .flatMap(slot -> Stream.ofNullable(slot.holds().catalogXminAge()))
+        .max(Long::compare)
+        .map(
+            own ->
+                StandbyCopy.of(
+                    Boolean.TRUE.equals(standby.holds().failoverReplayed()),
+                    standby.holds().xminAge(),
+                    standby.holds().catalogXminAge(),
+                    own,
+                    oldest))
+        .orElse(StandbyCopy.UNKNOWN);
   }
 }

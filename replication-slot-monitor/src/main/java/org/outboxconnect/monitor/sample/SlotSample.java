@@ -58,12 +58,20 @@ public record SlotSample(
    * @param xminAge age of the oldest row version kept, in transactions; null if none
    * @param catalogXminAge the same for catalogs; null if none. A lost slot still shows one that no
    *     longer counts.
+   * @param catalogXmin that transaction's ID; null if none
+   * @param failoverXminAge the greatest such age among all failover slots of the server, including
+   *     those that are not watched; null if there is none
+   * @param failoverReplayed whether its standby has replayed the WAL up to their oldest
+   *     restart_lsn; null if unknown
    */
   public record Holds(
       @Nullable Lsn restart,
       @Nullable Lsn confirmed,
       @Nullable Long xminAge,
-      @Nullable Long catalogXminAge) {}
+      @Nullable Long catalogXminAge,
+      @Nullable Long catalogXmin,
+      @Nullable Long failoverXminAge,
+      @Nullable Boolean failoverReplayed) {}
 
   /**
    * Whether a slot's WAL is at risk of removal.

@@ -36,6 +36,7 @@ final class Judge {
           SlotRules::horizon,
           ConnectorRules::shared,
           SlotRules::orphaned,
+          SlotRules::unsynced,
           SlotRules::unexpected);
 
   /** Why the slot advances or not, the most certain cause first. Only the first match applies. */

@@ -2,8 +2,10 @@ package org.outboxconnect.monitor.verdict;
 
 import static org.outboxconnect.monitor.verdict.Situation.reached;
 
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import org.outboxconnect.internal.standby.StandbyCopy;
 import org.outboxconnect.monitor.sample.OutboxSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.watch.OutboxMode;
@@ -110,6 +112,23 @@ final class SlotRules {
             "Check whether this server was the primary, and whether any connector reads from it",
             "If not, drop the slot on this standby only; events that no other slot has delivered are lost with it",
             "Check that the primary's slot is then synced: `SELECT slot_name, synced FROM pg_replication_slots`");
+  }
+
+  /** The same fault as the primary sees it, or another reason why a standby has no copy. */
+  static Optional<Judgement> unsynced(Situation now) {
+    Duration lasted = now.history().unsynced();
+    if (!reached(lasted, StandbyCopy.PATIENCE)
+        || !reached(lasted, now.limits().inactiveWarning())) {
+      return Optional.empty();
+    }
+    return now.draft(FindingKind.SLOT_ORPHANED, Severity.WARNING)
+        .because(
+            "A failover can lose events. "
+                + now.server().copyOn(now.slot()).problem(now.slot().name()))
+        .doing(
+            "Before you promote it, " + StandbyCopy.FIX,
+            "If the primary's slot was recreated, the standby's own slot holds the only copy of its undelivered transient events: write them again before you drop it",
+            "Check on the standby that the slot is then synced and not temporary: `SELECT slot_name, synced, temporary FROM pg_replication_slots`");
   }
 
   static Optional<Judgement> unexpected(Situation now) {

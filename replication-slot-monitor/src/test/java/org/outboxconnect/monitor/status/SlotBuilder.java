@@ -192,7 +192,10 @@ public final class SlotBuilder {
             lost ? null : new Lsn(HEAD - retained),
             logical ? new Lsn(HEAD - behind) : null,
             null,
-            900L),
+            900L,
+            null,
+            null,
+            null),
         new SlotSample.Wal(walStatus, safeBytes, invalidation, false),
         new SlotSample.Flags(false, null, true, false),
         sender());
