@@ -269,10 +269,11 @@ BEGIN
         outbox_cdc_held_begin, outbox_cdc_held_changes, outbox_cdc_held_aggregates, outbox_cdc_held_among, outbox_cdc_hold,
         outbox_cdc_held_page, outbox_cdc_held_outcomes, outbox_cdc_standby_behind, outbox_cdc_keep_quarantined,
         outbox_cdc_spill_reader, outbox_cdc_spill_state, outbox_cdc_spill, outbox_cdc_spill_confirm,
-        outbox_cdc_spilled_page, outbox_cdc_spilled_place, outbox_cdc_spilled_delete}'),
+        outbox_cdc_spilled_page, outbox_cdc_spilled_place, outbox_cdc_spilled_delete,
+        outbox_cdc_settle_copies, outbox_cdc_copy, outbox_cdc_secured}'),
       ('outbox_poller', '{outbox_polling_register}'),
       ('outbox_relay, outbox_poller', '{outbox_relay_report, outbox_explicit_topics}'),
-      ('outbox_relay, outbox_poller, outbox_monitor, outbox_housekeeper', '{outbox_read_status, outbox_is_replaying, outbox_spill_obstacle}')
+      ('outbox_relay, outbox_poller, outbox_monitor, outbox_housekeeper', '{outbox_read_status, outbox_is_replaying, outbox_spill_obstacle, outbox_copies_since}')
     ) AS privilege (grantees, functions) ON proname = ANY (functions)
     WHERE pronamespace = ANY (homes) AND proowner = owner
   LOOP

@@ -123,6 +123,10 @@ CREATE OR REPLACE FUNCTION public.outbox_beat(slot text DEFAULT 'outbox'::text, 
 AS $function$
 DECLARE
   read_until CONSTANT timestamptz := public.outbox_read_until(slot);
+  -- Only a connector that deletes safety copies sets it.
+  declared_age CONSTANT interval := nullif(current_setting('outbox.healthy_age', true), '');
+  is_from_relay CONSTANT boolean := acknowledged IS NOT NULL OR current_setting('application_name') ~ '^(outbox-cdc|Debezium)'
+    OR public.outbox_slot_skip(slot) IS NOT NULL;
 BEGIN
   IF NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot AND database = current_database()) THEN
     RAISE EXCEPTION USING
@@ -133,11 +137,23 @@ BEGIN
   -- The setting is true for a connector that releases held events, and false for one that sends only spilled ones.
   -- An operator's call must not end spilling while the connector is away.
   UPDATE public.outbox_spills SET is_served = NOT is_served
-  WHERE slot_name = slot AND is_served <> (coalesce(current_setting('outbox.parks', true), '') <> '') AND (
-    NOT is_served OR acknowledged IS NOT NULL OR current_setting('application_name') ~ '^(outbox-cdc|Debezium)'
-    OR public.outbox_slot_skip(slot) IS NOT NULL);
+  WHERE slot_name = slot AND is_served <> (coalesce(current_setting('outbox.parks', true), '') <> '') AND (NOT is_served OR is_from_relay);
   UPDATE public.outbox_held_slots SET is_served = NOT is_served
   WHERE slot_name = slot AND is_served <> (current_setting('outbox.parks', true) IS NOT DISTINCT FROM 'true');
+  IF declared_age IS NOT NULL THEN
+    PERFORM public.outbox_track_copies(slot);
+    UPDATE public.outbox_copying
+    SET healthy_age = declared_age, relay_cluster = public.outbox_cluster(),
+        enabled_at = CASE WHEN healthy_age = declared_age THEN enabled_at ELSE clock_timestamp() END,
+        -- A restarted task first reports the old heartbeats that its slot repeats.
+        acknowledged_at = greatest(acknowledged_at, CASE WHEN acknowledged <= clock_timestamp() THEN acknowledged END)
+    WHERE slot_name = slot;
+  ELSIF is_from_relay THEN
+    UPDATE public.outbox_copying SET healthy_age = NULL WHERE slot_name = slot AND healthy_age IS NOT NULL;
+    IF public.outbox_has_copies(slot) THEN
+      PERFORM public.outbox_cdc_settle_copies(slot, 10000);
+    END IF;
+  END IF;
   DELETE FROM public.outbox_heartbeat WHERE slot_name = slot AND beat_at < read_until;
   INSERT INTO public.outbox_heartbeat (slot_name, beat_at, lsn, system_identifier, acknowledged)
   SELECT slot, clock_timestamp(), pg_current_wal_insert_lsn() - '0/0', system_identifier,
@@ -147,7 +163,7 @@ BEGIN
 END
 $function$;
 ALTER ROUTINE outbox_beat(text,timestamp with time zone) OWNER TO outbox_owner;
-COMMENT ON ROUTINE outbox_beat(text,timestamp with time zone) IS 'Writes a heartbeat for a slot and prunes the older confirmed ones. OutboxCdcSource calls it; with Debezium''s own class, call it from heartbeat.action.query. A heartbeat counts as delivered once the slot has confirmed it, after the worker''s next offset flush. OutboxCdcSource also passes `acknowledged`, the time up to which Kafka has acknowledged every record, which only outbox_status uses.';
+COMMENT ON ROUTINE outbox_beat(text,timestamp with time zone) IS 'Writes a heartbeat for a slot and prunes the older confirmed ones. OutboxCdcSource calls it; with Debezium''s own class, call it from heartbeat.action.query. A heartbeat counts as delivered once the slot has confirmed it, after the worker''s next offset flush. OutboxCdcSource also passes `acknowledged`, the time up to which Kafka has acknowledged every record. outbox_status uses it, and it tells writers when to store safety copies.';
 GRANT EXECUTE ON ROUTINE outbox_beat(text,timestamp with time zone) TO outbox_relay;
 
 CREATE OR REPLACE FUNCTION public.outbox_cdc_check(slot text, publication text, OUT kind text, OUT detail text)
@@ -228,6 +244,55 @@ $function$;
 ALTER ROUTINE outbox_cdc_confirm_reads(text,pg_lsn,oid[],pg_lsn[]) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_cdc_confirm_reads(text,pg_lsn,oid[],pg_lsn[]) IS 'Private: outbox_cdc_confirm, with the newest row that OutboxCdcSource has read from each outbox.';
 GRANT EXECUTE ON ROUTINE outbox_cdc_confirm_reads(text,pg_lsn,oid[],pg_lsn[]) TO outbox_relay;
+
+CREATE OR REPLACE FUNCTION public.outbox_cdc_copy(slot text, publication text, of_outbox bigint, lsns bigint[], micros bigint[], end_lsn bigint, is_message boolean[], contents bytea[])
+ RETURNS bigint
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+DECLARE
+  served public.outbox_shards;
+  messages_until timestamptz;
+  copied bigint;
+BEGIN
+  SELECT * INTO served FROM public.outbox_shards WHERE slot_name = slot AND outbox_table = of_outbox::oid AND public.outbox_is_owned(outbox_table);
+  IF NOT FOUND THEN
+    RETURN 0;
+  END IF;
+  PERFORM public.outbox_track_copies(slot);
+  SELECT public.outbox_cdc_messages_until(slot, publication, concat('outbox.', nspname, '.', relname)) INTO messages_until
+  FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE pg_class.oid = served.outbox_table;
+
+  -- A writer's copy lies between its event and the commit. A retained row needs none.
+  EXECUTE format($copy$
+    WITH given AS MATERIALIZED (
+      SELECT '0/0'::pg_lsn + lsn AS lsn, number, committed_at, CASE
+          WHEN NOT is_message THEN %3$s(($1).outbox_table, convert_from(content, 'UTF8')::jsonb)
+          WHEN committed_at <= $7 THEN %4$s(($1).outbox_table, content, committed_at) END AS event
+      FROM unnest($2, $3, $5, $6) WITH ORDINALITY AS given (lsn, micros, is_message, content, number),
+      LATERAL (SELECT timestamptz 'epoch' + micros * interval '1 microsecond') AS commit (committed_at))
+    INSERT INTO %2$s (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
+    SELECT ($1).outbox_table, ($1).shards, ($1).shard, lsn, number - 2147483647, committed_at, (event ->> 'id')::uuid, event
+    FROM given
+    WHERE event IS NOT NULL
+      AND NOT EXISTS (SELECT FROM %1$s WHERE id = (given.event ->> 'id')::uuid OFFSET 0)
+      AND (event ->> 'id')::uuid NOT IN (
+        SELECT event_id FROM %2$s
+        WHERE (outbox_table, shards, shard) = (($1).outbox_table, ($1).shards, ($1).shard)
+          AND lsn BETWEEN (SELECT lsn FROM given ORDER BY lsn LIMIT 1) AND '0/0'::pg_lsn + $4)
+    ON CONFLICT DO NOTHING$copy$,
+    served.outbox_table, $name$public.outbox_copies$name$, $name$public.outbox_event_of_row$name$, $name$public.outbox_event_of_message$name$)
+  USING served, lsns, micros, end_lsn, is_message, contents, messages_until;
+  GET DIAGNOSTICS copied = ROW_COUNT;
+  RETURN copied;
+END
+$function$;
+ALTER ROUTINE outbox_cdc_copy(text,text,bigint,bigint[],bigint[],bigint,boolean[],bytea[]) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_cdc_copy(text,text,bigint,bigint[],bigint[],bigint,boolean[],bytea[]) IS 'Private: stores safety copies of decoded events that are only in the slot, and returns their number. The content of a row is a JSON object of its column texts.';
+GRANT EXECUTE ON ROUTINE outbox_cdc_copy(text,text,bigint,bigint[],bigint[],bigint,boolean[],bytea[]) TO outbox_relay;
 
 CREATE OR REPLACE FUNCTION public.outbox_cdc_delivered(outbox regclass, lsns pg_lsn[], positions bigint[], ids uuid[])
  RETURNS void
@@ -375,6 +440,7 @@ BEGIN
       possible_gap_at = clock_timestamp()
   WHERE outbox_table = outbox AND (possible_gap IS NULL OR NOT EXISTS (
     SELECT FROM public.outbox_reads WHERE slot_name = slot AND outbox_table = outbox AND lost_lsn IS NOT NULL));
+  UPDATE public.outbox_copying SET read_from = pg_current_wal_insert_lsn() WHERE slot_name = slot;
   DELETE FROM public.outbox_marks WHERE outbox_table = outbox;
   INSERT INTO public.outbox_reads (slot_name, outbox_table, relay_lsn, read_lsn, lost_lsn)
   SELECT slot, outbox, relay_lsn, '0/0', pg_current_wal_insert_lsn() FROM public.outbox_slots WHERE slot_name = slot
@@ -463,6 +529,56 @@ $function$;
 ALTER ROUTINE outbox_cdc_register(text,text,boolean,boolean) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_cdc_register(text,text,boolean,boolean) IS 'Private: registers OutboxCdcSource for the outboxes of its slot, and records what has changed behind its back.';
 GRANT EXECUTE ON ROUTINE outbox_cdc_register(text,text,boolean,boolean) TO outbox_relay;
+
+CREATE OR REPLACE FUNCTION public.outbox_cdc_secured(slot text, copied pg_lsn, spilled timestamp with time zone, forces_copies boolean)
+ RETURNS pg_lsn
+ LANGUAGE sql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+  SELECT public.outbox_track_copies(slot);
+  UPDATE public.outbox_copying AS state SET copied_lsn = coalesce(copied, copied_lsn), spilled_at = greatest(spilled_at, spilled),
+    forced_at = CASE WHEN forces_copies AND (forced_at IS NULL OR acknowledged_at > forced_at) THEN clock_timestamp() + interval '1 second' ELSE forced_at END
+  FROM pg_control_system() AS server WHERE slot_name = slot AND state.system_identifier = server.system_identifier
+  RETURNING copied_lsn
+$function$;
+ALTER ROUTINE outbox_cdc_secured(text,pg_lsn,timestamp with time zone,boolean) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_cdc_secured(text,pg_lsn,timestamp with time zone,boolean) IS 'Private: records how far outboxctl spill has moved or copied the events of a slot. Returns the LSN up to which it has copied.';
+GRANT EXECUTE ON ROUTINE outbox_cdc_secured(text,pg_lsn,timestamp with time zone,boolean) TO outbox_relay;
+
+CREATE OR REPLACE FUNCTION public.outbox_cdc_settle_copies(slot text, max_rows integer, OUT restored bigint, OUT deleted bigint)
+ RETURNS record
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+DECLARE
+  position_now record;
+  passed_from pg_lsn;
+BEGIN
+  restored := public.outbox_restore_copies(slot, max_rows);
+  -- A transaction that wrote before restart_lsn has committed before confirmed_flush_lsn. The slot is read first, so
+  -- that the next statement notices if it was recreated.
+  SELECT restart_lsn, confirmed_flush_lsn INTO position_now FROM pg_replication_slots
+  WHERE slot_name = slot AND database = current_database() AND wal_status <> 'lost';
+  SELECT read_from INTO passed_from FROM public.outbox_copying JOIN public.outbox_slots USING (slot_name) JOIN pg_control_system() USING (system_identifier)
+  WHERE slot_name = slot AND relay_lsn >= position_now.confirmed_flush_lsn;
+
+  DELETE FROM public.outbox_copies WHERE ctid = ANY (ARRAY(
+    SELECT passed.ctid FROM public.outbox_shards AS served, LATERAL (
+      SELECT ctid FROM public.outbox_copies AS copy
+      WHERE (copy.outbox_table, copy.shards, copy.shard) = (served.outbox_table, served.shards, served.shard)
+        AND lsn >= passed_from AND lsn < position_now.restart_lsn
+      ORDER BY lsn LIMIT max_rows) AS passed
+    WHERE slot_name = slot));
+  GET DIAGNOSTICS deleted = ROW_COUNT;
+END
+$function$;
+ALTER ROUTINE outbox_cdc_settle_copies(text,integer) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_cdc_settle_copies(text,integer) IS 'Private: restores a batch of the safety copies that a slot has lost, and deletes one of those that it has passed.';
+GRANT EXECUTE ON ROUTINE outbox_cdc_settle_copies(text,integer) TO outbox_relay;
 
 CREATE OR REPLACE FUNCTION public.outbox_cdc_undecodable(slot text)
  RETURNS void
@@ -674,7 +790,7 @@ BEGIN
     skip := public.outbox_slot_skip(slot);
   END IF;
   IF skip IS NOT NULL THEN
-    PERFORM public.outbox_note_gap(slot, skip);
+    PERFORM public.outbox_record_gap(slot, skip, true);
     UPDATE public.outbox_slots SET relay_lsn = NULL WHERE slot_name = slot;
     DELETE FROM public.outbox_marks
     WHERE outbox_table IN (SELECT outbox_table FROM public.outbox_shards WHERE slot_name = slot);
@@ -880,15 +996,22 @@ BEGIN
       AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = known.slot_name AND s.wal_status <> 'lost')
     RETURNING known.slot_name
   LOOP
-    PERFORM public.outbox_note_gap(gone, format('slot "%s" was dropped or invalidated, with any events that it had not delivered', gone));
+    PERFORM public.outbox_record_gap(gone, format('slot "%s" was dropped or invalidated, with any events that it had not delivered', gone), true);
     was_known := true;
+  END LOOP;
+  -- Before a new slot exists, which would deliver the restored rows again and have to retain their WAL.
+  FOR gone IN SELECT public.outbox_shard_name(slot::text, shards, shard) FROM generate_series(0, shards - 1) AS shard LOOP
+    IF public.outbox_has_copies(gone) THEN
+      PERFORM public.outbox_restore_copies(gone, NULL::integer);
+      was_known := true;
+    END IF;
   END LOOP;
   DELETE FROM public.outbox_marks AS mark WHERE mark.slot_name = slot AND mark.shards = outbox_slot_gone.shards;
   RETURN FOUND OR was_known;
 END
 $function$;
 ALTER ROUTINE outbox_slot_gone(name,integer) OWNER TO outbox_owner;
-COMMENT ON ROUTINE outbox_slot_gone(name,integer) IS 'Discards what outbox_mark_published has recorded about a missing or invalidated slot, and returns whether there was anything. If you create a slot without admin/3_slot.sql, call it and commit beforehand.';
+COMMENT ON ROUTINE outbox_slot_gone(name,integer) IS 'For a missing or invalidated slot, restores the safety copies and discards what outbox_mark_published has recorded. Returns whether there was anything. If you create a slot without admin/3_slot.sql, call it and commit beforehand.';
 
 CREATE OR REPLACE FUNCTION public.outbox_slot_made(slot name DEFAULT 'outbox'::name, publication name DEFAULT 'outbox'::name, only_without_marks boolean DEFAULT false, shards integer DEFAULT 1)
  RETURNS integer
@@ -906,6 +1029,9 @@ BEGIN
   FROM generate_series(0, shards - 1) AS shard;
   -- Before outbox_marks, which is the order in which a connector locks them.
   PERFORM public.outbox_end_retirement(slot::text, shards);
+  -- The copies of transactions that were open while the slot was missing.
+  PERFORM public.outbox_restore_copies(made, NULL::integer)
+  FROM generate_series(0, shards - 1) AS shard, public.outbox_shard_name(slot::text, shards, shard) AS made WHERE public.outbox_has_copies(made);
 
   FOR outbox IN
     SELECT class.oid

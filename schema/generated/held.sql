@@ -390,6 +390,7 @@ CREATE OR REPLACE FUNCTION public.outbox_cdc_spilled_delete(slot text, after big
 AS $function$
 DECLARE
   following record;
+  sent record;
 BEGIN
   -- An offset numbers the changes that share an LSN, so they are deleted together.
   SELECT transaction_id, lsn INTO following FROM public.outbox_held WHERE slot_name = slot AND place > upto AND place < 0 ORDER BY place LIMIT 1;
@@ -399,8 +400,23 @@ BEGIN
       WHERE slot_name = slot AND place > after AND place <= upto AND (transaction_id, lsn) <> (following.transaction_id, following.lsn)
       ORDER BY place DESC LIMIT 1), after);
   END IF;
-  WITH deleted AS (DELETE FROM public.outbox_held WHERE slot_name = slot AND place > after AND place <= upto AND place < 0 RETURNING outbox_table)
-  SELECT count(*) INTO events FROM deleted WHERE outbox_table <> $name$public.outbox_heartbeat$name$::regclass;
+  events := 0;
+  FOR sent IN
+    WITH deleted AS (
+      DELETE FROM public.outbox_held WHERE slot_name = slot AND place > after AND place <= upto AND place < 0 RETURNING outbox_table, event_id)
+    SELECT outbox_table, array_agg(event_id) AS ids FROM deleted WHERE outbox_table <> $name$public.outbox_heartbeat$name$::regclass GROUP BY outbox_table
+  LOOP
+    events := events + cardinality(sent.ids);
+    -- outbox_mark_published leaves the retained rows from before a new slot, and they would count as missed.
+    IF public.outbox_entry(sent.outbox_table) IS DISTINCT FROM NULL AND public.outbox_is_owned(sent.outbox_table) THEN
+      EXECUTE format(
+        'UPDATE %s AS event SET published_at = now()
+         WHERE id = ANY ($1) AND published_at IS NULL AND position <= $2
+           AND NOT EXISTS (SELECT FROM %s AS held WHERE (held.event_id, held.outbox_table) = (event.id, $3) OFFSET 0)',
+        sent.outbox_table, $name$public.outbox_held$name$)
+      USING sent.ids, (SELECT baseline FROM public.outbox_marks WHERE outbox_table = sent.outbox_table), sent.outbox_table;
+    END IF;
+  END LOOP;
 END
 $function$;
 ALTER ROUTINE outbox_cdc_spilled_delete(text,bigint,bigint) OWNER TO outbox_owner;
@@ -458,14 +474,15 @@ CREATE OR REPLACE FUNCTION public.outbox_cdc_standby_behind(slot text, lsn pg_ls
  SECURITY DEFINER
  SET search_path TO 'pg_catalog', 'pg_temp'
 AS $function$
-  -- A standby reports a catalog_xmin only if it has logical slots. The server itself waits for a listed one that is inactive.
-  SELECT min(standby.slot_name::text)::name FROM pg_replication_slots AS standby
-  WHERE slot_type = 'physical' AND (restart_lsn >= lsn) IS NOT TRUE AND (
-    active AND catalog_xmin IS NOT NULL
-    OR standby.slot_name::text = ANY (regexp_split_to_array(lower(concat_ws(',',
-         current_setting('pg_failover_slots.standby_slot_names', true),
-         (SELECT current_setting('synchronized_standby_slots', true) FROM pg_replication_slots AS own
-          WHERE own.slot_name = slot::name AND to_jsonb(own) @> '{"failover": true}'))), '[^a-z0-9_]+')))
+  -- A standby reports a catalog_xmin only if it has logical slots. The server itself waits for a listed one that is inactive or missing.
+  SELECT min(coalesce(standby.slot_name::text, listed.name))::name
+  FROM (SELECT * FROM pg_replication_slots WHERE slot_type = 'physical') AS standby
+  FULL JOIN regexp_split_to_table(lower(concat_ws(',',
+    current_setting('pg_failover_slots.standby_slot_names', true),
+    (SELECT current_setting('synchronized_standby_slots', true) FROM pg_replication_slots AS own
+     WHERE own.slot_name = slot::name AND to_jsonb(own) @> '{"failover": true}'))), '[^a-z0-9_]+') AS listed (name)
+    ON listed.name = standby.slot_name::text
+  WHERE (restart_lsn >= lsn) IS NOT TRUE AND (active AND catalog_xmin IS NOT NULL OR listed.name <> '')
 $function$;
 ALTER ROUTINE outbox_cdc_standby_behind(text,pg_lsn) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_cdc_standby_behind(text,pg_lsn) IS 'Private: the physical slot of a standby that may synchronize this slot and has not received an LSN, or NULL.';
@@ -597,6 +614,16 @@ AS $function$
       THEN public.outbox_shard_obstacle(heartbeat, slot, served.publication, NULL::text)
     WHEN known.relay_lsn IS NULL OR public.outbox_slot_skip(slot) IS NOT NULL
       THEN 'something else has moved or recreated the slot since OutboxCdcSource last ran'
+    WHEN (SELECT two_phase FROM pg_replication_slots WHERE slot_name = slot::name)
+      THEN 'it decodes prepared transactions (two_phase), whose events can still be rolled back'
+    -- They are restored behind all spilled events, which must therefore be older.
+    WHEN EXISTS (
+      SELECT FROM public.outbox_shards AS shard JOIN public.outbox_copying AS state USING (slot_name), LATERAL (
+        SELECT FROM public.outbox_copies AS copy
+        WHERE (copy.outbox_table, copy.shards, copy.shard) = (shard.outbox_table, shard.shards, shard.shard)
+          AND lsn < coalesce(read_from, known.relay_lsn) ORDER BY lsn LIMIT 1) AS due
+      WHERE slot_name = slot)
+      THEN 'it has skipped events, and their safety copies have not been restored yet'
     ELSE spills.obstacle END
   FROM (SELECT min(publication_name), bool_or(relay = 'switching'), $name$public.outbox_heartbeat$name$::regclass
         FROM public.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching')) AS served (publication, is_switching, heartbeat)

@@ -68,6 +68,8 @@ CREATE OR REPLACE FUNCTION public.outbox_begin_repair(slot text)
  LANGUAGE sql
  SET search_path TO 'pg_catalog', 'pg_temp'
 AS $function$
+  -- Another reader has moved the slot, so writers may have stopped copying. That is unknown once the slot is dropped.
+  UPDATE public.outbox_copying SET healthy_age = NULL WHERE slot_name = slot AND public.outbox_slot_skip(slot) IS NOT NULL;
   INSERT INTO public.outbox_slots (slot_name, in_repair) VALUES (slot, true)
   ON CONFLICT (slot_name) DO UPDATE SET in_repair = true
 $function$;
@@ -198,6 +200,7 @@ BEGIN
     END IF;
     DELETE FROM public.outbox_marks WHERE outbox_table = entry.outbox_table;
   END LOOP;
+  PERFORM public.outbox_end_copying(slot) FROM unnest(slots) AS slot;
   DELETE FROM public.outbox_slots WHERE slot_name = ANY (slots);
 END
 $function$;
@@ -209,8 +212,8 @@ CREATE OR REPLACE FUNCTION public.outbox_note_undecodable(slot text)
  LANGUAGE sql
  SET search_path TO 'pg_catalog', 'pg_temp'
 AS $function$
-  SELECT public.outbox_note_gap(
-    slot, format('slot "%s" was undecodable, and recovery skipped the changes that were written without its publication', slot));
+  SELECT public.outbox_record_gap(
+    slot, format('slot "%s" was undecodable, and recovery skipped the changes that were written without its publication', slot), true);
   UPDATE public.outbox_slots SET relay_lsn = NULL WHERE slot_name = slot;
   DELETE FROM public.outbox_marks
   WHERE outbox_table IN (SELECT outbox_table FROM public.outbox_shards WHERE slot_name = slot);
@@ -546,35 +549,134 @@ $function$;
 ALTER ROUTINE outbox_resend_rows(boolean,integer,regclass,name,name,integer) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_resend_rows(boolean,integer,regclass,name,name,integer) IS 'Private: part of outbox_resend.';
 
-CREATE OR REPLACE FUNCTION public.outbox_restore_event(entry outbox_registry, event jsonb, lsn pg_lsn)
- RETURNS void
+CREATE OR REPLACE FUNCTION public.outbox_restore_batch(entry outbox_registry, copies tid[], least_lsn pg_lsn, most_lsn pg_lsn)
+ RETURNS bigint
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+ SET enable_nestloop TO 'off'
+AS $function$
+DECLARE
+  defaults text;
+  columns text;
+  hstores text;
+  repeats bigint;
+BEGIN
+  -- A default can depend on the writer's session, so it is evaluated only where it is needed.
+  SELECT string_agg(CASE WHEN fill IS NULL THEN 'NULL' ELSE format('CASE WHEN event -> %L IS NULL THEN %s END', attname, fill) END, ', ' ORDER BY attnum),
+         string_agg(quote_ident(attname), ', ' ORDER BY attnum)
+           FILTER (WHERE attgenerated = '' AND attname NOT IN ('payload', 'position', 'published_at')),
+         -- to_json makes an object of an hstore, which that type cannot read. Of two equal keys, the last counts.
+         string_agg(format($sql$|| CASE json_typeof(event -> %1$L) WHEN 'object' THEN concat(',', to_json(%1$L::text), ':', (
+           SELECT to_json(concat(%2$s.hstore(array_agg(key), array_agg(value)))) FROM json_each_text(event -> %1$L))) ELSE '' END$sql$,
+           attname, typnamespace::regnamespace), ' ') FILTER (WHERE typname = 'hstore')
+  INTO defaults, columns, hstores
+  FROM pg_attribute JOIN pg_type ON pg_type.oid = atttypid LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum),
+  LATERAL (SELECT CASE
+    WHEN attgenerated <> '' OR attname IN ('headers', 'position') THEN NULL
+    WHEN attidentity <> '' THEN format('nextval(%L)', pg_get_serial_sequence(attrelid::regclass::text, attname))
+    ELSE pg_get_expr(adbin, adrelid) END) AS own (fill)
+  WHERE attrelid = entry.outbox_table AND attnum > 0 AND NOT attisdropped;
+
+  -- Negative positions put the rows before all that writers have left in the table.
+  EXECUTE format($restore$
+    WITH taken AS (DELETE FROM %2$s WHERE ctid = ANY ($2) RETURNING lsn, tiebreaker, event_id AS id, event),
+    numbered AS (
+      SELECT *, row_number() OVER (PARTITION BY id ORDER BY lsn, tiebreaker) = 1 AS is_first FROM taken
+      WHERE NOT EXISTS (SELECT FROM %6$s AS held WHERE held.event_id = taken.id AND held.outbox_table::oid::bigint = $1::oid::bigint OFFSET 0)),
+    existing AS (
+      SELECT id, position, aggregate_type, aggregate_id, event_type, payload, headers, published_at FROM %1$s
+      WHERE id = ANY (ARRAY(SELECT id FROM taken))),
+    inserted AS (
+      INSERT INTO %1$s (%4$s, payload, position) OVERRIDING SYSTEM VALUE
+      SELECT %4$s, coalesce(payload, 'null'), outbox_position
+      FROM (
+        SELECT (restored).*, number + (
+                 SELECT coalesce(max(position), -4611686018427387904) FROM %1$s WHERE published_at IS NULL AND position < 0) AS outbox_position
+        FROM (
+          SELECT json_populate_record(ROW(%5$s)::%1$s, %7$s) AS restored, row_number() OVER (ORDER BY lsn, tiebreaker) AS number
+          FROM numbered WHERE is_first AND id NOT IN (SELECT id FROM existing) OFFSET 0) AS parsed) AS restored
+      RETURNING id, position, aggregate_type, aggregate_id, event_type, payload, headers, published_at),
+    stored AS (SELECT *, false AS existed FROM inserted UNION ALL SELECT *, true FROM existing),
+    flagged AS (
+      INSERT INTO %3$s (outbox_table, lsn, position, id, shard_hash, system_identifier, retained)
+      SELECT $1, least(greatest(lsn, $3), $5), position, id, hashtextextended(aggregate_id, 0) & 9223372036854775807,
+             (SELECT system_identifier FROM pg_control_system()), existed
+      FROM stored JOIN numbered USING (id) WHERE $4 AND is_first AND published_at IS NULL
+      ON CONFLICT DO NOTHING)
+    SELECT count(*) FROM numbered LEFT JOIN stored USING (id)
+    WHERE CASE WHEN is_first AND NOT existed THEN false
+      ELSE (event ->> 'aggregate_type', event ->> 'aggregate_id', event ->> 'event_type', (event -> 'payload')::jsonb, (event -> 'headers')::jsonb)
+        IS DISTINCT FROM (aggregate_type, aggregate_id, event_type, payload, headers) END$restore$,
+    entry.outbox_table, $name$public.outbox_copies$name$, $name$public.outbox_fallback$name$, columns, defaults, $name$public.outbox_held$name$,
+    coalesce('(left(event::text, -1) ' || hstores || $sql$ || '}')::json$sql$, 'event'))
+  INTO repeats USING entry.outbox_table, copies, least_lsn, entry.relay <> 'polling', most_lsn;
+  RETURN repeats;
+EXCEPTION WHEN integrity_constraint_violation OR data_exception OR syntax_error OR undefined_object THEN -- their details contain the event
+  RAISE EXCEPTION USING
+    ERRCODE = SQLSTATE,
+    MESSAGE = format('Cannot restore an undelivered event, because %s does not accept it: %s. No event is lost.',
+                     entry.outbox_table, CASE WHEN starts_with(SQLSTATE, '23') OR SQLSTATE = '42704' THEN SQLERRM ELSE 'a value does not fit its column' END),
+    HINT = 'Drop or relax that constraint, default or column until the restored events are delivered, and repeat this step.';
+END
+$function$;
+ALTER ROUTINE outbox_restore_batch(outbox_registry,tid[],pg_lsn,pg_lsn) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_restore_batch(outbox_registry,tid[],pg_lsn,pg_lsn) IS 'Private: turns safety copies into fallback rows, unless their events are held. Returns how many it dropped, because the table has another event with their ID.';
+
+CREATE OR REPLACE FUNCTION public.outbox_restore_copies(slot text, max_rows integer)
+ RETURNS bigint
  LANGUAGE plpgsql
  SET search_path TO 'pg_catalog', 'pg_temp'
  SET enable_seqscan TO 'off'
  SET jit TO 'off'
 AS $function$
+DECLARE
+  this_system CONSTANT bigint := (pg_control_system()).system_identifier;
+  everything CONSTANT pg_lsn := 'FFFFFFFF/FFFFFFFF';
+  state public.outbox_copying;
+  confirmed pg_lsn;
+  due_before pg_lsn;
+  served public.outbox_shards;
+  restored bigint := 0;
 BEGIN
-  EXECUTE format($insert$
-    WITH existing AS (SELECT id, position, published_at FROM %1$s WHERE id = ($1 ->> 'id')::uuid),
-    inserted AS (
-      INSERT INTO %1$s (id, aggregate_type, aggregate_id, event_type, payload, headers, position)
-      OVERRIDING SYSTEM VALUE
-      SELECT ($1 ->> 'id')::uuid, $1 ->> 'aggregate_type', $1 ->> 'aggregate_id', $1 ->> 'event_type',
-             $1 -> 'payload', $1 -> 'headers',
-             (SELECT coalesce(max(position), -4611686018427387904) + 1 FROM %1$s WHERE published_at IS NULL AND position < 0)
-      WHERE NOT EXISTS (SELECT FROM existing)
-      RETURNING id, position)
-    INSERT INTO %2$s (outbox_table, lsn, position, id, shard_hash, system_identifier, retained)
-    SELECT $2, $3, position, id, hashtextextended($1 ->> 'aggregate_id', 0) & 9223372036854775807, system_identifier, retained
-    FROM (SELECT id, position, true FROM existing WHERE published_at IS NULL
-          UNION ALL SELECT id, position, false FROM inserted) AS undelivered (id, position, retained), pg_control_system()
-    WHERE $4
-    ON CONFLICT DO NOTHING$insert$, entry.outbox_table, $name$public.outbox_fallback$name$)
-  USING event, entry.outbox_table, lsn, entry.relay <> 'polling';
+  PERFORM public.outbox_track_copies(slot);
+  PERFORM public.outbox_note_slot_skip(slot);
+  SELECT * INTO STRICT state FROM public.outbox_copying WHERE slot_name = slot FOR UPDATE;
+  SELECT confirmed_flush_lsn INTO confirmed FROM pg_replication_slots
+  WHERE slot_name = slot AND database = current_database() AND wal_status <> 'lost';
+
+  IF confirmed IS NULL OR state.system_identifier <> this_system THEN
+    due_before := everything;
+  ELSIF NOT EXISTS (SELECT FROM public.outbox_slots WHERE slot_name = slot AND relay_lsn >= confirmed) THEN
+    due_before := confirmed; -- no connector has taken the slot, and recovery may still move it
+  ELSIF state.read_from IS NULL THEN
+    UPDATE public.outbox_copying SET read_from = confirmed WHERE slot_name = slot;
+    due_before := confirmed;
+  ELSE
+    due_before := state.read_from;
+  END IF;
+
+  FOR served IN SELECT * FROM public.outbox_shards WHERE slot_name = slot AND public.outbox_is_owned(outbox_table) LOOP
+    UPDATE public.outbox_copies
+    SET shards = served.shards, shard = mod(hashtextextended(event ->> 'aggregate_id', 0) & 9223372036854775807, served.shards)
+    WHERE outbox_table = served.outbox_table AND (shards BETWEEN 1 AND served.shards - 1 OR shards > served.shards);
+    -- They follow the spilled events, which can be of the same transactions. Those of a restored dump or an upgraded
+    -- cluster are older than everything in this WAL.
+    restored := restored + public.outbox_restore_shard(
+      slot, served.outbox_table, served.shards, served.shard, due_before, max_rows,
+      (SELECT '0/0'::pg_lsn + last_lsn FROM public.outbox_spills WHERE slot_name = slot AND last_lsn <= pg_current_wal_insert_lsn() - '0/0'),
+      CASE WHEN state.system_identifier <> this_system THEN '0/1'::pg_lsn END);
+  END LOOP;
+
+  IF state.system_identifier <> this_system AND (max_rows IS NULL OR restored = 0) THEN
+    DELETE FROM public.outbox_copying WHERE slot_name = slot;
+  END IF;
+  RETURN restored;
 END
 $function$;
-ALTER ROUTINE outbox_restore_event(outbox_registry,jsonb,pg_lsn) OWNER TO outbox_owner;
-COMMENT ON ROUTINE outbox_restore_event(outbox_registry,jsonb,pg_lsn) IS 'Private: part of the files in recovery/.';
+ALTER ROUTINE outbox_restore_copies(text,integer) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_restore_copies(text,integer) IS 'Private: turns the safety copies that a slot has not provably delivered, and no longer can, into fallback rows. Without max_rows, it takes all.';
 
 CREATE OR REPLACE FUNCTION public.outbox_restore_events(slot text, publication text, upto pg_lsn, reader name)
  RETURNS void
@@ -586,35 +688,65 @@ DECLARE
   -- Rises in commit order, and stays below the commit record of the event.
   flag_lsn pg_lsn := (SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = slot);
   change record;
-  entry public.outbox_registry;
+  outbox regclass;
+  found_event json;
 BEGIN
+  PERFORM public.outbox_restore_copies(slot, NULL::integer) WHERE public.outbox_has_copies(slot); -- what the slot has skipped is older
   FOR change IN SELECT * FROM public.outbox_read_slot(slot, publication, upto, reader, outboxes) LOOP
-    -- While a publication lacks event columns, writers keep their rows.
-    IF change.column_texts ?& '{id, aggregate_type, aggregate_id, event_type, payload, headers}' THEN
-      flag_lsn := greatest(flag_lsn + 1, change.change_lsn);
-      PERFORM public.outbox_restore_event(
-        public.outbox_entry(change.table_oid::regclass),
-        change.column_texts || jsonb_build_object(
-          'payload', (change.column_texts ->> 'payload')::jsonb, 'headers', (change.column_texts ->> 'headers')::jsonb),
-        flag_lsn);
-    ELSIF change.prefix IS NOT NULL THEN
+    IF change.prefix IS NULL THEN
+      outbox := change.table_oid;
+      found_event := public.outbox_event_of_row(outbox, change.column_texts);
+    ELSE
       -- Every slot sees every message. Take the ones that OutboxCdcSource would accept.
-      SELECT registered.* INTO entry
-      FROM public.outbox_registry AS registered
+      SELECT outbox_table INTO outbox
+      FROM public.outbox_registry
       JOIN pg_class AS class ON class.oid = outbox_table
       JOIN pg_namespace AS home ON home.oid = class.relnamespace
       WHERE change.prefix = concat('outbox.', home.nspname, '.', class.relname);
-      IF FOUND AND change.committed_at <= public.outbox_cdc_messages_until(slot, publication, change.prefix) THEN
-        BEGIN
-          flag_lsn := greatest(flag_lsn + 1, change.change_lsn);
-          PERFORM public.outbox_restore_event(entry, convert_from(change.content, 'UTF8')::jsonb, flag_lsn);
-        EXCEPTION WHEN data_exception OR not_null_violation THEN
-          RAISE WARNING 'Skipped a logical decoding message with prefix "%": it is not an event.', change.prefix;
-        END;
+      CONTINUE WHEN NOT FOUND OR (change.committed_at <= public.outbox_cdc_messages_until(slot, publication, change.prefix)) IS NOT TRUE;
+      found_event := public.outbox_event_of_message(outbox, change.content, change.committed_at);
+      IF found_event IS NULL THEN
+        RAISE WARNING 'Skipped a logical decoding message with prefix "%": it is not an event.', change.prefix;
       END IF;
     END IF;
+    CONTINUE WHEN found_event IS NULL;
+    flag_lsn := greatest(flag_lsn + 1, change.change_lsn);
+    INSERT INTO public.outbox_copies (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
+    VALUES (outbox, 0, 0, flag_lsn, 0, change.committed_at, (found_event ->> 'id')::uuid, found_event);
   END LOOP;
+  PERFORM public.outbox_restore_shard(slot, registered::regclass, 0, 0, flag_lsn + 1, NULL::integer, NULL::pg_lsn, NULL::pg_lsn)
+  FROM unnest(outboxes) AS registered;
 END
 $function$;
 ALTER ROUTINE outbox_restore_events(text,text,pg_lsn,name) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_restore_events(text,text,pg_lsn,name) IS 'Private: part of the files in recovery/.';
+
+CREATE OR REPLACE FUNCTION public.outbox_restore_shard(slot text, outbox regclass, of_shards integer, of_shard integer, before pg_lsn, max_rows integer, least_lsn pg_lsn, most_lsn pg_lsn)
+ RETURNS bigint
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+DECLARE
+  batch tid[];
+  reached pg_lsn := '0/0';
+  restored bigint := 0;
+BEGIN
+  WHILE (restored >= max_rows) IS NOT TRUE LOOP
+    SELECT array_agg(ctid), '0/0'::pg_lsn + max(lsn - '0/0') INTO batch, reached
+    FROM (
+      SELECT ctid, lsn FROM public.outbox_copies
+      WHERE outbox_table = outbox AND shards = of_shards AND shard = of_shard AND lsn >= reached AND lsn < before
+      ORDER BY lsn, tiebreaker LIMIT least(max_rows, 10000)) AS due;
+    EXIT WHEN batch IS NULL;
+    IF public.outbox_restore_batch(public.outbox_entry(outbox), batch, least_lsn, most_lsn) > 0 THEN
+      PERFORM public.outbox_note_gap(slot, format('recovery dropped events of %s that repeat the ID of another event with different content', outbox));
+    END IF;
+    restored := restored + cardinality(batch);
+  END LOOP;
+  RETURN restored;
+END
+$function$;
+ALTER ROUTINE outbox_restore_shard(text,regclass,integer,integer,pg_lsn,integer,pg_lsn,pg_lsn) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_restore_shard(text,regclass,integer,integer,pg_lsn,integer,pg_lsn,pg_lsn) IS 'Private: restores the copies of one shard before an LSN, oldest first. Each row is due where it was written, within the given bounds.';

@@ -1,6 +1,57 @@
 -- One topic of the schema as it is installed on PostgreSQL 18, after all migrations and admin/1_roles.sql. For
 -- review only: do not run or edit this file. SchemaDumpIT rewrites it with -Doutbox.regenerate=true.
 
+CREATE TABLE outbox_copies (
+  lsn pg_lsn NOT NULL,
+  written_at timestamp with time zone NOT NULL,
+  outbox_table regclass NOT NULL,
+  shards integer NOT NULL,
+  shard integer NOT NULL,
+  tiebreaker integer NOT NULL,
+  event_id uuid NOT NULL,
+  event json NOT NULL,
+  CONSTRAINT outbox_copies_pkey PRIMARY KEY (outbox_table, shards, shard, lsn, tiebreaker)
+) WITH (autovacuum_vacuum_scale_factor=0.05);
+ALTER TABLE outbox_copies OWNER TO outbox_owner;
+COMMENT ON TABLE outbox_copies IS 'Private: safety copies of transient events that a slot may not have delivered.';
+COMMENT ON COLUMN outbox_copies.lsn IS 'Not before the event''s own WAL record, and before its commit.';
+COMMENT ON COLUMN outbox_copies.shards IS 'The outbox''s number of shards when shard was computed. 0 for an event that recovery is moving out of a slot.';
+COMMENT ON COLUMN outbox_copies.tiebreaker IS 'The writer''s process ID, because two can see one LSN. Negative for a copy by outboxctl spill.';
+COMMENT ON COLUMN outbox_copies.event IS 'The row by column name. A column that is missing gets its default.';
+
+CREATE TABLE outbox_copy_times (
+  outbox_table regclass NOT NULL,
+  copy_after interval,
+  CONSTRAINT outbox_copy_times_pkey PRIMARY KEY (outbox_table)
+);
+ALTER TABLE outbox_copy_times OWNER TO outbox_owner;
+COMMENT ON TABLE outbox_copy_times IS 'Private: what outbox_set_copy_after has set, unless that is the default.';
+COMMENT ON COLUMN outbox_copy_times.copy_after IS 'NULL for never.';
+
+CREATE TABLE outbox_copying (
+  slot_name text NOT NULL,
+  system_identifier bigint NOT NULL,
+  read_from pg_lsn,
+  healthy_age interval,
+  relay_cluster text,
+  enabled_at timestamp with time zone,
+  acknowledged_at timestamp with time zone,
+  forced_at timestamp with time zone,
+  spilled_at timestamp with time zone,
+  copied_lsn pg_lsn,
+  CONSTRAINT outbox_copying_pkey PRIMARY KEY (slot_name)
+);
+ALTER TABLE outbox_copying OWNER TO outbox_owner;
+COMMENT ON TABLE outbox_copying IS 'Private: for each slot, when writers store safety copies, and which of them the slot cannot deliver.';
+COMMENT ON COLUMN outbox_copying.system_identifier IS 'The cluster that the LSNs of the copies belong to.';
+COMMENT ON COLUMN outbox_copying.read_from IS 'The slot has skipped nothing since this LSN, so only earlier copies are restored. NULL until a connector has taken the slot.';
+COMMENT ON COLUMN outbox_copying.healthy_age IS 'How old acknowledged_at gets while the connector is healthy. NULL unless it deletes copies, and then writers store none.';
+COMMENT ON COLUMN outbox_copying.relay_cluster IS 'outbox_cluster() at the last heartbeat. Copies do not help against commits that a promotion has undone.';
+COMMENT ON COLUMN outbox_copying.enabled_at IS 'When the rule for copying last changed.';
+COMMENT ON COLUMN outbox_copying.forced_at IS 'outboxctl spill could not release the slot, so writers copy from this time until Kafka acknowledges something newer.';
+COMMENT ON COLUMN outbox_copying.spilled_at IS 'outboxctl spill has moved or copied every event that was written before this time.';
+COMMENT ON COLUMN outbox_copying.copied_lsn IS 'outboxctl spill has copied every transaction that committed before this LSN.';
+
 CREATE TABLE outbox_registry (
   outbox_table regclass NOT NULL,
   slot_name text NOT NULL,
@@ -223,6 +274,37 @@ $function$;
 ALTER ROUTINE outbox_check_names(text,text,text,integer) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_check_names(text,text,text,integer) IS 'Private: part of outbox_create.';
 
+CREATE OR REPLACE FUNCTION public.outbox_copies_since(outbox regclass)
+ RETURNS timestamp with time zone
+ LANGUAGE sql
+ STABLE SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+  SELECT min(written_at) FROM public.outbox_shards AS served, LATERAL (
+    SELECT written_at FROM public.outbox_copies AS copy
+    WHERE (copy.outbox_table, copy.shards, copy.shard) = (outbox, served.shards, served.shard) ORDER BY lsn LIMIT 1) AS oldest
+  WHERE served.outbox_table = outbox
+$function$;
+ALTER ROUTINE outbox_copies_since(regclass) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_copies_since(regclass) IS 'Returns when the event of the oldest safety copy was written, or NULL if the outbox has no copies.';
+GRANT EXECUTE ON ROUTINE outbox_copies_since(regclass) TO outbox_housekeeper, outbox_monitor, outbox_poller, outbox_relay;
+
+CREATE OR REPLACE FUNCTION public.outbox_copying_starts(state outbox_copying, copy_after interval)
+ RETURNS timestamp with time zone
+ LANGUAGE sql
+ STABLE
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+  SELECT least(
+    coalesce(state.acknowledged_at, state.enabled_at) + coalesce(copy_after, greatest(interval '30 seconds', state.healthy_age)),
+    CASE WHEN (state.acknowledged_at > state.forced_at) IS NOT TRUE THEN state.forced_at END)
+  WHERE state.healthy_age IS NOT NULL
+$function$;
+ALTER ROUTINE outbox_copying_starts(outbox_copying,interval) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_copying_starts(outbox_copying,interval) IS 'Private: the time from which writers store safety copies, unless Kafka acknowledges more. NULL if they store none.';
+
 CREATE OR REPLACE FUNCTION public.outbox_create(schema_name text, table_name text, slot_name text DEFAULT NULL::text, publication_name text DEFAULT NULL::text, shards integer DEFAULT NULL::integer)
  RETURNS regclass
  LANGUAGE plpgsql
@@ -338,6 +420,19 @@ $function$;
 ALTER ROUTINE outbox_create_table(regclass,text,text) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_create_table(regclass,text,text) IS 'Part of outbox_create.';
 
+CREATE OR REPLACE FUNCTION public.outbox_end_copying(slot text)
+ RETURNS void
+ LANGUAGE sql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+  SELECT public.outbox_restore_copies(slot, NULL::integer) WHERE public.outbox_has_copies(slot);
+  DELETE FROM public.outbox_copies AS copy USING public.outbox_shards AS served
+  WHERE served.slot_name = slot AND (copy.outbox_table, copy.shards, copy.shard) = (served.outbox_table, served.shards, served.shard);
+  DELETE FROM public.outbox_copying WHERE slot_name = slot;
+$function$;
+ALTER ROUTINE outbox_end_copying(text) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_end_copying(text) IS 'Private: for a slot that OutboxCdcSource leaves, restores the safety copies of lost events and deletes the others.';
+
 CREATE OR REPLACE FUNCTION public.outbox_entry(outbox regclass)
  RETURNS outbox_registry
  LANGUAGE sql
@@ -349,6 +444,46 @@ $function$;
 ALTER ROUTINE outbox_entry(regclass) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_entry(regclass) IS 'Private: the registry''s row of an outbox, or NULL.';
 GRANT EXECUTE ON ROUTINE outbox_entry(regclass) TO outbox_housekeeper;
+
+CREATE OR REPLACE FUNCTION public.outbox_event_of_message(outbox regclass, content bytea, committed_at timestamp with time zone)
+ RETURNS json
+ LANGUAGE plpgsql
+ STABLE
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+DECLARE
+  message jsonb;
+BEGIN
+  message := convert_from(content, 'UTF8');
+  RETURN (
+    SELECT json_object_agg(key, value) FROM jsonb_each(message || jsonb_build_object('created_at', committed_at))
+    WHERE key IN ('id', 'aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers')
+       OR key = 'created_at' AND (SELECT relkind = 'r' FROM pg_class WHERE oid = outbox) -- its partition may be gone
+    HAVING num_nulls((message ->> 'id')::uuid, message ->> 'aggregate_type', message ->> 'aggregate_id', message ->> 'event_type',
+                     message -> 'payload', message ->> 'headers') = 0);
+EXCEPTION WHEN data_exception THEN
+  RETURN NULL;
+END
+$function$;
+ALTER ROUTINE outbox_event_of_message(regclass,bytea,timestamp with time zone) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_event_of_message(regclass,bytea,timestamp with time zone) IS 'Private: a logical decoding message as outbox_copies stores it, or NULL if it is not an event.';
+
+CREATE OR REPLACE FUNCTION public.outbox_event_of_row(outbox regclass, column_texts jsonb)
+ RETURNS json
+ LANGUAGE plpgsql
+ STABLE
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+BEGIN
+  RETURN (
+    SELECT json_object_agg(key, CASE WHEN typoutput IN ('json_out'::regproc, 'jsonb_out'::regproc) THEN value::json ELSE to_json(value) END)
+    FROM jsonb_each_text(column_texts) JOIN pg_attribute ON attrelid = outbox AND attname = key::name JOIN pg_type ON pg_type.oid = atttypid
+    -- While a publication lacks event columns, writers keep their rows.
+    HAVING column_texts ?& '{id, aggregate_type, aggregate_id, event_type, payload, headers}');
+END
+$function$;
+ALTER ROUTINE outbox_event_of_row(regclass,jsonb) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_event_of_row(regclass,jsonb) IS 'Private: a decoded insert as outbox_copies stores it, or NULL.';
 
 CREATE OR REPLACE FUNCTION public.outbox_explicit_topics(outbox regclass DEFAULT 'outbox'::regclass)
  RETURNS text[]
@@ -414,6 +549,21 @@ $function$;
 ALTER ROUTINE outbox_grants(regclass) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_grants(regclass) IS 'Private: who has privileges on the objects of an outbox, apart from their owner. Grantee 0 is PUBLIC.';
 
+CREATE OR REPLACE FUNCTION public.outbox_has_copies(slot text)
+ RETURNS boolean
+ LANGUAGE sql
+ STABLE
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+  SELECT EXISTS (
+    SELECT FROM public.outbox_shards AS served, LATERAL (SELECT FROM public.outbox_copies WHERE outbox_table = served.outbox_table LIMIT 1) AS copy
+    WHERE slot_name = slot)
+$function$;
+ALTER ROUTINE outbox_has_copies(text) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_has_copies(text) IS 'Private: whether an outbox of a slot has safety copies.';
+
 CREATE OR REPLACE FUNCTION public.outbox_is_outbox(outbox regclass)
  RETURNS boolean
  LANGUAGE sql
@@ -445,6 +595,32 @@ AS $function$
 $function$;
 ALTER ROUTINE outbox_is_owned(regclass) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_is_owned(regclass) IS 'Private: whether the current role has the privileges of the table''s owner.';
+
+CREATE OR REPLACE FUNCTION public.outbox_needs_copies(slots text[], copy_after interval)
+ RETURNS boolean
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET jit TO 'off'
+AS $function$
+DECLARE
+  state public.outbox_copying;
+BEGIN
+  FOR state IN SELECT * FROM public.outbox_copying WHERE slot_name = ANY (slots) LOOP
+    -- A writer keeps the answer for a second.
+    CONTINUE WHEN (clock_timestamp() + interval '1 second' >= public.outbox_copying_starts(state, copy_after)) IS NOT TRUE;
+    CONTINUE WHEN state.system_identifier <> (pg_control_system()).system_identifier;
+    -- Debezium's own class has taken the slot. Without a heartbeat query, it would never end the copying.
+    CONTINUE WHEN EXISTS (
+      SELECT FROM pg_replication_slots AS s JOIN public.outbox_slots AS known ON known.slot_name = s.slot_name
+      WHERE s.slot_name = state.slot_name AND CASE WHEN s.active AND (s.confirmed_flush_lsn <= known.relay_lsn) IS NOT TRUE
+        THEN EXISTS (SELECT FROM pg_stat_activity WHERE pid = s.active_pid AND application_name ~ '^Debezium') END);
+    RETURN true;
+  END LOOP;
+  RETURN false;
+END
+$function$;
+ALTER ROUTINE outbox_needs_copies(text[],interval) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_needs_copies(text[],interval) IS 'Private: whether the relay of one of these slots is behind.';
 
 CREATE OR REPLACE FUNCTION public.outbox_note_topics(outbox regclass, relay text, listed text[])
  RETURNS void
@@ -484,7 +660,7 @@ CREATE OR REPLACE FUNCTION public.outbox_object_names()
  RETURNS name[]
  LANGUAGE sql
  STABLE
-AS $function$SELECT '{outbox_accepts_binary,outbox_adopt,outbox_adopt_must_be_called_outside_a_transaction_block,outbox_adoption_attempt,outbox_adoption_bypass,outbox_adoption_columns,outbox_adoption_condition,outbox_adoption_fault,outbox_adoption_findings,outbox_adoption_flags,outbox_adoption_forward,outbox_adoption_hand_back,outbox_adoption_has_marker,outbox_adoption_has_triggers,outbox_adoption_held,outbox_adoption_id_problem,outbox_adoption_is_schedule,outbox_adoption_mentions,outbox_adoption_named,outbox_adoption_of,outbox_adoption_order,outbox_adoption_order_columns,outbox_adoption_other_columns,outbox_adoption_problem,outbox_adoption_queue,outbox_adoption_rows,outbox_adoption_state_columns,outbox_adoption_step,outbox_adoption_tables,outbox_adoption_trial,outbox_adoption_trial_rows,outbox_adoption_unique_keys,outbox_adoption_unmarked,outbox_adoption_waiting_index,outbox_adoption_warn_order,outbox_adoptions,outbox_age,outbox_align_owners,outbox_allow_binary,outbox_allow_topics,outbox_allow_untyped,outbox_alter_each,outbox_await_slot,outbox_await_transactions,outbox_await_writers,outbox_baseline,outbox_beat,outbox_begin_repair,outbox_begin_retirement,outbox_cdc_check,outbox_cdc_confirm,outbox_cdc_confirm_reads,outbox_cdc_delivered,outbox_cdc_fallback,outbox_cdc_held_aggregates,outbox_cdc_held_among,outbox_cdc_held_begin,outbox_cdc_held_changes,outbox_cdc_held_outcomes,outbox_cdc_held_page,outbox_cdc_hold,outbox_cdc_keep_quarantined,outbox_cdc_messages_until,outbox_cdc_probe,outbox_cdc_probe_lost,outbox_cdc_register,outbox_cdc_spill,outbox_cdc_spill_confirm,outbox_cdc_spill_reader,outbox_cdc_spill_state,outbox_cdc_spilled_delete,outbox_cdc_spilled_page,outbox_cdc_spilled_place,outbox_cdc_standby_behind,outbox_cdc_undecodable,outbox_cdc_watch,outbox_change_obstacle,outbox_change_shards,outbox_check_adoptions,outbox_check_arguments,outbox_check_names,outbox_cleanup,outbox_cleanup_adopted,outbox_clear_gap,outbox_clear_quarantine,outbox_cluster,outbox_column_type,outbox_confirmed,outbox_correct,outbox_count_unsent,outbox_create,outbox_create_aliases,outbox_create_function,outbox_create_overload,outbox_create_partitioned,outbox_create_partitions,outbox_create_polling,outbox_create_replay_trigger,outbox_create_table,outbox_create_wrapper,outbox_describe_adoption,outbox_discard,outbox_discard_stale_marks,outbox_discarded,outbox_drain_queue,outbox_drop_partition,outbox_drop_partitions,outbox_end_adoption,outbox_end_repair,outbox_end_retirement,outbox_entry,outbox_event_id,outbox_expired_partitions,outbox_explicit_topics,outbox_fallback,outbox_filter_obstacle,outbox_find_problem,outbox_flag_fallback,outbox_forget_slots,outbox_function_name,outbox_gap_starts,outbox_generate_functions,outbox_generate_writers,outbox_grants,outbox_heartbeat,outbox_held,outbox_held_problem,outbox_held_slots,outbox_highest_position,outbox_is_forwarded,outbox_is_outbox,outbox_is_owned,outbox_is_plain_name,outbox_is_published,outbox_is_replaying,outbox_is_replaying_day,outbox_last_position,outbox_list_adopted,outbox_map_adoption,outbox_map_columns,outbox_map_headers,outbox_mark_published,outbox_mark_rows,outbox_marker_obstacle,outbox_marks,outbox_marks_await_read,outbox_merge_headers,outbox_missed_rows,outbox_need_parked_table,outbox_note_gap,outbox_note_partition_ends,outbox_note_payloads,outbox_note_slot_skip,outbox_note_topics,outbox_note_undecodable,outbox_note_unmarked,outbox_notify,outbox_notify_relay,outbox_object_names,outbox_parked_table,outbox_partition_ends,outbox_partition_kept_because,outbox_partition_open_because,outbox_partition_undelivered,outbox_partitions,outbox_pause_writers,outbox_plan_adoption,outbox_plan_backlog,outbox_polled_until,outbox_polling_register,outbox_properties,outbox_prove_slot,outbox_prune_flags,outbox_publication_entry,outbox_quarantine_resolved,outbox_quarantined,outbox_queue_backlog,outbox_queue_held,outbox_queue_rows,outbox_read_integer,outbox_read_slot,outbox_read_status,outbox_read_string,outbox_read_until,outbox_reads,outbox_recovery_deadline,outbox_recovery_slots,outbox_refuse,outbox_refuse_adoption,outbox_refuse_null,outbox_refuse_trigger,outbox_regenerate,outbox_registry,outbox_relax_constraints,outbox_relay_obstacle,outbox_relay_problem,outbox_relay_report,outbox_relay_topics,outbox_release,outbox_replay_as_copies,outbox_replay_cancel,outbox_replay_check,outbox_replay_check_payloads,outbox_replay_events,outbox_replay_fits,outbox_replay_obstacle,outbox_replay_queue,outbox_replay_start,outbox_replay_step,outbox_replay_through_slot,outbox_replay_unmarked,outbox_replays,outbox_report_adoption,outbox_report_grants,outbox_require_sequence_ahead,outbox_resend,outbox_resend_rows,outbox_resolve_held,outbox_restore_event,outbox_restore_events,outbox_role,outbox_save_adoption,outbox_secure_objects,outbox_set_relay,outbox_shard_filter,outbox_shard_name,outbox_shard_obstacle,outbox_shards,outbox_slot_behind_because,outbox_slot_check,outbox_slot_gone,outbox_slot_made,outbox_slot_skip,outbox_slots,outbox_spill_obstacle,outbox_spills,outbox_start_marks,outbox_status,outbox_take_slot,outbox_takeover_problem,outbox_template_append,outbox_template_backlog,outbox_template_backlog_order,outbox_template_call,outbox_template_emit,outbox_template_emit_refusal,outbox_template_events,outbox_template_fallback,outbox_template_fingerprint,outbox_template_forwarder,outbox_template_mapping,outbox_template_marker,outbox_template_order,outbox_template_refusal,outbox_template_relay,outbox_template_topics,outbox_template_unsent,outbox_template_waiting,outbox_template_write,outbox_topic_condition,outbox_try_adoption,outbox_unadopted_tables,outbox_unmarked,outbox_uuidv7,outbox_wal_end}'::pg_catalog.name[]$function$;
+AS $function$SELECT '{outbox_accepts_binary,outbox_adopt,outbox_adopt_must_be_called_outside_a_transaction_block,outbox_adoption_attempt,outbox_adoption_bypass,outbox_adoption_columns,outbox_adoption_condition,outbox_adoption_fault,outbox_adoption_findings,outbox_adoption_flags,outbox_adoption_forward,outbox_adoption_hand_back,outbox_adoption_has_marker,outbox_adoption_has_triggers,outbox_adoption_held,outbox_adoption_id_problem,outbox_adoption_is_schedule,outbox_adoption_mentions,outbox_adoption_named,outbox_adoption_of,outbox_adoption_order,outbox_adoption_order_columns,outbox_adoption_other_columns,outbox_adoption_problem,outbox_adoption_queue,outbox_adoption_rows,outbox_adoption_state_columns,outbox_adoption_step,outbox_adoption_tables,outbox_adoption_trial,outbox_adoption_trial_rows,outbox_adoption_unique_keys,outbox_adoption_unmarked,outbox_adoption_waiting_index,outbox_adoption_warn_order,outbox_adoptions,outbox_age,outbox_align_owners,outbox_allow_binary,outbox_allow_topics,outbox_allow_untyped,outbox_alter_each,outbox_await_slot,outbox_await_transactions,outbox_await_writers,outbox_baseline,outbox_beat,outbox_begin_repair,outbox_begin_retirement,outbox_cdc_check,outbox_cdc_confirm,outbox_cdc_confirm_reads,outbox_cdc_copy,outbox_cdc_delivered,outbox_cdc_fallback,outbox_cdc_held_aggregates,outbox_cdc_held_among,outbox_cdc_held_begin,outbox_cdc_held_changes,outbox_cdc_held_outcomes,outbox_cdc_held_page,outbox_cdc_hold,outbox_cdc_keep_quarantined,outbox_cdc_messages_until,outbox_cdc_probe,outbox_cdc_probe_lost,outbox_cdc_register,outbox_cdc_secured,outbox_cdc_settle_copies,outbox_cdc_spill,outbox_cdc_spill_confirm,outbox_cdc_spill_reader,outbox_cdc_spill_state,outbox_cdc_spilled_delete,outbox_cdc_spilled_page,outbox_cdc_spilled_place,outbox_cdc_standby_behind,outbox_cdc_undecodable,outbox_cdc_watch,outbox_change_obstacle,outbox_change_shards,outbox_check_adoptions,outbox_check_arguments,outbox_check_names,outbox_cleanup,outbox_cleanup_adopted,outbox_clear_gap,outbox_clear_quarantine,outbox_cluster,outbox_column_type,outbox_confirmed,outbox_copies,outbox_copies_since,outbox_copy_times,outbox_copying,outbox_copying_starts,outbox_correct,outbox_count_unsent,outbox_create,outbox_create_aliases,outbox_create_function,outbox_create_overload,outbox_create_partitioned,outbox_create_partitions,outbox_create_polling,outbox_create_replay_trigger,outbox_create_table,outbox_create_wrapper,outbox_describe_adoption,outbox_discard,outbox_discard_stale_marks,outbox_discarded,outbox_drain_queue,outbox_drop_partition,outbox_drop_partitions,outbox_end_adoption,outbox_end_copying,outbox_end_repair,outbox_end_retirement,outbox_entry,outbox_event_id,outbox_event_of_message,outbox_event_of_row,outbox_expired_partitions,outbox_explicit_topics,outbox_fallback,outbox_filter_obstacle,outbox_find_problem,outbox_flag_fallback,outbox_forget_slots,outbox_function_name,outbox_gap_starts,outbox_generate_functions,outbox_generate_writers,outbox_grants,outbox_has_copies,outbox_heartbeat,outbox_held,outbox_held_problem,outbox_held_slots,outbox_highest_position,outbox_is_forwarded,outbox_is_outbox,outbox_is_owned,outbox_is_plain_name,outbox_is_published,outbox_is_replaying,outbox_is_replaying_day,outbox_last_position,outbox_list_adopted,outbox_map_adoption,outbox_map_columns,outbox_map_headers,outbox_mark_published,outbox_mark_rows,outbox_marker_obstacle,outbox_marks,outbox_marks_await_read,outbox_merge_headers,outbox_missed_rows,outbox_need_parked_table,outbox_needs_copies,outbox_note_gap,outbox_note_partition_ends,outbox_note_payloads,outbox_note_slot_skip,outbox_note_topics,outbox_note_undecodable,outbox_note_unmarked,outbox_notify,outbox_notify_relay,outbox_object_names,outbox_parked_table,outbox_partition_ends,outbox_partition_kept_because,outbox_partition_open_because,outbox_partition_undelivered,outbox_partitions,outbox_pause_writers,outbox_plan_adoption,outbox_plan_backlog,outbox_polled_until,outbox_polling_register,outbox_properties,outbox_prove_slot,outbox_prune_flags,outbox_publication_entry,outbox_quarantine_resolved,outbox_quarantined,outbox_queue_backlog,outbox_queue_held,outbox_queue_rows,outbox_read_integer,outbox_read_slot,outbox_read_status,outbox_read_string,outbox_read_until,outbox_reads,outbox_record_gap,outbox_recovery_deadline,outbox_recovery_slots,outbox_refuse,outbox_refuse_adoption,outbox_refuse_null,outbox_refuse_trigger,outbox_regenerate,outbox_registry,outbox_relax_constraints,outbox_relay_obstacle,outbox_relay_problem,outbox_relay_report,outbox_relay_topics,outbox_release,outbox_replay_as_copies,outbox_replay_cancel,outbox_replay_check,outbox_replay_check_payloads,outbox_replay_events,outbox_replay_fits,outbox_replay_obstacle,outbox_replay_queue,outbox_replay_start,outbox_replay_step,outbox_replay_through_slot,outbox_replay_unmarked,outbox_replays,outbox_report_adoption,outbox_report_grants,outbox_require_sequence_ahead,outbox_resend,outbox_resend_rows,outbox_resolve_held,outbox_restore_batch,outbox_restore_copies,outbox_restore_event,outbox_restore_events,outbox_restore_shard,outbox_role,outbox_save_adoption,outbox_secure_objects,outbox_secured_until,outbox_set_copy_after,outbox_set_relay,outbox_shard_filter,outbox_shard_name,outbox_shard_obstacle,outbox_shards,outbox_slot_behind_because,outbox_slot_check,outbox_slot_gone,outbox_slot_made,outbox_slot_skip,outbox_slots,outbox_spill_obstacle,outbox_spills,outbox_start_marks,outbox_status,outbox_take_slot,outbox_takeover_problem,outbox_template_append,outbox_template_backlog,outbox_template_backlog_order,outbox_template_call,outbox_template_copy,outbox_template_copy_setting,outbox_template_emit,outbox_template_emit_refusal,outbox_template_events,outbox_template_fallback,outbox_template_fingerprint,outbox_template_forwarder,outbox_template_mapping,outbox_template_marker,outbox_template_order,outbox_template_refusal,outbox_template_relay,outbox_template_topics,outbox_template_unsent,outbox_template_waiting,outbox_template_write,outbox_topic_condition,outbox_track_copies,outbox_try_adoption,outbox_unadopted_tables,outbox_unmarked,outbox_uuidv7,outbox_wal_end}'::pg_catalog.name[]$function$;
 ALTER ROUTINE outbox_object_names() OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_object_names() IS 'Private: the tables, views and routines that the migrations created for all outboxes.';
 
@@ -569,6 +745,56 @@ $function$;
 ALTER ROUTINE outbox_secure_objects(text[]) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_secure_objects(text[]) IS 'Private: gives the objects of a migration the owner of table outbox and no public privileges, and adds them to outbox_object_names.';
 
+CREATE OR REPLACE FUNCTION public.outbox_secured_until(slot text)
+ RETURNS timestamp with time zone
+ LANGUAGE sql
+ STABLE
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+  SELECT greatest(
+    (SELECT max(acknowledged) FROM public.outbox_heartbeat WHERE slot_name = slot),
+    (SELECT spilled_at FROM public.outbox_copying WHERE slot_name = slot))
+$function$;
+ALTER ROUTINE outbox_secured_until(text) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_secured_until(text) IS 'Private: the time up to which the events of a slot are delivered or stored.';
+
+CREATE OR REPLACE FUNCTION public.outbox_set_copy_after(after text, outbox regclass DEFAULT 'outbox'::regclass)
+ RETURNS void
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+DECLARE
+  duration interval;
+  previous text;
+BEGIN
+  PERFORM public.outbox_check_arguments('outbox_set_copy_after'::text, 1, outbox);
+  IF after NOT IN ('never', 'default') OR after IS NULL THEN
+    BEGIN
+      duration := after;
+    EXCEPTION WHEN data_exception THEN
+      duration := NULL;
+    END;
+    IF (duration BETWEEN interval '0' AND interval '1 year') IS NOT TRUE THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'invalid_parameter_value',
+        MESSAGE = format('outbox_set_copy_after: expected never, default, or an interval between 0s and 1 year, found %L.', after),
+        HINT = 'For example, 0s copies every transient event.';
+    END IF;
+  END IF;
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  previous := public.outbox_template_copy_setting(outbox);
+  DELETE FROM public.outbox_copy_times WHERE outbox_table = outbox;
+  INSERT INTO public.outbox_copy_times (outbox_table, copy_after) SELECT outbox, duration WHERE after <> 'default';
+  IF public.outbox_template_copy_setting(outbox) IS DISTINCT FROM previous THEN
+    UPDATE public.outbox_copying SET enabled_at = clock_timestamp()
+    WHERE slot_name IN (SELECT slot_name FROM public.outbox_shards WHERE outbox_table = outbox);
+  END IF;
+  PERFORM public.outbox_regenerate(outbox);
+END
+$function$;
+ALTER ROUTINE outbox_set_copy_after(text,regclass) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_set_copy_after(text,regclass) IS 'Sets how long Kafka may acknowledge nothing before writers also store a safety copy of each transient event: an interval, `never`, or `default`. That is 30 seconds, or longer if the connector reports less often. With `0s`, every event is copied. It needs OutboxCdcSource 0.6.0 or later.';
+
 CREATE OR REPLACE FUNCTION public.outbox_set_relay(relay text, messages boolean DEFAULT NULL::boolean, outbox regclass DEFAULT 'outbox'::regclass)
  RETURNS void
  LANGUAGE plpgsql
@@ -576,6 +802,7 @@ CREATE OR REPLACE FUNCTION public.outbox_set_relay(relay text, messages boolean 
 AS $function$
 #variable_conflict use_variable
 DECLARE
+  previous public.outbox_registry;
   abandoned text[];
 BEGIN
   PERFORM public.outbox_check_arguments('outbox_set_relay'::text, 1, outbox);
@@ -586,6 +813,14 @@ BEGIN
       HINT = 'cdc is OutboxCdcSource. For Debezium''s own connector class, use unknown.';
   END IF;
   PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  previous := public.outbox_entry(outbox);
+  IF previous.relay <> 'polling' AND (relay = 'polling' OR relay = 'switching' AND previous.relay = 'cdc' AND previous.retired_after IS NOT NULL)
+     AND EXISTS (SELECT FROM public.outbox_held AS held WHERE held.outbox_table = outbox) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = format('%s has held or spilled events, which the polling relay would never send. Its relay was not changed.', outbox),
+      HINT = 'Let OutboxCdcSource deliver them, and retry or discard parked ones. If its slot is retired, run outboxctl recover first.';
+  END IF;
   UPDATE public.outbox_registry AS entry
   SET relay = relay,
       relay_since = CASE WHEN entry.relay = relay THEN entry.relay_since ELSE now() END,
@@ -605,6 +840,7 @@ BEGIN
     WHERE known.relay_cluster IS NOT NULL
     GROUP BY shard.slot_name
     HAVING bool_or(shard.outbox_table = outbox) AND bool_and(shard.relay IN ('polling', 'unknown')));
+  PERFORM public.outbox_end_copying(slot) FROM unnest(abandoned) AS slot;
   UPDATE public.outbox_slots SET relay_publication = NULL, relay_cluster = NULL, relay_lsn = NULL WHERE slot_name = ANY (abandoned);
   DELETE FROM public.outbox_heartbeat WHERE slot_name = ANY (abandoned);
 END
@@ -635,3 +871,17 @@ AS $function$
 $function$;
 ALTER ROUTINE outbox_topic_condition(regclass) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_topic_condition(regclass) IS 'Private: an SQL condition on `topic` that holds if every current relay publishes it.';
+
+CREATE OR REPLACE FUNCTION public.outbox_track_copies(slot text)
+ RETURNS void
+ LANGUAGE sql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+  -- Copies that exist already were made for another slot, and prove nothing about this one.
+  INSERT INTO public.outbox_copying (slot_name, system_identifier, read_from)
+  SELECT slot, system_identifier, CASE WHEN NOT public.outbox_has_copies(slot) THEN '0/0'::pg_lsn END
+  FROM pg_control_system() WHERE NOT EXISTS (SELECT FROM public.outbox_copying WHERE slot_name = slot)
+  ON CONFLICT DO NOTHING
+$function$;
+ALTER ROUTINE outbox_track_copies(text) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_track_copies(text) IS 'Private: adds a slot to outbox_copying.';

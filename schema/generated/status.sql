@@ -4,10 +4,13 @@
 CREATE TABLE outbox_gap_starts (
   outbox_table regclass NOT NULL,
   since timestamp with time zone NOT NULL,
+  until timestamp with time zone,
+  noted_at timestamp with time zone,
   CONSTRAINT outbox_gap_starts_pkey PRIMARY KEY (outbox_table)
 );
 ALTER TABLE outbox_gap_starts OWNER TO outbox_owner;
 COMMENT ON TABLE outbox_gap_starts IS 'Private: for a possible gap, the time up to which every event had been delivered.';
+COMMENT ON COLUMN outbox_gap_starts.until IS 'Later events are not missing. It applies while noted_at equals the registry''s possible_gap_at.';
 
 CREATE TABLE outbox_quarantine_resolved (
   record text NOT NULL,
@@ -231,23 +234,7 @@ CREATE OR REPLACE FUNCTION public.outbox_note_gap(slot text, reason text)
  SET search_path TO 'pg_catalog', 'pg_temp'
 AS $function$
 BEGIN
-  WITH noted AS (
-    UPDATE public.outbox_registry AS entry SET possible_gap = reason, possible_gap_at = clock_timestamp()
-    FROM public.outbox_shards AS shard
-    WHERE shard.outbox_table = entry.outbox_table AND shard.slot_name = slot AND shard.relay <> 'polling'
-      -- An outbox has a slot name by default, also if it never uses a slot.
-      AND (shard.relay <> 'unknown' OR EXISTS (SELECT FROM pg_publication_rel WHERE prrelid = shard.outbox_table)
-           OR EXISTS (SELECT FROM pg_publication WHERE pubname = shard.publication_name AND puballtables)
-           OR NOT EXISTS (SELECT FROM pg_publication WHERE pubname = shard.publication_name))
-    RETURNING entry.outbox_table)
-  INSERT INTO public.outbox_gap_starts (outbox_table, since)
-  SELECT outbox_table, min(delivered.until)
-  -- This statement still sees the registry as it was before the update.
-  FROM noted JOIN public.outbox_registry AS entry USING (outbox_table) JOIN public.outbox_shards AS shard USING (outbox_table),
-  LATERAL (SELECT max(acknowledged) FROM public.outbox_heartbeat AS beat WHERE beat.slot_name = shard.slot_name) AS delivered (until)
-  WHERE entry.possible_gap IS NULL AND public.outbox_is_plain_name(entry.publication_name)
-  GROUP BY outbox_table HAVING count(delivered.until) = count(*)
-  ON CONFLICT DO NOTHING;
+  PERFORM public.outbox_record_gap(slot, reason, false);
 END
 $function$;
 ALTER ROUTINE outbox_note_gap(text,text) OWNER TO outbox_owner;
@@ -354,8 +341,10 @@ BEGIN
     max_event_age := public.outbox_age(least(waiting_since, oldest_fallback));
     possible_gap_at := CASE WHEN skip IS NULL THEN entry.possible_gap_at ELSE now() END;
     possible_gap := coalesce(skip, entry.possible_gap) || coalesce((
-      SELECT format(' (between %s and %s)', to_char(since AT TIME ZONE 'UTC', iso), to_char((possible_gap_at + '1 s') AT TIME ZONE 'UTC', iso))
-      FROM public.outbox_gap_starts, (VALUES ('YYYY-MM-DD"T"HH24:MI:SS"Z"')) AS utc (iso) WHERE outbox_table = entry.outbox_table), '');
+      SELECT format(' (between %s and %s)', to_char(since AT TIME ZONE 'UTC', iso), to_char((ends + '1 s') AT TIME ZONE 'UTC', iso))
+      FROM public.outbox_gap_starts, (VALUES ('YYYY-MM-DD"T"HH24:MI:SS"Z"')) AS utc (iso),
+      LATERAL (SELECT CASE WHEN noted_at = possible_gap_at THEN until ELSE possible_gap_at END) AS period (ends)
+      WHERE outbox_table = entry.outbox_table), '');
     publish_errors := entry.publish_errors;
     last_publish_error := entry.publish_error;
     last_publish_error_at := entry.publish_error_at;
@@ -381,6 +370,58 @@ AS $function$
 $function$;
 ALTER ROUTINE outbox_read_until(text) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_read_until(text) IS 'Private: the time of the newest heartbeat that a slot has confirmed.';
+
+CREATE OR REPLACE FUNCTION public.outbox_record_gap(slot text, reason text, is_slot_loss boolean)
+ RETURNS void
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+DECLARE
+  noted CONSTANT timestamptz := clock_timestamp();
+  entry public.outbox_registry;
+  copied_since timestamptz;
+BEGIN
+  FOR entry IN
+    SELECT registered.* FROM public.outbox_registry AS registered JOIN public.outbox_shards AS shard USING (outbox_table)
+    WHERE shard.slot_name = slot AND shard.relay <> 'polling'
+      -- An outbox has a slot name by default, also if it never uses a slot.
+      AND (shard.relay <> 'unknown' OR EXISTS (SELECT FROM pg_publication_rel WHERE prrelid = shard.outbox_table)
+           OR EXISTS (SELECT FROM pg_publication WHERE pubname = shard.publication_name AND puballtables)
+           OR NOT EXISTS (SELECT FROM pg_publication WHERE pubname = shard.publication_name))
+    FOR UPDATE OF registered
+  LOOP
+    SELECT greatest(starts, enabled_at) INTO copied_since
+    FROM public.outbox_copying AS state,
+      public.outbox_copying_starts(state, (SELECT copy_after FROM public.outbox_copy_times WHERE outbox_table = entry.outbox_table)) AS starts
+    WHERE is_slot_loss AND slot_name = slot AND starts IS NOT NULL AND relay_cluster = public.outbox_cluster()
+      -- The migration may have been unable to regenerate the write functions.
+      AND EXISTS (
+        SELECT FROM pg_class JOIN pg_proc ON pronamespace = relnamespace AND proname = (relname || '_write')::name
+        WHERE pg_class.oid = entry.outbox_table AND strpos(prosrc, public.outbox_template_copy_setting(entry.outbox_table)) > 0)
+      -- Whoever may delete rows can write transient events without the functions, and so without copies.
+      AND NOT EXISTS (
+        SELECT FROM pg_class, aclexplode(relacl) AS granted
+        WHERE oid = entry.outbox_table AND privilege_type = 'DELETE' AND grantee <> relowner
+          AND pg_get_userbyid(grantee) !~ '^outbox_housekeeper(_|$)');
+    CONTINUE WHEN copied_since <= public.outbox_secured_until(slot);
+
+    UPDATE public.outbox_registry SET possible_gap = reason, possible_gap_at = noted WHERE outbox_table = entry.outbox_table;
+    INSERT INTO public.outbox_gap_starts (outbox_table, since)
+    SELECT entry.outbox_table, min(secured) FROM public.outbox_shards, public.outbox_secured_until(slot_name) AS secured
+    WHERE outbox_table = entry.outbox_table AND entry.possible_gap IS NULL AND public.outbox_is_plain_name(entry.publication_name)
+    HAVING count(secured) = count(*) AND count(*) > 0
+    ON CONFLICT DO NOTHING;
+    -- The period includes an earlier gap that has not been cleared.
+    UPDATE public.outbox_gap_starts
+    SET noted_at = noted,
+        until = greatest(least(copied_since, noted), CASE WHEN noted_at = entry.possible_gap_at THEN until ELSE entry.possible_gap_at END)
+    WHERE outbox_table = entry.outbox_table;
+  END LOOP;
+  UPDATE public.outbox_copying SET read_from = NULL, copied_lsn = NULL WHERE slot_name = slot AND is_slot_loss;
+END
+$function$;
+ALTER ROUTINE outbox_record_gap(text,text,boolean) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_record_gap(text,text,boolean) IS 'Private: records a possible gap for the outboxes of a slot. If the slot has lost its events, the gap omits the time with safety copies, and those become due.';
 
 CREATE OR REPLACE FUNCTION public.outbox_relay_problem(outbox regclass)
  RETURNS text

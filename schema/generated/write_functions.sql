@@ -15,7 +15,7 @@ CREATE OR REPLACE FUNCTION public.outbox_write(ids uuid[], aggregate_types text[
 AS $function$-- Made by outbox_create; a change is lost when it is called again.
 #variable_conflict use_column
 BEGIN
-  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND current_setting('outbox.relay_d5c9e178205fdf13', true) = (CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END)) IS NOT TRUE THEN
+  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND current_setting('outbox.relay_aa7678d08a5edba0', true) = (CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END)) IS NOT TRUE THEN
     -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
     IF current_setting('transaction_read_only') = 'on' THEN
       RAISE EXCEPTION USING
@@ -37,15 +37,16 @@ BEGIN
     END IF;
     ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
 
-    IF (current_setting('outbox.relay_d5c9e178205fdf13', true) = (CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END)) IS NOT TRUE THEN DECLARE
+    IF (current_setting('outbox.relay_aa7678d08a5edba0', true) = (CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END)) IS NOT TRUE THEN DECLARE
       moment CONSTANT text := (CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END);
     BEGIN
       IF public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
         PERFORM public.outbox_flag_fallback('public.outbox'::regclass, public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers), ids, aggregate_ids, false);
         RETURN ids;
       END IF;
+      PERFORM set_config('outbox.copies_8b00dd53a2a5cb85', public.outbox_needs_copies('{outbox}'::text[], make_interval(secs => NULL))::text, false);
       IF moment IS NOT NULL AND (pg_stat_get_replication_slot('outbox')).total_txns > 0 AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
-        PERFORM set_config('outbox.relay_d5c9e178205fdf13', moment, false) FROM pg_replication_slots
+        PERFORM set_config('outbox.relay_aa7678d08a5edba0', moment, false) FROM pg_replication_slots
         WHERE slot_name = ANY ('{outbox}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
       END IF;
     END; END IF;
@@ -82,7 +83,27 @@ BEGIN
     deleted bigint;
   BEGIN
     -- A DELETE of its own each time: inside the first statement the rows would not be visible.
-    IF current_setting('transaction_isolation') <> 'serializable' THEN
+    IF current_setting('outbox.copies_8b00dd53a2a5cb85', true) = 'true' THEN
+      WITH inserted AS (
+        INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
+        SELECT event.*, now()
+        FROM (
+        SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
+               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
+        FROM (
+          SELECT unnest(ids) AS id, unnest(aggregate_types) AS aggregate_type, unnest(aggregate_ids) AS aggregate_id,
+                 unnest(event_types) AS event_type, unnest(payloads) AS payload, unnest(headers) AS headers
+        ) AS given) AS event
+        RETURNING outbox.ctid AS row, outbox.id, outbox.aggregate_id, to_json(outbox.*) AS event),
+      stored AS (
+        INSERT INTO public.outbox_copies (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
+        SELECT 'public.outbox'::regclass, 1, mod(hashtextextended(copied.aggregate_id, 0) & 9223372036854775807, 1), pg_current_wal_insert_lsn(),
+               pg_backend_pid(), clock_timestamp(), copied.id, copied.event
+        FROM inserted AS copied)
+      SELECT array_agg(inserted.row) INTO inserted_rows FROM inserted;
+
+      DELETE FROM public.outbox AS outbox WHERE outbox.ctid = ANY (inserted_rows);
+    ELSIF current_setting('transaction_isolation') <> 'serializable' THEN
       INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
       SELECT event.*, now()
       FROM (
@@ -408,7 +429,7 @@ CREATE OR REPLACE FUNCTION public.outbox_emit(ids uuid[], aggregate_types text[]
 AS $function$-- Made by outbox_create; a change is lost when it is called again.
 #variable_conflict use_column
 BEGIN
-  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND current_setting('outbox.relay_d5c9e178205fdf13', true) = (CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END)) IS NOT TRUE THEN
+  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND current_setting('outbox.relay_aa7678d08a5edba0', true) = (CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END)) IS NOT TRUE THEN
     -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
     IF current_setting('transaction_read_only') = 'on' THEN
       RAISE EXCEPTION USING
@@ -430,15 +451,16 @@ BEGIN
     END IF;
     ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
 
-    IF (current_setting('outbox.relay_d5c9e178205fdf13', true) = (CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END)) IS NOT TRUE THEN DECLARE
+    IF (current_setting('outbox.relay_aa7678d08a5edba0', true) = (CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END)) IS NOT TRUE THEN DECLARE
       moment CONSTANT text := (CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END);
     BEGIN
       IF public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
         PERFORM public.outbox_flag_fallback('public.outbox'::regclass, public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers), ids, aggregate_ids, false);
         RETURN ids;
       END IF;
+      PERFORM set_config('outbox.copies_8b00dd53a2a5cb85', public.outbox_needs_copies('{outbox}'::text[], make_interval(secs => NULL))::text, false);
       IF moment IS NOT NULL AND (pg_stat_get_replication_slot('outbox')).total_txns > 0 AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
-        PERFORM set_config('outbox.relay_d5c9e178205fdf13', moment, false) FROM pg_replication_slots
+        PERFORM set_config('outbox.relay_aa7678d08a5edba0', moment, false) FROM pg_replication_slots
         WHERE slot_name = ANY ('{outbox}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
       END IF;
     END; END IF;
@@ -510,6 +532,18 @@ END)) IS FALSE THEN 'outbox_payload_size'
     -- A message has the LSN at which it ends, and a row the LSN at which it starts. Across a savepoint, PostgreSQL
     -- decodes equal LSNs in any order. This writes a WAL record between the two, which no slot decodes.
     PERFORM setval('public.outbox_separator', 1);
+    IF current_setting('outbox.copies_8b00dd53a2a5cb85', true) = 'true' THEN
+      INSERT INTO public.outbox_copies (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
+        SELECT 'public.outbox'::regclass, 1, mod(hashtextextended(copied.aggregate_id, 0) & 9223372036854775807, 1), pg_current_wal_insert_lsn(),
+               pg_backend_pid(), clock_timestamp(), copied.id, copied.event
+        FROM (SELECT id, aggregate_id, to_json(message.*) AS event FROM (SELECT event.*, now() AS created_at FROM (
+        SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
+               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
+        FROM (
+          SELECT unnest(ids) AS id, unnest(aggregate_types) AS aggregate_type, unnest(aggregate_ids) AS aggregate_id,
+                 unnest(event_types) AS event_type, unnest(payloads) AS payload, unnest(headers) AS headers
+        ) AS given) AS event) AS message) AS copied;
+    END IF;
 
     RETURN ids;
   END;

@@ -935,7 +935,9 @@ BEGIN
   -- The OID of a dropped table could be reused.
   WITH dropped AS (
     DELETE FROM public.outbox_registry WHERE NOT EXISTS (SELECT FROM pg_class WHERE oid = outbox_table)
-    RETURNING outbox_table)
+    RETURNING outbox_table),
+  copies AS (DELETE FROM public.outbox_copies WHERE outbox_table = ANY (ARRAY(SELECT outbox_table FROM dropped))),
+  times AS (DELETE FROM public.outbox_copy_times WHERE outbox_table IN (SELECT outbox_table FROM dropped))
   DELETE FROM public.outbox_fallback WHERE outbox_table IN (SELECT outbox_table FROM dropped);
 
   FOR entry IN
@@ -1023,6 +1025,35 @@ $function$;
 ALTER ROUTINE outbox_template_call(regclass,text) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_template_call(regclass,text) IS 'Private: part of outbox_regenerate.';
 
+CREATE OR REPLACE FUNCTION public.outbox_template_copy(outbox regclass, events text)
+ RETURNS text
+ LANGUAGE sql
+ STABLE
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+  -- Each copy writes WAL, so the LSNs of one call rise.
+  SELECT format($template$INSERT INTO %1$s (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
+        SELECT %2$L::regclass, %3$s, mod(hashtextextended(copied.aggregate_id, 0) & 9223372036854775807, %3$s), pg_current_wal_insert_lsn(),
+               pg_backend_pid(), clock_timestamp(), copied.id, copied.event
+        FROM %4$s AS copied$template$, $name$public.outbox_copies$name$, outbox, shards, events)
+  FROM public.outbox_registry WHERE outbox_table = outbox
+$function$;
+ALTER ROUTINE outbox_template_copy(regclass,text) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_template_copy(regclass,text) IS 'Private: part of outbox_regenerate.';
+
+CREATE OR REPLACE FUNCTION public.outbox_template_copy_setting(outbox regclass)
+ RETURNS text
+ LANGUAGE sql
+ STABLE
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+  SELECT 'outbox.copies_' || to_hex(hashtextextended(concat_ws(' ', outbox, slot_name, shards, extract(epoch FROM copy_after)::float8), 0))
+  FROM public.outbox_registry JOIN pg_class ON pg_class.oid = outbox_table LEFT JOIN public.outbox_copy_times AS chosen USING (outbox_table)
+  WHERE outbox_table = outbox AND relay = 'cdc' AND relkind = 'r' AND (chosen IS NULL OR copy_after IS NOT NULL)
+$function$;
+ALTER ROUTINE outbox_template_copy_setting(regclass) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_template_copy_setting(regclass) IS 'Private: the setting in which a session keeps whether to store safety copies, or NULL if the outbox has none.';
+
 CREATE OR REPLACE FUNCTION public.outbox_template_emit(outbox regclass, events text, refuse_null regproc, refuse regproc)
  RETURNS text
  LANGUAGE sql
@@ -1049,7 +1080,7 @@ AS $function$
     ) AS event;
     -- A message has the LSN at which it ends, and a row the LSN at which it starts. Across a savepoint, PostgreSQL
     -- decodes equal LSNs in any order. This writes a WAL record between the two, which no slot decodes.
-    PERFORM setval(%9$L, 1);
+    PERFORM setval(%9$L, 1);%10$s
 
     RETURN ids;
   END;$template$,
@@ -1062,7 +1093,12 @@ AS $function$
      FROM pg_constraint
      WHERE conrelid = outbox AND contype = 'c'),
     concat('outbox.', home.nspname, '.', class.relname),
-    events, $name$public.outbox_separator$name$)
+    events, $name$public.outbox_separator$name$,
+    (SELECT format(
+       E'\n    IF current_setting(%L, true) = ''true'' THEN\n      %s;\n    END IF;', setting,
+       public.outbox_template_copy(outbox, format(
+         '(SELECT id, aggregate_id, to_json(message.*) AS event FROM (SELECT event.*, now() AS created_at FROM (%s) AS event) AS message)', events)))
+     FROM public.outbox_template_copy_setting(outbox) AS setting WHERE setting IS NOT NULL))
   FROM pg_class AS class JOIN pg_namespace AS home ON home.oid = class.relnamespace
   WHERE class.oid = outbox
 $function$;
@@ -1125,8 +1161,9 @@ CREATE OR REPLACE FUNCTION public.outbox_template_relay(outbox regclass, slot_na
  SET search_path TO 'pg_catalog', 'pg_temp'
 AS $function$
 DECLARE
+  copy_setting CONSTANT text := public.outbox_template_copy_setting(outbox);
   cache CONSTANT text := 'outbox.relay_' || to_hex(hashtextextended(
-    concat_ws(' ', outbox, array_to_string(slot_names || publication_names, ' ')), 0));
+    concat_ws(' ', outbox, array_to_string(slot_names || publication_names, ' '), copy_setting), 0));
   -- The first 5 bytes of an LSN change every 16 MB, and the first 6 every 64 kB: at least once per WAL segment.
   moment text := format(
     $sql$concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, %s))$sql$,
@@ -1146,6 +1183,12 @@ BEGIN
         %s
         RETURN ids;
       END IF;$template$, check_fails, public.outbox_template_fallback(outbox));
+  IF copy_setting IS NOT NULL THEN
+    look := look || format(
+      E'\n      PERFORM set_config(%L, %s(%L::text[], make_interval(secs => %L))::text, false);',
+      copy_setting, $name$public.outbox_needs_copies$name$, slot_names,
+      (SELECT extract(epoch FROM copy_after)::float8 FROM public.outbox_copy_times WHERE outbox_table = outbox));
+  END IF;
 
   IF current_setting('server_version_num')::integer >= 150000 THEN
     -- Aurora has no current LSN without logical replication. A slot that has decoded a transaction proves that it is on.
@@ -1213,7 +1256,7 @@ AS $function$
     deleted bigint;
   BEGIN
     -- A DELETE of its own each time: inside the first statement the rows would not be visible.
-    IF current_setting('transaction_isolation') <> 'serializable' THEN
+    %4$sIF current_setting('transaction_isolation') <> 'serializable' THEN
       INSERT INTO %1$s AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
       SELECT event.*, now()
       FROM (%2$s) AS event;
@@ -1237,7 +1280,20 @@ AS $function$
       %3$s
     END IF;
     RETURN ids;
-  END;$template$, outbox, events, public.outbox_template_refusal(outbox, refuse_trigger, 'deleted'::text))
+  END;$template$, outbox, events, public.outbox_template_refusal(outbox, refuse_trigger, 'deleted'::text), (
+    SELECT format($template$IF current_setting(%4$L, true) = 'true' THEN
+      WITH inserted AS (
+        INSERT INTO %1$s AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
+        SELECT event.*, now()
+        FROM (%2$s) AS event
+        RETURNING outbox.ctid AS row, outbox.id, outbox.aggregate_id, to_json(outbox.*) AS event),
+      stored AS (
+        %3$s)
+      SELECT array_agg(inserted.row) INTO inserted_rows FROM inserted;
+
+      DELETE FROM %1$s AS outbox WHERE outbox.ctid = ANY (inserted_rows);
+    ELS$template$, outbox, events, public.outbox_template_copy(outbox, 'inserted'::text), setting)
+    FROM public.outbox_template_copy_setting(outbox) AS setting WHERE setting IS NOT NULL))
 $function$;
 ALTER ROUTINE outbox_template_write(regclass,text,regproc) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_template_write(regclass,text,regproc) IS 'Part of outbox_create.';

@@ -25,6 +25,7 @@ final class CdcSimulation {
   private final Schedule schedule;
   private final CdcConfig config;
   private final MemoryServer server;
+  private final MemoryCopies copies;
   private final MemoryCommands commands;
   private final MemoryBroker broker = new MemoryBroker();
   private final Ledger ledger;
@@ -45,7 +46,8 @@ final class CdcSimulation {
     this.config = config(parks, isExactlyOnce);
     this.server =
         new MemoryServer(schedule, schedule.oneOf(List.of(MemoryServer.Standby.values())));
-    this.commands = new MemoryCommands(server);
+    this.copies = new MemoryCopies(server, defect);
+    this.commands = new MemoryCommands(server, copies);
     this.ledger = new Ledger(server, isExactlyOnce);
     this.worker =
         new MemoryWorker(config, this::connect, this::disconnect, broker, schedule, ledger);
@@ -54,7 +56,7 @@ final class CdcSimulation {
     schedule.note(
         "parks: %s, exactly-once: %s, standby: %s, page: %d"
             .formatted(parks, isExactlyOnce, server.standby, pageRows));
-    addWork(new Writers(server, schedule, ledger, parks));
+    addWork(new Writers(copies, schedule, ledger, parks));
     addFaults();
   }
 
@@ -80,7 +82,7 @@ final class CdcSimulation {
   }
 
   private CdcStore connect() {
-    connection = new MemoryStore(server, schedule, config, pageRows);
+    connection = new MemoryStore(copies, schedule, config, pageRows);
     return new StoreCalls(this::interleave, schedule, defect).wrap(CdcStore.class, connection);
   }
 
@@ -126,7 +128,8 @@ final class CdcSimulation {
     inSomeSeeds(30, 2, () -> breakTopic(Access.MISSING));
     inSomeSeeds(40, 2, noted("crash the server", server::crash));
     inSomeSeeds(45, 3, this::startOrInterruptSpill);
-    inSomeSeeds(20, 1, changingHistory("lose the slot", server::dropSlot));
+    inSomeSeeds(25, 2, this::spillWhileStandbyIsDown);
+    inSomeSeeds(35, 1, changingHistory("lose the slot", server::dropSlot));
     inSomeSeeds(20, 3, this::backUpOrRestore);
     inSomeSeeds(
         server.standby == MemoryServer.Standby.NONE ? 0 : 50,
@@ -200,7 +203,9 @@ final class CdcSimulation {
 
   private void recover() {
     worker.deleteOffsetOfOtherHistory();
-    if (server.slot() == null) {
+    if (server.slot() == null && schedule.chance(30)) {
+      noted("recreate the slot by hand", server::createSlot).run();
+    } else if (server.slot() == null) {
       noted("recreate the slot", commands::repairSlot).run();
     } else {
       commands.resend().forEach(event -> schedule.note("resend #" + event.number()));
@@ -222,12 +227,21 @@ final class CdcSimulation {
     }
   }
 
+  private void spillWhileStandbyIsDown() {
+    if (MemorySpill.isPossible(server) && !isSpilling()) {
+      noted("spill copies the slot's events", copies::copyFromSlot).run();
+    }
+  }
+
   private void continueSpill() {
     if (isSpilling()) {
       spill.step(schedule.between(1, 10));
       schedule.note(
           "spill: %d rows, slot at %d"
               .formatted(server.tables().spilled.size(), server.slot().confirmedLsn()));
+      if (!isSpilling()) {
+        copies.settle(schedule.between(1, 100));
+      }
     }
   }
 

@@ -5,6 +5,7 @@ import java.util.Optional;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.Flag;
 import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
 import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
@@ -28,7 +29,11 @@ enum Defect {
   DELETES_A_FALLBACK_ROW_WHEN_IT_IS_READ,
   CONFIRMS_WHAT_IT_HAS_ONLY_READ,
   CONFIRMS_WITHOUT_A_RECORD_OF_IT,
-  SPILL_CONFIRMS_BEFORE_THE_STANDBY_HAS_THE_ROWS;
+  SPILL_CONFIRMS_BEFORE_THE_STANDBY_HAS_THE_ROWS,
+  STREAMS_BEFORE_ALL_COPIES_ARE_RESTORED,
+  DELETES_A_COPY_WHOSE_OWN_LSN_IS_CONFIRMED,
+  TRUSTS_A_RECREATED_SLOT_WITH_THE_COPIES,
+  RESTORES_COPIES_AMONG_THE_SPILLED_EVENTS;
 
   @SuppressWarnings("unchecked") // the arguments of the named methods
   Object apply(StoreCalls.Call call) throws Throwable {
@@ -101,7 +106,13 @@ enum Defect {
           return null;
         }
       }
-      case NONE, SPILL_CONFIRMS_BEFORE_THE_STANDBY_HAS_THE_ROWS -> {}
+      case STREAMS_BEFORE_ALL_COPIES_ARE_RESTORED -> {
+        if (call.is(CdcStore.class, "settleCopies")) {
+          call.proceed();
+          return CdcStore.CopiesLeft.NONE;
+        }
+      }
+      default -> {} // the others are in the models of outboxctl and the SQL functions
     }
     return call.proceed();
   }

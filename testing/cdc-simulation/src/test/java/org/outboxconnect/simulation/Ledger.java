@@ -90,6 +90,7 @@ final class Ledger {
       noteUnfinishedRepeats(checkedSlot.confirmedLsn());
     }
     noteLostEvents();
+    checkedTables = null; // an older history has fewer copies
   }
 
   /**
@@ -110,12 +111,19 @@ final class Ledger {
     Set<String> stored = server.tables().storedEvents();
     undelivered.forEach(
         (event, commitLsn) -> {
-          boolean isOlderThanSlot = server.slot() == null || commitLsn < server.slot().createdLsn();
-          if (isOlderThanSlot && !stored.contains(event.id())) {
+          if (isOlderThanSlot(commitLsn) && !stored.contains(event.id()) && !hasCopy(event)) {
             mayBeOvertaken.add(event);
             lost.add(event);
           }
         });
+  }
+
+  private boolean isOlderThanSlot(long commitLsn) {
+    return server.slot() == null || commitLsn < server.slot().createdLsn();
+  }
+
+  private boolean hasCopy(Event event) {
+    return server.tables().copies.containsValue(event);
   }
 
   void offsetsDeleted() {
@@ -146,6 +154,7 @@ final class Ledger {
     if (server.tables().equals(checkedTables) && Objects.equals(server.slot(), checkedSlot)) {
       return;
     }
+    checkCopiesOutliveTheirNeed();
     checkedTables = server.tables();
     checkedSlot = server.slot();
     Set<String> stored = checkedTables.storedEvents();
@@ -161,11 +170,40 @@ final class Ledger {
           require(
               isInSlot
                   || stored.contains(event.id())
+                  || (isOlderThanSlot(commitLsn) && hasCopy(event))
                   || discarded.contains(event)
                   || lost.contains(event),
               "%s is lost",
               event);
         });
+  }
+
+  /** A copy goes only when its event is delivered or stored, or else a lost slot would cost it. */
+  private void checkCopiesOutliveTheirNeed() {
+    if (checkedTables == null || checkedTables.copies.equals(server.tables().copies)) {
+      return;
+    }
+    Set<String> stored = server.tables().storedEvents();
+    for (Event event : checkedTables.copies.values()) {
+      boolean isNeeded =
+          undelivered.containsKey(event)
+              && !stored.contains(event.id())
+              && !discarded.contains(event);
+      require(!isNeeded || hasCopy(event), "The copy of %s is gone", event);
+      if (server.tables().isFallbackRow(event.id()) && undelivered.containsKey(event)) {
+        noteRestored(undelivered.get(event), event.aggregate());
+      }
+    }
+  }
+
+  /** If a slot that was moved still has the transaction, its restored rows can come first. */
+  private void noteRestored(long commitLsn, String aggregate) {
+    if (!isOlderThanSlot(commitLsn) && commitLsn >= server.slot().confirmedLsn()) {
+      undelivered.keySet().stream()
+          .filter(
+              event -> undelivered.get(event) == commitLsn && event.aggregate().equals(aggregate))
+          .forEach(mayBeOvertaken::add);
+    }
   }
 
   /** What still has to arrive. A retained row survives its slot. */

@@ -9,7 +9,7 @@ import org.outboxconnect.connect.internal.cdc.store.HeldState;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 
 /** What {@code outboxctl parked} and {@code outboxctl recover} do to a {@link MemoryServer}. */
-record MemoryCommands(MemoryServer server) {
+record MemoryCommands(MemoryServer server, MemoryCopies copies) {
 
   /** The events that an operator can retry or discard. */
   List<Tables.HeldRow> stoppedEvents() {
@@ -54,6 +54,7 @@ record MemoryCommands(MemoryServer server) {
   void repairSlot() {
     if (server.slot() == null) {
       server.gaps.add("the slot does not exist");
+      copies.restore(Integer.MAX_VALUE);
       server.createSlot();
     }
   }

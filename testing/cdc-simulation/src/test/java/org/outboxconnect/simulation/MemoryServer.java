@@ -51,6 +51,7 @@ final class MemoryServer {
     private final long id = ++lastTransactionId;
     private final List<Change> changes = new ArrayList<>();
     private final Map<Event, Flag> rows = new LinkedHashMap<>();
+    private final Map<Long, Event> copies = new LinkedHashMap<>();
 
     /** Writes as the function for the event's mode does. */
     void write(Event event, boolean asFallbackRow) {
@@ -66,6 +67,17 @@ final class MemoryServer {
       } else if (event.mode() == Event.Mode.RETAINED) {
         rows.put(event, null);
       }
+    }
+
+    /** Stores a safety copy of the event that it has just written. */
+    void storeCopy(Event event) {
+      copies.put(append(), event);
+    }
+
+    /** Inserts a safety copy as a fallback row. */
+    void restore(Event event, long flagLsn, long position) {
+      changes.add(new Change(append(), event, Wire.OUTBOX, Wire.row(event)));
+      rows.put(event, new Flag(OUTBOX, flagLsn, position, event.id()));
     }
 
     /** Inserts retained rows that share an LSN, as {@code COPY} does. */
@@ -85,9 +97,10 @@ final class MemoryServer {
       return commit(tables -> {});
     }
 
-    private Commit commit(Consumer<Tables> update) {
+    Commit commit(Consumer<Tables> update) {
       Tables after = tables().copy();
       update.accept(after);
+      after.copies.putAll(copies);
       long start = append();
       rows.forEach(
           (event, flag) -> after.outbox.put(event.id(), new Tables.OutboxRow(event, flag, start)));
@@ -170,6 +183,13 @@ final class MemoryServer {
         .toList();
   }
 
+  /** The latest that {@code restart_lsn} can be: no transaction in the slot has written before. */
+  long restartLsn() {
+    return commitsFrom(slot.confirmedLsn).stream()
+        .mapToLong(commit -> commit.changes.get(0).lsn)
+        .reduce(slot.confirmedLsn, Math::min);
+  }
+
   /** The slot's reader gets the commits that end up to here. */
   long readableLsn() {
     return standby == Standby.AHEAD_OF_READER ? standbyLsn : flushedLsn();
@@ -204,6 +224,7 @@ final class MemoryServer {
   void announce(Tables tables, long lsn) {
     if (hasSlotSkipped()) {
       gaps.add("the slot was recreated or advanced");
+      tables.readFromLsn = Tables.UNKNOWN;
     }
     tables.announcedLsn = Math.max(tables.announcedLsn, Math.max(lsn, slot.confirmedLsn));
   }

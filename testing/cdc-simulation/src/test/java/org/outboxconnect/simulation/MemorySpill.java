@@ -25,13 +25,17 @@ final class MemorySpill {
 
   /** Takes the slot from its reader. Empty if the command refuses. */
   static Optional<MemorySpill> start(MemoryServer server, boolean awaitsStandby) {
-    Tables tables = server.tables();
-    boolean isPossible =
-        server.slot() != null
-            && tables.hasSpillReader
-            && tables.announcedLsn != 0
-            && !server.hasSlotSkipped();
-    return isPossible ? Optional.of(new MemorySpill(server, awaitsStandby)) : Optional.empty();
+    return isPossible(server)
+        ? Optional.of(new MemorySpill(server, awaitsStandby))
+        : Optional.empty();
+  }
+
+  static boolean isPossible(MemoryServer server) {
+    return server.slot() != null
+        && server.tables().hasSpillReader
+        && server.tables().announcedLsn != 0
+        && !server.hasSlotSkipped()
+        && !server.tables().hasCopiesToRestore();
   }
 
   boolean isRunning() {

@@ -38,11 +38,13 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
   /** Small, so that few events reach every boundary. */
   final int pageRows;
 
+  private final MemoryCopies copies;
   private final int serverStarts;
   private boolean isClosed;
 
-  MemoryStore(MemoryServer server, Schedule schedule, CdcConfig config, int pageRows) {
-    this.server = server;
+  MemoryStore(MemoryCopies copies, Schedule schedule, CdcConfig config, int pageRows) {
+    this.copies = copies;
+    this.server = copies.server();
     this.schedule = schedule;
     this.config = config;
     this.pageRows = pageRows;
@@ -78,7 +80,20 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
   public void writeHeartbeat(Findings findings, long acknowledgedMicros) throws SQLException {
     MemoryServer.Transaction transaction = connected().begin();
     transaction.writeHeartbeat();
-    transaction.commit();
+    transaction.commit(
+        tables -> {
+          if (acknowledgedMicros != 0) {
+            tables.acknowledgedMicros = acknowledgedMicros;
+          } else if (tables.acknowledgedMicros == 0) {
+            tables.acknowledgedMicros = schedule.micros();
+          }
+        });
+  }
+
+  @Override
+  public CopiesLeft settleCopies(Findings findings) throws SQLException {
+    connected();
+    return copies.settle(pageRows);
   }
 
   @Override

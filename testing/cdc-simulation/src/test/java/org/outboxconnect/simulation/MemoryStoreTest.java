@@ -9,7 +9,9 @@ class MemoryStoreTest extends StoreContractTest {
 
   private final Schedule schedule = new Schedule(1);
   private final MemoryServer server = new MemoryServer(schedule, MemoryServer.Standby.NONE);
-  private final MemoryCommands commands = new MemoryCommands(server);
+  private final MemoryCopies copies = new MemoryCopies(server, Defect.NONE);
+  private final MemoryCommands commands = new MemoryCommands(server, copies);
+  private long copyAfterMicros = MemoryCopies.NEVER;
   private final CdcConfig config = CdcSimulation.config(true, false);
 
   @Override
@@ -19,14 +21,25 @@ class MemoryStoreTest extends StoreContractTest {
 
   @Override
   CdcStore connect() {
-    return new MemoryStore(server, schedule, config, 100);
+    return new MemoryStore(copies, schedule, config, 100);
   }
 
   @Override
   void write(List<Event> events) {
     MemoryServer.Transaction transaction = server.begin();
-    events.forEach(event -> transaction.write(event, server.slot() == null));
+    for (Event event : events) {
+      transaction.write(event, server.slot() == null);
+      if (event.mode() != Event.Mode.RETAINED
+          && copies.areNeeded(schedule.micros(), copyAfterMicros)) {
+        transaction.storeCopy(event);
+      }
+    }
     transaction.commit();
+  }
+
+  @Override
+  void copyEveryEvent() {
+    copyAfterMicros = 0;
   }
 
   @Override

@@ -103,6 +103,11 @@ class PostgresStoreIT extends StoreContractTest {
   }
 
   @Override
+  void copyEveryEvent() throws SQLException {
+    holds("SELECT true, outbox_set_copy_after('0s')");
+  }
+
+  @Override
   void dropSlot() {
     Wait.require(
         "the slot to be dropped",

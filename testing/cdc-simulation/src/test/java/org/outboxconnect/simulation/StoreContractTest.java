@@ -52,6 +52,8 @@ abstract class StoreContractTest {
   /** In one transaction. Without a slot, the events become fallback rows. */
   abstract void write(List<Event> events) throws SQLException;
 
+  abstract void copyEveryEvent() throws SQLException;
+
   abstract void dropSlot() throws SQLException;
 
   /** Returns false if the command refuses. */
@@ -254,6 +256,30 @@ abstract class StoreContractTest {
 
     assertThat(fallback.observe().hasFallbackRows()).isFalse();
     assertThat(fallback.read(flags.get(0).table(), flags, Position.NONE)).isEmpty();
+  }
+
+  @Test
+  void should_restore_only_the_copies_that_the_slot_has_skipped_and_that_are_not_held()
+      throws Exception {
+    beginSession();
+    copyEveryEvent();
+    write(List.of(event(1, Mode.TRANSIENT))); // no heartbeat has enabled the copies yet
+    store.writeHeartbeat(findings, 0);
+    write(List.of(event(2, Mode.WAL_MESSAGE), event(3, Mode.TRANSIENT), event(4, Mode.TRANSIENT)));
+    held().append(List.of(queued(3, 300, A)));
+    assertThat(store.settleCopies(findings)).isEqualTo(CdcStore.CopiesLeft.NONE);
+    store.slot().advanceTo(store.slot().flushedLsn());
+    write(List.of(event(5, Mode.TRANSIENT)));
+
+    beginSession();
+    assertThat(store.settleCopies(findings)).isEqualTo(CdcStore.CopiesLeft.TO_RESTORE);
+    assertThat(store.settleCopies(findings)).isEqualTo(CdcStore.CopiesLeft.NONE);
+
+    List<SourceRecord> streamed = read(stream());
+    assertThat(numbers(streamed)).containsExactly(5, 2, 4);
+    List<Flag> flags = store.fallbackRows().flags(0).flags();
+    assertThat(flags).map(flag -> Event.numberOf(flag.id())).containsExactly(2, 4);
+    assertThat(flags).allMatch(flag -> flag.lsn() <= Position.of(streamed.get(0)).lsn());
   }
 
   @Test

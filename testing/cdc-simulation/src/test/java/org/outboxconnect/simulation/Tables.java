@@ -18,6 +18,8 @@ import org.outboxconnect.connect.internal.cdc.store.SpillStore;
 /** The content of the tables. Each commit makes a copy, so that a server can return to any. */
 final class Tables {
 
+  static final long UNKNOWN = -1;
+
   /**
    * An unpublished row of the outbox.
    *
@@ -70,6 +72,15 @@ final class Tables {
   final NavigableMap<Long, HeldRow> held = new TreeMap<>();
   final NavigableMap<Long, SpilledRow> spilled = new TreeMap<>();
 
+  /** The safety copies, by LSN. */
+  final NavigableMap<Long, Event> copies = new TreeMap<>();
+
+  /** The slot has skipped nothing since this LSN. */
+  long readFromLsn;
+
+  /** As the last heartbeat has reported it; 0 before the first one. */
+  long acknowledgedMicros;
+
   /** The highest confirmation that the connector or a spill has announced; 0 if unknown. */
   long announcedLsn;
 
@@ -89,6 +100,9 @@ final class Tables {
     copy.outbox.putAll(outbox);
     copy.held.putAll(held);
     copy.spilled.putAll(spilled);
+    copy.copies.putAll(copies);
+    copy.readFromLsn = readFromLsn;
+    copy.acknowledgedMicros = acknowledgedMicros;
     copy.announcedLsn = announcedLsn;
     copy.heldSession = heldSession;
     copy.lastHeld = lastHeld;
@@ -114,6 +128,14 @@ final class Tables {
     return held.values().stream().anyMatch(row -> row.id.equals(id));
   }
 
+  boolean isHeldOrSpilled(Event event) {
+    return isHeld(event.id()) || spilled.values().stream().anyMatch(row -> event.equals(row.event));
+  }
+
+  boolean hasCopiesToRestore() {
+    return !(readFromLsn == UNKNOWN ? copies : copies.headMap(readFromLsn)).isEmpty();
+  }
+
   /** The IDs of the held and spilled events, and of the fallback rows. */
   Set<String> storedEvents() {
     Set<String> ids = new HashSet<>();
@@ -132,6 +154,6 @@ final class Tables {
   }
 
   boolean areDrained() {
-    return held.isEmpty() && spilled.isEmpty() && flags().isEmpty();
+    return held.isEmpty() && spilled.isEmpty() && copies.isEmpty() && flags().isEmpty();
   }
 }

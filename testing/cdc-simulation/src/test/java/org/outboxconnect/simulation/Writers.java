@@ -17,16 +17,22 @@ final class Writers {
   private final int aggregatesPerType;
   private final int badPercent;
   private final int fallbackPercent;
+  private final MemoryCopies copies;
+  private final long copyAfterMicros;
+  private final int needlessCopyPercent;
   private final List<Open> open = new ArrayList<>();
   private int lastNumber;
 
-  Writers(MemoryServer server, Schedule schedule, Ledger ledger, boolean writeBadEvents) {
-    this.server = server;
+  Writers(MemoryCopies copies, Schedule schedule, Ledger ledger, boolean writeBadEvents) {
+    this.copies = copies;
+    this.server = copies.server();
     this.schedule = schedule;
     this.ledger = ledger;
     this.aggregatesPerType = schedule.between(1, 3);
     this.badPercent = writeBadEvents ? schedule.oneOf(List.of(0, 5, 15, 30)) : 0;
     this.fallbackPercent = schedule.oneOf(List.of(0, 0, 5, 25));
+    this.copyAfterMicros = schedule.oneOf(List.of(MemoryCopies.NEVER, 0L, 1_500_000L, 3_000_000L));
+    this.needlessCopyPercent = schedule.oneOf(List.of(0, 30));
   }
 
   void write() {
@@ -53,7 +59,18 @@ final class Writers {
     } else {
       writer.transaction.write(event, asFallbackRow);
       schedule.note("write " + event + (asFallbackRow ? " as a fallback row" : ""));
+      if (!asFallbackRow && event.mode() != Event.Mode.RETAINED && storesCopy()) {
+        writer.transaction.storeCopy(event);
+        schedule.note("store a safety copy of #" + event.number());
+      }
     }
+  }
+
+  /** An old snapshot makes a writer copy needlessly. */
+  private boolean storesCopy() {
+    boolean hasOldSnapshot =
+        copyAfterMicros != MemoryCopies.NEVER && schedule.chance(needlessCopyPercent);
+    return copies.areNeeded(schedule.micros(), hasOldSnapshot ? 0 : copyAfterMicros);
   }
 
   private Event next(String aggregateType, String aggregateId, Event.Mode mode) {

@@ -41,6 +41,9 @@ final class Session implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Session.class);
 
+  /** Between two batches of safety copies, so that the task's thread gets the connection. */
+  private static final long SETTLE_PAUSE_MILLIS = 5;
+
   private final String id = UUID.randomUUID().toString();
   private final TaskServices services;
   private final CdcConfig config;
@@ -80,6 +83,10 @@ final class Session implements AutoCloseable {
     // This throws unless the slot is idle. Taking the spilled changes would end a session that
     // reads it.
     store.slot().idlePosition();
+    // What the slot has skipped comes before all that it still has.
+    while (store.settleCopies(checked) == CdcStore.CopiesLeft.TO_RESTORE) {
+      services.ticker().sleep(SETTLE_PAUSE_MILLIS);
+    }
     Position stored = services.storedOffset().get();
     SpillTable spills = store.takeSpilled(checked, id, stored).map(SpillTable::new).orElse(null);
     Slot slot = new Slot(store.slot(), config, progress.spillWait);
@@ -174,7 +181,7 @@ final class Session implements AutoCloseable {
     }
   }
 
-  private void heartbeat(long acknowledgedMicros) throws SQLException {
+  private void heartbeat(long acknowledgedMicros) throws SQLException, InterruptedException {
     Findings checked = store.register();
     findings = checked;
     if (config.isDirect()) { // Debezium connects in its own time
@@ -183,6 +190,11 @@ final class Session implements AutoCloseable {
     progress.report(checked);
     store.probes().beginRound();
     store.writeHeartbeat(checked, acknowledgedMicros);
+    long deadline = services.ticker().nanos() + config.heartbeatInterval().toNanos() / 2;
+    while (store.settleCopies(checked) != CdcStore.CopiesLeft.NONE
+        && services.ticker().nanos() - deadline < 0) {
+      services.ticker().sleep(SETTLE_PAUSE_MILLIS);
+    }
   }
 
   private void deleteFallbackRows() throws SQLException {
@@ -212,6 +224,9 @@ final class Session implements AutoCloseable {
     if (mayConfirm && current != null && stored.isFromSession(id)) {
       store.slot().recordConfirmation(stored.commitLsn());
       current.confirm(stored);
+      if (!services.gate().tracksOutcomes()) {
+        heartbeats.stored(stored);
+      }
     }
   }
 

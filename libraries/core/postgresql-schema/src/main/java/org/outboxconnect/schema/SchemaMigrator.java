@@ -45,7 +45,8 @@ public final class SchemaMigrator {
               "outbox_discarded",
               "outbox_relay_topics",
               "outbox_held",
-              "outbox_template_refusal"),
+              "outbox_template_refusal",
+              "outbox_copies"),
           SchemaScripts.INBOX,
           List.of(
               "inbox_consumer_not_blank",

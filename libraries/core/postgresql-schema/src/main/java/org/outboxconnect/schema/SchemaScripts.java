@@ -39,7 +39,8 @@ public enum SchemaScripts {
       "V17__discarded_events.sql",
       "V18__explicit_topics.sql",
       "V19__held_events.sql",
-      "V20__exact_calls.sql"),
+      "V20__exact_calls.sql",
+      "V21__safety_copies.sql"),
 
   /** Table {@code inbox}, its housekeeping and the tables of the consumer, for its database. */
   INBOX(

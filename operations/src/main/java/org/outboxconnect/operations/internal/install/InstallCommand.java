@@ -61,6 +61,14 @@ public final class InstallCommand extends Subcommand {
           "An existing role that may write events with a plain INSERT, as an ORM does. Such rows stay until cleanup.")
   private List<String> inserters = new ArrayList<>();
 
+  @Option(
+      names = "--copy-after",
+      paramLabel = "DURATION",
+      order = 41,
+      description =
+          "Under CDC, how long Kafka may acknowledge nothing before writers also store a safety copy of each transient event. 0s copies every event, and never none. A new outbox has default, which is 30s unless the connector reports less often.")
+  private @Nullable String copyAfter;
+
   @Mixin private InboxSetup inbox = new InboxSetup();
 
   @Option(
@@ -175,6 +183,7 @@ public final class InstallCommand extends Subcommand {
         && (options.relay != null
             || options.table != null
             || adoption.isRequested()
+            || copyAfter != null
             || !writers.isEmpty()
             || !inserters.isEmpty())) {
       throw CommandException.usage(
@@ -223,6 +232,9 @@ public final class InstallCommand extends Subcommand {
     if (setup.needsRecovery()) {
       setup.planGapNote();
       return false;
+    }
+    if (copyAfter != null) {
+      setup.planCopies(copyAfter);
     }
     planGrants(plan, writers, "write", roles.name("writer"));
     planGrants(plan, inserters, "insert", roles.name("inserter"));

@@ -3,9 +3,11 @@ package org.outboxconnect.operations.internal.install;
 import static java.util.Objects.requireNonNull;
 
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +16,7 @@ import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Plan;
+import org.outboxconnect.operations.internal.cli.Times;
 import org.outboxconnect.operations.internal.render.ConnectorOptions;
 import org.outboxconnect.operations.internal.render.Relay;
 import org.outboxconnect.operations.internal.server.Connector;
@@ -38,6 +41,12 @@ final class OutboxSetup {
          WHERE pg_class.oid = to_regclass(name)),
         format('%I.%I', coalesce(parts[cardinality(parts) - 1], ?), parts[cardinality(parts)]))
       FROM (VALUES (?)) AS given (name), parse_ident(name) AS parts
+      """;
+
+  private static final String COPY_AFTER =
+      """
+      SELECT coalesce(min(coalesce(extract(epoch FROM copy_after)::float8 || 's', 'never')), 'default')
+      FROM outbox_copy_times WHERE outbox_table = to_regclass(?)
       """;
 
   final Target target;
@@ -211,6 +220,36 @@ final class OutboxSetup {
         List.of(
             "SELECT outbox_allow_topics(%s::text[], %s::regclass);"
                 .formatted(Sql.literal("{" + topics + "}"), Sql.literal(table))));
+  }
+
+  /** Sets when writers store safety copies, unless that is set already. */
+  void planCopies(String option) throws SQLException {
+    if (target.relay() != Relay.CDC) {
+      throw CommandException.usage(
+          "--copy-after applies only to CDC, because polling keeps every event in the table",
+          "omit it");
+    }
+    String word = option.strip().toLowerCase(Locale.ROOT);
+    Duration after = word.matches("never|default") ? null : Times.duration("--copy-after", option);
+    if (after != null && after.toDays() > 360) {
+      throw CommandException.usage("--copy-after is longer than 360 days", "use never");
+    }
+    String value = after == null ? word : after.toSeconds() + "s";
+    String table = target.planned().table();
+    if (!outboxes.isEmpty()
+        && database.qualify("outbox_copy_times") != null
+        && value.equals(database.text(COPY_AFTER, table))) {
+      return;
+    }
+    prepare(
+        after == null
+            ? "Set the time after which the writers of %s store safety copies to %s"
+                .formatted(table, word)
+            : "Let the writers of %s store safety copies when the relay is %s behind"
+                .formatted(table, Times.format(after)),
+        List.of(
+            "SELECT outbox_set_copy_after(%s::text, %s::regclass);"
+                .formatted(Sql.literal(value), Sql.literal(table))));
   }
 
   private void prepare(String description, List<String> statements) {

@@ -25,6 +25,12 @@ public final class Registration {
       SELECT outbox_clear_gap(%1$s::regclass);
       """;
 
+  private static final String DETACH_COPIES =
+      """
+      DELETE FROM outbox_copies WHERE outbox_table = %1$s::regclass;
+      DELETE FROM outbox_copying WHERE slot_name IN (%2$s);
+      """;
+
   private Registration() {}
 
   /** Gives the objects of an installation one owner again. Until then, its functions fail. */
@@ -100,6 +106,10 @@ public final class Registration {
       if (outbox.slots().equals(selected.slots())) {
         String old = outbox.slots().stream().map(Sql::literal).collect(Collectors.joining(", "));
         sql.append(DETACH.formatted(Sql.literal(outbox.table()), old));
+        if (database.qualify("outbox_copies")
+            != null) { // the original's slot delivers their events
+          sql.append(DETACH_COPIES.formatted(Sql.literal(outbox.table()), old));
+        }
         sql.append(outbox.with(slot, outbox.publication(), outbox.shards()).registration())
             .append('\n');
       }

@@ -47,6 +47,12 @@ final class Procedure {
       WHERE outbox_table = ?::regclass AND publication_entry IS NULL
       """;
 
+  private static final String IS_LOST_WITH_COPIES =
+      """
+      SELECT to_regprocedure('outbox_record_gap(text, text, boolean)') IS NOT NULL
+        AND NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = ?::name AND wal_status <> 'lost')
+      """;
+
   private static final String PUBLICATION = "admin/2_publication.sql";
 
   private final Plan plan;
@@ -113,14 +119,23 @@ final class Procedure {
     diagnoses.forEach(diagnosis -> gaps.putAll(diagnosis.gaps));
     gaps.forEach(
         (slot, reason) ->
-            plan.step(
-                "Record a possible gap for slot " + slot,
-                () -> database.execute("SELECT outbox_note_gap(?::text, ?::text)", slot, reason)));
+            plan.step("Record a possible gap for slot " + slot, () -> recordGap(slot, reason)));
     for (String table : changed) {
       plan.step(
           "Record the change of the publication of %s as a possible gap".formatted(table),
           () -> database.execute(RECORD_CHANGE, table));
     }
+  }
+
+  /** From V21 on, the gap of a lost slot omits the time with safety copies. */
+  private void recordGap(String slot, String reason) throws SQLException {
+    boolean mayHaveCopies = database.holds(IS_LOST_WITH_COPIES, slot);
+    database.execute(
+        mayHaveCopies
+            ? "SELECT outbox_record_gap(?::text, ?::text, true)"
+            : "SELECT outbox_note_gap(?::text, ?::text)",
+        slot,
+        reason);
   }
 
   private void planResend(Diagnosis diagnosis, long rows, boolean deleteResent) {

@@ -2,6 +2,7 @@ package org.outboxconnect.operations.internal.status;
 
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,13 @@ public final class StatusCommand extends Subcommand {
       SELECT has_schema_privilege(relnamespace, 'USAGE') AND has_table_privilege(pg_class.oid, 'SELECT')
       FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE relname = 'outbox_registry' AND nspname = ?
       """;
+
+  /** A schema before V21 has no copies. */
+  private static final String MAY_SEE_COPIES =
+      "SELECT has_function_privilege(to_regprocedure('outbox_copies_since(regclass)'), 'EXECUTE')";
+
+  private static final String COPIES_SINCE =
+      "SELECT date_trunc('second', since) FROM outbox_copies_since(?::regclass) AS since WHERE since IS NOT NULL";
 
   @Mixin private OutboxOption selected = new OutboxOption();
 
@@ -116,6 +124,14 @@ public final class StatusCommand extends Subcommand {
   private List<String> inspect(Context context, String table) throws SQLException {
     Outbox outbox = Registry.get(context.database(), table);
     isEmbeddedOnly &= outbox.hasEmbeddedRelay(context.database());
+    if (context.database().holds(MAY_SEE_COPIES)) {
+      for (OffsetDateTime since :
+          context
+              .database()
+              .query(COPIES_SINCE, row -> row.getObject(1, OffsetDateTime.class), table)) {
+        report.addCopies(table, since.toInstant());
+      }
+    }
     return context.hasConnect() ? connectors(context, outbox) : List.of();
   }
 

@@ -26,6 +26,7 @@ final class StatusReport {
 
   private final List<String> findings = new ArrayList<>();
   private final List<OutboxRow> outboxes = new ArrayList<>();
+  private final List<CopiesRow> copies = new ArrayList<>();
   private final List<ConsumerRow> consumers = new ArrayList<>();
 
   record OutboxRow(
@@ -40,6 +41,13 @@ final class StatusReport {
       @Nullable String problemCode) {}
 
   record ConsumerRow(String consumer, long deadLetters, Instant oldest) {}
+
+  /** Not a finding: if the relay is behind, its delay is one already. */
+  record CopiesRow(String outbox, Instant safetyCopiesSince) {}
+
+  void addCopies(String outbox, Instant since) {
+    copies.add(new CopiesRow(outbox, since));
+  }
 
   void note(String subject, String problem, String hint) {
     findings.add(
@@ -139,6 +147,7 @@ final class StatusReport {
   ExitCode print(Output output, @Nullable String unchecked) {
     findings.replaceAll(output::advice);
     output.table("outboxes", outboxes);
+    output.table("safety_copies", copies);
     output.table("consumers", consumers);
     output.field("findings", findings);
     if (!output.isJson()) {

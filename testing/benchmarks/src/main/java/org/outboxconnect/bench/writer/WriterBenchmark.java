@@ -68,6 +68,12 @@ public final class WriterBenchmark implements Benchmark {
             single,
             series(
                 "transient_v11_1", 1, false, writer(OutboxMode.TRANSIENT, WriterDatabase.RELEASED)),
+            series(
+                "never_copying_1",
+                1,
+                false,
+                writer(OutboxMode.TRANSIENT, WriterDatabase.NEVER_COPYING)),
+            series("copying_1", 1, false, writer(OutboxMode.TRANSIENT, WriterDatabase.COPYING)),
             series("template_1", 1, false, template),
             series("transient_10", 10, false, transientRows),
             series("wal_message_1", 1, false, messages),
@@ -102,11 +108,10 @@ public final class WriterBenchmark implements Benchmark {
         new ArrayList<>(
             List.of(
                 cost("transient", "insert", "_1").withBar(1.25),
-                Ratio.of(
-                    "transient_vs_v11_1",
-                    micros(Side.OURS, "transient_1"),
-                    micros(Side.OURS, "transient_v11_1"),
-                    LOWER),
+                amongOurs("transient_vs_v11_1", "transient_1", "transient_v11_1"),
+                amongOurs("transient_vs_never_copying_1", "transient_1", "never_copying_1")
+                    .withBar(1.02),
+                amongOurs("copying_vs_transient_1", "copying_1", "transient_1").withBar(1.2),
                 cost("template", "insert", "_1").withBar(1.5),
                 cost("template", "spring_insert", "_1").withBar(1.25),
                 cost("transient", "insert", "_10").withBar(1.35),
@@ -150,6 +155,10 @@ public final class WriterBenchmark implements Benchmark {
   private static Ratio cost(String a, String b, String batch) {
     return Ratio.of(
         a + "_vs_" + b + batch, micros(Side.OURS, a + batch), micros(Side.STOCK, b + batch), LOWER);
+  }
+
+  private static Ratio amongOurs(String name, String a, String b) {
+    return Ratio.of(name, micros(Side.OURS, a), micros(Side.OURS, b), LOWER);
   }
 
   private static Figure micros(Side side, String name) {

@@ -9,18 +9,21 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.WorkFolder;
 
-/** One PostgreSQL with the outbox and three more of its kind: same columns, rules and indexes. */
+/** One PostgreSQL with the outbox and more of its kind: same columns, rules and indexes. */
 final class WriterDatabase implements AutoCloseable {
 
   static final String RETAINED = "retained";
   static final String PLAIN = "plain";
   static final String NAIVE = "naive";
   static final String ADOPTED = "adopted";
+  static final String COPYING = "copying";
+  static final String NEVER_COPYING = "never_copying";
 
   /** The outbox of release 0.2.0, whose schema ends with V11. */
   static final String RELEASED = "v11.outbox";
 
-  private static final List<String> OTHER_OUTBOXES = List.of(RETAINED, PLAIN, NAIVE);
+  private static final List<String> OTHER_OUTBOXES =
+      List.of(RETAINED, PLAIN, NAIVE, COPYING, NEVER_COPYING);
   private static final String SERVICE = "service";
 
   private final WorkFolder folder = WorkFolder.create();
@@ -38,7 +41,7 @@ final class WriterDatabase implements AutoCloseable {
     admin = postgres.connect();
     SchemaScripts.OUTBOX.apply(admin);
     SchemaScripts.ADMIN.apply(admin);
-    execute("SELECT outbox_set_relay('unknown', messages => true)"); // or outbox_emit writes rows
+    execute("SELECT outbox_set_relay('cdc', messages => true)"); // or outbox_emit writes rows
     execute("SELECT outbox_allow_topics('{%s}')".formatted(TemplateSend.TOPIC));
     for (String table : OTHER_OUTBOXES) {
       execute("SELECT outbox_create('public', '%s')".formatted(table));
@@ -56,7 +59,17 @@ final class WriterDatabase implements AutoCloseable {
         GRANT INSERT ON %1$s TO %3$s"""
             .formatted(ADOPTED, PLAIN, SERVICE));
     execute("CALL outbox_adopt('%s', send_unpublished => true)".formatted(ADOPTED));
+    relayWithCopiesAfter(COPYING, "0s");
+    relayWithCopiesAfter(NEVER_COPYING, "never");
+    // As a healthy connector does, which keeps the default outbox from copying.
+    execute("SELECT outbox_beat() FROM set_config('outbox.healthy_age', '1 day', true)");
     installReleasedSchema();
+  }
+
+  private void relayWithCopiesAfter(String table, String after) throws SQLException {
+    execute(
+        "ALTER PUBLICATION outbox ADD TABLE %1$s; SELECT outbox_set_relay('cdc', outbox => '%1$s'), outbox_set_copy_after('%2$s', '%1$s')"
+            .formatted(table, after));
   }
 
   private void installReleasedSchema() throws SQLException {
@@ -80,7 +93,7 @@ final class WriterDatabase implements AutoCloseable {
   void reset() throws SQLException {
     makeSlot();
     execute(
-        "TRUNCATE outbox, %s, %s, %s"
+        "TRUNCATE outbox, outbox_copies, %s, %s, %s"
             .formatted(RELEASED, ADOPTED, String.join(", ", OTHER_OUTBOXES)));
     execute("CHECKPOINT");
     // As a connector does all the time. The writer remembers its look at a slot only if it is read.

@@ -288,6 +288,20 @@ public final class CdcConfig {
     return Duration.ofMillis(Math.min(500, heartbeatInterval().toMillis() / 4));
   }
 
+  /**
+   * How old the acknowledged time in the database gets while all is well: one heartbeat has to
+   * return, and the next one reports that.
+   */
+  public Duration healthyAge() {
+    Duration age = heartbeatInterval().multipliedBy(2).plusSeconds(5);
+    if (!given().getOrDefault("transaction.boundary", "").strip().equalsIgnoreCase("interval")) {
+      return age;
+    }
+    // The default is the worker's offset.flush.interval.ms, which a task cannot see.
+    String millis = given().getOrDefault("transaction.boundary.interval.ms", "").strip();
+    return age.plusMillis(millis.matches("\\d{1,10}") ? Long.parseLong(millis) : 60_000);
+  }
+
   public SendTimes sendTimes() {
     return SendTimes.of(parsed);
   }

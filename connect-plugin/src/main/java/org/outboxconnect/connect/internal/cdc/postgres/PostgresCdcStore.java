@@ -27,6 +27,9 @@ public final class PostgresCdcStore implements CdcStore {
 
   private static final Logger LOG = LoggerFactory.getLogger(PostgresCdcStore.class);
 
+  /** A call has to end within the connection's timeout, also with large payloads. */
+  private static final int COPIES_PER_CALL = 2_000;
+
   /** PostgreSQL 14 lacks the column, and has no shards. */
   private static final String IS_SHARD =
       """
@@ -91,11 +94,37 @@ public final class PostgresCdcStore implements CdcStore {
     Instant acknowledged = Instant.EPOCH.plus(acknowledgedMicros, ChronoUnit.MICROS);
     for (String installation : findings.heartbeatInstallations()) {
       database.run(
-          "SELECT %s.outbox_beat(?::text, nullif(?::text, '')::timestamptz) FROM set_config('outbox.parks', '%s', true)"
-              .formatted(installation, connector.parks()),
+          "SELECT %s.outbox_beat(?::text, nullif(?::text, '')::timestamptz) FROM set_config('outbox.parks', '%s', true) AS parks, set_config('outbox.healthy_age', '%s ms', true) AS age"
+              .formatted(installation, connector.parks(), config.healthyAge().toMillis()),
           config.slot(),
           acknowledgedMicros == 0 ? "" : acknowledged.toString());
     }
+  }
+
+  @Override
+  public CopiesLeft settleCopies(Findings findings) throws SQLException {
+    record Settled(long restored, long deleted) {}
+    CopiesLeft left = CopiesLeft.NONE;
+    for (String installation : database.installationsWith("outbox_cdc_settle_copies")) {
+      if (findings.activeInstallations().contains(installation)) {
+        Settled settled =
+            database.one(
+                "SELECT * FROM %s.outbox_cdc_settle_copies(?::text, ?)".formatted(installation),
+                row -> new Settled(row.getLong(1), row.getLong(2)),
+                config.slot(),
+                COPIES_PER_CALL);
+        if (settled.restored > 0) {
+          LOG.warn(
+              "Slot [{}] has skipped events. Restored {} safety copies as fallback rows",
+              config.slot(),
+              settled.restored);
+          return CopiesLeft.TO_RESTORE;
+        } else if (settled.deleted >= COPIES_PER_CALL) {
+          left = CopiesLeft.TO_DELETE;
+        }
+      }
+    }
+    return left;
   }
 
   @Override

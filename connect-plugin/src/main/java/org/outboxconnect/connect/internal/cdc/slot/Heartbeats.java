@@ -21,6 +21,7 @@ public final class Heartbeats {
   private final Ticker ticker;
   private final Deque<Sent> inFlight = new ArrayDeque<>();
   private long acknowledgedMicros;
+  private volatile long storedMicros;
   private long reportedMicros;
   private long nextNanos;
 
@@ -35,11 +36,17 @@ public final class Heartbeats {
     inFlight.add(new Sent(receipt, heartbeat.commitMicros()));
   }
 
+  /** Notes an offset that Connect has stored, for a worker that reports no acknowledgments. */
+  public void stored(Position offset) {
+    storedMicros = offset.commitMicros() - 1; // its own transaction may be incomplete
+  }
+
   /** One is due early when the relay has caught up, so that a restart adds less to the age. */
   public boolean isDue() {
     while (!inFlight.isEmpty() && inFlight.getFirst().receipt.isAcknowledged()) {
       acknowledgedMicros = inFlight.removeFirst().commitMicros;
     }
+    acknowledgedMicros = Math.max(acknowledgedMicros, storedMicros);
     return ticker.nanos() - nextNanos >= 0
         || acknowledgedMicros - reportedMicros > 3 * TimeUnit.MICROSECONDS.convert(interval);
   }

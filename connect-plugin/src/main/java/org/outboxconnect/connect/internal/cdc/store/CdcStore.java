@@ -14,12 +14,25 @@ public interface CdcStore extends AutoCloseable {
   Findings register() throws SQLException;
 
   /**
-   * Writes a heartbeat row, which returns through the slot.
+   * Writes a heartbeat row, which returns through the slot. Writers store safety copies while the
+   * acknowledged time is old.
    *
    * @param acknowledgedMicros the commit time of the newest heartbeat up to which Kafka has
    *     acknowledged every record, or 0
    */
   void writeHeartbeat(Findings findings, long acknowledgedMicros) throws SQLException;
+
+  /** What may remain to be done with the safety copies that writers have stored for the slot. */
+  enum CopiesLeft {
+    /** The slot has lost their events, so they have to become fallback rows. */
+    TO_RESTORE,
+    /** The slot has passed their events. */
+    TO_DELETE,
+    NONE
+  }
+
+  /** Restores one batch of safety copies, and deletes another. */
+  CopiesLeft settleCopies(Findings findings) throws SQLException;
 
   SlotStore slot();
 

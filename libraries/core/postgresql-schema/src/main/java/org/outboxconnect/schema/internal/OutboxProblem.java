@@ -86,7 +86,7 @@ public record OutboxProblem(String code, String text) {
       case "probe_lost" ->
           "wait for the running connector to clear this; if it lasts, check the publication and update PostgreSQL (docs/compatibility.md)";
       case "held_stranded" ->
-          "run OutboxCdcSource on the slot that the problem names, as with `outboxctl install --connect URL --set transforms.guard.on.violation=park`";
+          "run OutboxCdcSource on the slot that the problem names, as with `outboxctl install --connect URL --set transforms.guard.on.violation=park`; if the outbox is polled, first switch it back to CDC (docs/operations/switching-relays.md)";
       case "topic_denied" ->
           "grant the connector's producer Write on the topic that the problem names; the connector needs no restart";
       case "topic_missing" ->
