@@ -1,5 +1,6 @@
 package org.outboxconnect.operations.internal.spill;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.util.Objects.requireNonNull;
 
 import java.nio.ByteBuffer;
@@ -9,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
@@ -25,6 +27,11 @@ final class Changes {
   private static final String NO_ID = new UUID(0, 0).toString();
   private static final Pattern ID =
       Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
+
+  /** How {@code outbox_emit} begins a message. */
+  private static final Pattern MESSAGE_ID = Pattern.compile("\\{\"id\":\"(" + ID.pattern() + ")\"");
+
+  private static final byte[] NO_RELATION = {};
   private static final int MAX_CACHED = 10_000;
   private static final long DROPPED = -1;
   private static final long UNREGISTERED = 0;
@@ -51,11 +58,10 @@ final class Changes {
    * A message to store.
    *
    * @param outbox the OID of its registered table, or 0
-   * @param relation null for a logical decoding message
+   * @param relation empty for a heartbeat and a logical decoding message
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  record Change(
-      long outbox, String id, boolean isEvent, byte @Nullable [] relation, byte[] message) {}
+  record Change(long outbox, String id, boolean isEvent, byte[] relation, byte[] message) {}
 
   @SuppressWarnings("ArrayRecordComponent")
   private record Table(long outbox, boolean isHeartbeat, List<String> columns, byte[] relation) {
@@ -82,7 +88,7 @@ final class Changes {
     if (parsed instanceof PgOutput.Insert insert) {
       return insert(insert, message);
     } else if (parsed instanceof PgOutput.Emitted emitted) {
-      return logicalMessage(emitted.prefix(), message);
+      return logicalMessage(emitted, message);
     } else if (parsed instanceof PgOutput.Relation relation) {
       tables.put(relation.oid(), classify(relation, bytes(message)));
     }
@@ -116,7 +122,7 @@ final class Changes {
     if (table.outbox == DROPPED) {
       return null;
     } else if (table.isHeartbeat) {
-      return new Change(table.outbox, NO_ID, false, null, bytes(message));
+      return new Change(table.outbox, NO_ID, false, NO_RELATION, bytes(message));
     }
     @Nullable String[] values = insert.values();
     if (OutboxChanges.isProbe(
@@ -129,8 +135,9 @@ final class Changes {
         table.outbox, hasId ? requireNonNull(id) : NO_ID, true, table.relation, bytes(message));
   }
 
-  private @Nullable Change logicalMessage(String wholePrefix, ByteBuffer message)
+  private @Nullable Change logicalMessage(PgOutput.Emitted emitted, ByteBuffer message)
       throws SQLException {
+    String wholePrefix = emitted.prefix();
     if (!OutboxChanges.isMeantForOutbox(wholePrefix)) {
       return null;
     }
@@ -142,10 +149,23 @@ final class Changes {
         prefixes.put(prefix, outbox);
       }
     }
-    return outbox == DROPPED ? null : new Change(outbox, NO_ID, true, null, bytes(message));
+    return outbox == DROPPED
+        ? null
+        : new Change(outbox, idOf(emitted), true, NO_RELATION, bytes(message));
   }
 
-  private static byte[] bytes(ByteBuffer message) {
+  /** Recovery needs it to see that the event's safety copy is redundant. */
+  private static String idOf(PgOutput.Emitted emitted) {
+    ByteBuffer content = emitted.content();
+    String start =
+        ISO_8859_1
+            .decode(content.slice(content.position(), Math.min(content.remaining(), 50)))
+            .toString();
+    Matcher id = MESSAGE_ID.matcher(start);
+    return id.lookingAt() ? id.group(1) : NO_ID;
+  }
+
+  static byte[] bytes(ByteBuffer message) {
     byte[] bytes = new byte[message.remaining()];
     message.duplicate().get(bytes);
     return bytes;

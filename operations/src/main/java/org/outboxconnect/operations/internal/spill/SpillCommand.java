@@ -1,5 +1,6 @@
 package org.outboxconnect.operations.internal.spill;
 
+import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,6 +14,7 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Failures;
+import org.outboxconnect.operations.internal.cli.Output;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.cli.Subcommand;
 import org.outboxconnect.operations.internal.cli.Times;
@@ -28,12 +30,15 @@ import picocli.CommandLine.Option;
     name = "spill",
     description = {
       "Move the events of a stalled replication slot into a table, and release its WAL.",
-      "Writers continue. The connector sends those events first when it returns. It is safe to"
+      "Writers continue. The connector sends those events first when it returns. While a standby"
+          + " is down, it stores safety copies instead. It is safe to"
           + " interrupt and to repeat. It needs REPLICATION and the outbox's relay role."
     })
 public final class SpillCommand extends Subcommand {
 
   private static final String FUNCTION = "to_regprocedure('outbox_cdc_spill_state(text, boolean)')";
+
+  private static final String STOPPED = "stopped";
 
   private record Result(
       String slot, String outcome, long events, long releasedBytes, long retainedBytes) {}
@@ -198,12 +203,21 @@ public final class SpillCommand extends Subcommand {
               .formatted(slot.name, slot.size(retained)),
           () -> {
             try {
-              spill(context, slot, patience);
+              spill(context, slot, threshold, patience);
             } catch (CommandException | SQLException failure) { // the other slots still need it
               refuse(context, slot, Failures.explain(failure, context));
+            } catch (IOException failure) {
+              refuse(context, slot, noTemporaryFile(slot, failure));
             }
           });
     }
+  }
+
+  private static CommandException noTemporaryFile(StalledSlot slot, IOException failure) {
+    return CommandException.refused(
+        "Cannot buffer the events of slot [%s] in [%s]: %s. They are still in the slot"
+            .formatted(slot.name, System.getProperty("java.io.tmpdir"), failure),
+        "make that folder writable, with room for twice the events of the largest transaction");
   }
 
   private void refuse(Context context, StalledSlot slot, CommandException refusal) {
@@ -212,35 +226,68 @@ public final class SpillCommand extends Subcommand {
     exitCode = refusal.exitCode();
   }
 
-  private void spill(Context context, StalledSlot slot, Duration patience)
-      throws SQLException, InterruptedException {
+  private void spill(Context context, StalledSlot slot, long threshold, Duration patience)
+      throws SQLException, IOException, InterruptedException {
     if (!slot.lock()) {
       context.output().message("Another spill is working on slot %s.".formatted(slot.name));
       results.add(new Result(slot.name, "busy", 0, 0, slot.retained()));
       return;
     }
-    try {
-      if (slot.isCatchingUp(patience, above == null, context.output()::message)) {
-        context
-            .output()
-            .message("Slot %s is left alone: its connector is catching up.".formatted(slot.name));
-        results.add(new Result(slot.name, "catching_up", 0, 0, slot.retained()));
-        return;
-      }
-      long restart = slot.restartLsn();
+    try (Rescue rescue = new Rescue(context, slot)) {
       String[] open = WalHolders.openTransactions(context.database());
-      long events = new Transfer(context, slot).run();
-      slot.releaseWal();
-      long released = slot.restartLsn() - restart;
-      context
-          .output()
-          .message(
-              "Moved %d event(s) of slot %s and released %s of WAL, which the next checkpoint removes."
-                  .formatted(events, slot.name, slot.size(released)));
+      try {
+        rescue.requireStandbys();
+        if (slot.isCatchingUp(patience, threshold, context.output()::message)) {
+          context
+              .output()
+              .message("Slot %s is left alone: its connector is catching up.".formatted(slot.name));
+          results.add(new Result(slot.name, "catching_up", 0, 0, slot.retained()));
+        } else {
+          move(context.output(), slot, rescue);
+        }
+      } catch (Replication.StandbyDown down) {
+        copy(context.output(), slot, rescue, down);
+      }
       WalHolders.of(context.database(), slot.name, open).forEach(context.output()::message);
-      results.add(new Result(slot.name, "spilled", events, released, slot.retained()));
     } finally {
       slot.unlock();
+    }
+  }
+
+  private void move(Output output, StalledSlot slot, Rescue rescue)
+      throws SQLException, IOException, InterruptedException {
+    long before = slot.retained();
+    boolean isComplete = rescue.move();
+    long released = before - slot.retained();
+    output.message(
+        (released >= 0
+                ? "Moved %d event(s) of slot %s and released %s of WAL, which the next checkpoint removes."
+                : "Moved %d event(s) of slot %s, which now retains %s more WAL.")
+            .formatted(rescue.tally.moved, slot.name, slot.size(Math.abs(released))));
+    report(output, slot, isComplete ? "spilled" : STOPPED, rescue.tally.moved, released);
+  }
+
+  private void copy(Output output, StalledSlot slot, Rescue rescue, Replication.StandbyDown cause)
+      throws SQLException, IOException, InterruptedException {
+    boolean isComplete = rescue.copy(cause);
+    output.warning(
+        "Slot %s keeps its WAL, because %s. Stored safety copies of %d event(s) that were only in the slot. [Hint: start that standby, or remove it from the server's settings; if the slot exceeds max_slot_wal_keep_size first, outboxctl recover restores the copies]"
+            .formatted(slot.name, cause.getMessage(), rescue.tally.copied));
+    report(
+        output, slot, isComplete ? "copied" : STOPPED, rescue.tally.moved + rescue.tally.copied, 0);
+  }
+
+  private void report(Output output, StalledSlot slot, String outcome, long events, long released)
+      throws SQLException {
+    results.add(new Result(slot.name, outcome, events, Math.max(0, released), slot.retained()));
+    if (outcome.equals(STOPPED)) {
+      CommandException refusal =
+          CommandException.refused(
+              "Stopped before the end of slot [%s], because storing its remaining events would take it over max_slot_wal_keep_size. They are still in the slot"
+                  .formatted(slot.name),
+              "raise that limit, which needs only a reload, and run this command again");
+      output.error(refusal.toLine());
+      exitCode = refusal.exitCode();
     }
   }
 }

@@ -6,6 +6,8 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.contract.internal.postgresql.PgOutput;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Times;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
@@ -17,8 +19,9 @@ final class StalledSlot {
 
   private static final String OWN =
       " FROM pg_replication_slots WHERE slot_name = ?::name AND database = current_database()";
+  private static final String ADVANCE =
+      "SELECT pg_replication_slot_advance(slot_name, confirmed_flush_lsn)" + OWN;
   private static final String LOCK = "hashtextextended('org.outboxconnect.outbox_spill ' || ?, 0)";
-  private static final String IN_USE = "55006";
   private static final Duration TAKEOVER = Duration.ofSeconds(30);
   private static final long POLL_MILLIS = 100;
 
@@ -65,7 +68,10 @@ final class StalledSlot {
   }
 
   @Nullable String obstacle() throws SQLException {
-    return database.text("SELECT outbox_spill_obstacle(?::text)", name);
+    // A schema before V21 does not check this.
+    return database.holds("SELECT two_phase" + OWN, name)
+        ? "it decodes prepared transactions (two_phase), whose events can still be rolled back"
+        : database.text("SELECT outbox_spill_obstacle(?::text)", name);
   }
 
   long retained() throws SQLException {
@@ -77,17 +83,15 @@ final class StalledSlot {
     return lastRetained;
   }
 
-  long restartLsn() throws SQLException {
-    return database.number("SELECT restart_lsn - '0/0'" + OWN, name);
-  }
-
   long confirmedLsn() throws SQLException {
     return database.number("SELECT confirmed_flush_lsn - '0/0'" + OWN, name);
   }
 
   private long firstSpilled(boolean isCheck) throws SQLException {
     return database.number(
-        "SELECT first_place FROM outbox_cdc_spill_state(?::text, ?)", name, isCheck);
+        "SELECT first_place FROM set_config('synchronous_commit', 'local', true), outbox_cdc_spill_state(?::text, ?)",
+        name,
+        isCheck);
   }
 
   private boolean isActive() throws SQLException {
@@ -108,59 +112,124 @@ final class StalledSlot {
   }
 
   /**
-   * Whether the slot's reader makes progress, unless the slot is close to being invalidated.
+   * Whether the slot's reader is up to date or reduces its lag, unless that lag is about to
+   * invalidate the slot. The slot moves in steps, so only the lags just after two steps compare.
    *
-   * @param countsSpilled whether sending spilled events is progress, although the slot stands still
+   * @param threshold a lag that needs no spill; negative if the command has none, and then sending
+   *     spilled events counts too, although the slot stands still
    */
-  boolean isCatchingUp(Duration patience, boolean countsSpilled, Consumer<String> messages)
+  boolean isCatchingUp(Duration patience, long threshold, Consumer<String> messages)
       throws SQLException, InterruptedException {
-    long limit = limit(database);
-    boolean isAnnounced = false;
-    while (isActive() && (limit < 0 || retained() < limit / 4 * 3)) {
-      if (confirmedLsn() != confirmedAtFirst
-          || (countsSpilled && firstSpilled(false) != firstSpilledAtFirst)) {
+    record Step(long nanos, long lag) {}
+    long harmlessLag = threshold < 0 ? 16 << 20 : Math.max(threshold, 1 << 20);
+    long confirmed = confirmedAtFirst;
+    long movedAt = createdNanos;
+    Step first = null;
+    boolean isWatching = false;
+    while (isActive() && !isUrgent()) {
+      long now = System.nanoTime();
+      if (threshold < 0 && firstSpilled(false) != firstSpilledAtFirst) {
         return true;
-      } else if (System.nanoTime() - createdNanos >= patience.toNanos()) {
+      } else if (confirmedLsn() != confirmed) {
+        confirmed = confirmedLsn();
+        movedAt = now;
+        Step step = new Step(now, lag());
+        if (step.lag <= harmlessLag) {
+          return true;
+        } else if (first != null && now - first.nanos >= patience.toNanos() / 2) {
+          return step.lag < first.lag;
+        } else if (first == null && isWatching) {
+          first = step;
+        }
+      } else if (now - movedAt >= patience.toNanos()) {
         break;
-      } else if (!isAnnounced) {
-        messages.accept(
-            "Slot %s is in use. Waiting up to %s for it to move."
-                .formatted(name, Times.format(patience)));
-        isAnnounced = true;
       }
-      Thread.sleep(5 * POLL_MILLIS);
+      if (!isWatching) {
+        messages.accept(
+            "Slot %s is in use. Waiting up to %s for it to move, and then for its lag to shrink."
+                .formatted(name, Times.format(patience)));
+        isWatching = true;
+      }
+      Thread.sleep(2 * POLL_MILLIS);
     }
     return false;
+  }
+
+  /** If an open transaction retains most of the WAL, taking the slot would release little. */
+  private boolean isUrgent() throws SQLException {
+    long limit = limit(database);
+    return limit >= 0 && retained() >= limit / 4 * 3 && lag() >= lastRetained / 2;
+  }
+
+  private long lag() throws SQLException {
+    return database.number("SELECT pg_current_wal_lsn() - confirmed_flush_lsn" + OWN, name);
+  }
+
+  /**
+   * The WAL that may still be written before the slot exceeds its limit. That is unlimited also if
+   * the next checkpoint would invalidate it anyway.
+   */
+  long headroom() throws SQLException {
+    long safe = database.number("SELECT safe_wal_size" + OWN, name);
+    // The server rounds the limit up to the end of a WAL segment.
+    return safe <= 0 ? Long.MAX_VALUE / 2 : Math.max(limit(database) - retained(), safe / 2);
   }
 
   /**
    * Ends the slot's WAL sender, if it has one, and streams from the slot's position. A connector
    * loses nothing by that, and reconnects when the slot is free.
    */
-  PGReplicationStream take(Connection replication) throws SQLException, InterruptedException {
+  PGReplicationStream take(Connection replication, boolean mayStream)
+      throws SQLException, InterruptedException {
     long deadline = System.nanoTime() + TAKEOVER.toNanos();
     while (true) {
       try {
-        return replication
-            .unwrap(PGConnection.class)
-            .getReplicationAPI()
-            .replicationStream()
-            .logical()
-            .withSlotName(name)
-            .withSlotOption("proto_version", 1)
-            .withSlotOption("publication_names", publication)
-            .withSlotOption("messages", true)
-            .withStatusInterval(24, TimeUnit.HOURS)
-            .withAutomaticFlush(false) // or the driver confirms what is not stored
-            .start();
+        // Or the server decodes confirmed transactions again, and writes large ones to its disk.
+        Queries.run(replication, ADVANCE, name);
+        return stream(replication, name, mayStream);
       } catch (SQLException e) {
-        if (!IN_USE.equals(e.getSQLState()) || System.nanoTime() - deadline > 0) {
+        if (!isTakenByConnector(e) || System.nanoTime() - deadline > 0) {
           throw e;
         }
       }
       endReader();
       Thread.sleep(POLL_MILLIS);
     }
+  }
+
+  /**
+   * Streams a temporary copy of the slot from an LSN on. A copy has no failover flag, so it does
+   * not wait for the standbys.
+   */
+  PGReplicationStream streamCopy(Connection replication, long fromLsn, boolean mayStream)
+      throws SQLException {
+    String copy = "outbox_spill_" + replication.unwrap(PGConnection.class).getBackendPID();
+    Queries.run(
+        replication, "SELECT pg_copy_logical_replication_slot(?::name, ?::name, true)", name, copy);
+    Queries.run(
+        replication,
+        "SELECT pg_replication_slot_advance(slot_name, greatest(confirmed_flush_lsn, ?::pg_lsn))"
+            + OWN,
+        PgOutput.lsnText(fromLsn),
+        copy);
+    return stream(replication, copy, mayStream);
+  }
+
+  private PGReplicationStream stream(Connection replication, String slot, boolean mayStream)
+      throws SQLException {
+    return replication
+        .unwrap(PGConnection.class)
+        .getReplicationAPI()
+        .replicationStream()
+        .logical()
+        .withSlotName(slot)
+        .withSlotOption("proto_version", 2)
+        .withSlotOption("streaming", mayStream)
+        .withSlotOption("publication_names", publication)
+        .withSlotOption("messages", true)
+        .withStatusInterval(24, TimeUnit.HOURS)
+        .withAutomaticFlush(false) // or the driver confirms what is not stored
+        .start();
   }
 
   /** Any other process is a recovery or a connector's check, and ends by itself. */
@@ -192,22 +261,46 @@ final class StalledSlot {
       database.execute("SELECT pg_log_standby_snapshot()");
       Thread.sleep(POLL_MILLIS);
       database.execute("SELECT pg_log_standby_snapshot()");
+    } else {
+      createAndDropSlot();
+      createAndDropSlot();
     }
   }
 
-  /** A reader moves {@code restart_lsn} by one record per confirmation, a second pass by all. */
+  /** That writes such a record with no privilege but REPLICATION, before it waits for anything. */
+  private void createAndDropSlot() {
+    try {
+      database.executeScript(
+          "SELECT set_config('lock_timeout', '200ms', true); SELECT pg_drop_replication_slot(slot_name) FROM pg_create_logical_replication_slot(('outbox_spill_' || pg_backend_pid())::name, 'pgoutput', true)");
+    } catch (SQLException ignored) {
+      // A transaction is open, or no slot is free. The server writes one every 15 seconds anyway.
+    }
+  }
+
+  /** Commits something, which flushes the WAL with earlier asynchronous commits. */
+  void flush() throws SQLException {
+    firstSpilled(true);
+  }
+
+  /**
+   * A reader moves {@code restart_lsn} by one record per confirmation, a second pass by all. That
+   * also removes the files that a failed reader has left on the server.
+   */
   void releaseWal() throws SQLException, InterruptedException {
     for (int attempts = 20; attempts > 0 && isActive(); attempts--) {
       Thread.sleep(POLL_MILLIS / 10); // our WAL sender is exiting, or the connector is back
     }
     try {
-      database.execute(
-          "SELECT pg_replication_slot_advance(slot_name, confirmed_flush_lsn)" + OWN, name);
+      database.execute(ADVANCE, name);
     } catch (SQLException e) {
-      // The connector has the slot again or has moved it, and makes that pass itself.
-      if (!String.valueOf(e.getSQLState()).matches(IN_USE + "|55000")) {
+      if (!isTakenByConnector(e)) { // otherwise it makes that pass itself
         throw e;
       }
     }
+  }
+
+  /** It has the slot, or has just moved it. */
+  private static boolean isTakenByConnector(SQLException failure) {
+    return String.valueOf(failure.getSQLState()).matches("55006|55000");
   }
 }

@@ -1,164 +1,153 @@
 package org.outboxconnect.operations.internal.spill;
 
-import java.nio.ByteBuffer;
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
-import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.postgresql.PgOutput;
-import org.outboxconnect.contract.internal.postgresql.SessionSettings;
-import org.outboxconnect.internal.standby.Standbys;
-import org.outboxconnect.operations.internal.cli.CommandException;
-import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Progress;
-import org.outboxconnect.operations.internal.server.PostgresDatabase;
-import org.outboxconnect.operations.internal.server.Registry;
-import org.postgresql.PGConnection;
-import org.postgresql.replication.LogSequenceNumber;
-import org.postgresql.replication.PGReplicationStream;
+import org.outboxconnect.operations.internal.spill.Transactions.Identity;
 
 /**
- * Reads a slot once, up to where the WAL ended at the start. Each chunk of whole transactions is
- * committed, and has reached the standbys, before the slot moves past it.
+ * Moves the events of a slot to {@code outbox_held}, in one pass. Each chunk of whole transactions
+ * is committed, and has reached the standbys, before the slot moves past it.
  */
 final class Transfer {
 
   /** A chunk ends after this much is stored, or after sixteen times as much WAL. */
-  private static final long CHUNK_BYTES = 16 << 20;
+  static final long CHUNK_BYTES = 16 << 20;
 
-  private static final Duration MAX_WAIT = Duration.ofMinutes(5);
-
-  private final Context context;
-  private final PostgresDatabase database;
+  private final Connection store;
   private final StalledSlot slot;
-  private int senderPid;
-  private long deadline;
-  private long events;
+  private final SlotReader reader;
+  private final Replication replication;
+  private final Tally tally;
 
-  Transfer(Context context, StalledSlot slot) {
-    this.context = context;
-    this.database = context.database();
+  /** The slot repeats this one if a spill was interrupted before it had confirmed it. */
+  private final Identity spilledBefore;
+
+  private Identity lastSpilled;
+
+  /**
+   * @param store commits locally, so that no lock waits for a standby
+   */
+  Transfer(
+      Connection store, StalledSlot slot, SlotReader reader, Replication replication, Tally tally)
+      throws SQLException {
+    this.store = store;
     this.slot = slot;
+    this.reader = reader;
+    this.replication = replication;
+    this.tally = tally;
+    this.spilledBefore =
+        Queries.one(
+            store,
+            "SELECT transaction_id, micros, end_lsn FROM outbox_cdc_spill_state(?::text, false)",
+            row -> new Identity(row.getLong(1), row.getLong(2), row.getLong(3)),
+            slot.name);
+    this.lastSpilled = spilledBefore;
   }
 
-  /** Returns the number of events that it has moved. */
-  long run() throws SQLException, InterruptedException {
-    ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
-    try (Connection store = database.dataSource().getConnection();
-        Connection replication = database.connectForReplication()) {
-      PgOutput.SESSION.apply(replication);
-      senderPid = replication.unwrap(PGConnection.class).getBackendPID();
-      SessionSettings.BASE.with("synchronous_commit", Standbys.commitLevel(store)).apply(store);
-      store.setAutoCommit(false);
-      slot.logRunningTransactions();
-      PGReplicationStream stream = slot.take(replication);
-      // The reply says how far the server has read. It also keeps the connection open.
-      var unused =
-          timer.scheduleWithFixedDelay(() -> sendStatus(stream), 0, 200, TimeUnit.MILLISECONDS);
-      String obstacle = slot.obstacle();
-      if (obstacle != null) {
-        throw StalledSlot.refusal(slot.name, obstacle);
-      }
-      transfer(stream, new Chunk(store, slot.name, slot.publication));
-      return events;
-    } finally {
-      timer.shutdownNow();
-    }
-  }
-
-  private static void sendStatus(PGReplicationStream stream) {
-    try {
-      stream.forceUpdateStatus();
-    } catch (SQLException ignored) {
-      // The next read reports the cause.
-    }
-  }
-
-  private void transfer(PGReplicationStream stream, Chunk chunk)
-      throws SQLException, InterruptedException {
-    // A commit flushes the running-transactions records, and earlier asynchronous commits.
-    database.execute(
-        "SELECT set_config('synchronous_commit', 'local', true), outbox_cdc_spill_state(?::text, true)",
-        slot.name);
-    long end = Standbys.flushedLsn(database.connection());
+  /**
+   * Moves what has committed before an LSN, or as much as fits in the budget.
+   *
+   * @param budget the WAL that it may write
+   * @return 0 if it has moved everything, otherwise the WAL that the next step needs
+   */
+  long run(long end, long budget, Progress progress)
+      throws SQLException, IOException, InterruptedException, Transactions.UnknownOutcome {
     long confirmed = slot.confirmedLsn();
-    long reached = confirmed;
-    long received = 0;
-    startWaiting();
-    try (Progress progress = context.output().progress("MB of WAL", (end - confirmed) >> 20)) {
-      while (confirmed < end) {
-        ByteBuffer message = stream.readPending();
-        long lsn = stream.getLastReceiveLSN().asLong();
-        if (message != null) {
-          chunk.read(message, lsn);
-          startWaiting();
-        } else if (lsn == received && !(isOverdue() && isDecoding())) {
-          pause("the server has only waited", "check the standbys in synchronized_standby_slots");
-        } else {
-          startWaiting();
-        }
-        received = lsn;
-        // Between transactions, everything that committed before this LSN has been received.
-        reached = chunk.isInTransaction() ? reached : Math.max(reached, lsn);
-        boolean isFull = chunk.bytes() >= CHUNK_BYTES || reached - confirmed >= 16 * CHUNK_BYTES;
-        if (!chunk.isInTransaction() && chunk.mayEndAt(reached) && (isFull || reached >= end)) {
-          events += chunk.commit(reached, senderPid);
-          confirm(stream, reached);
-          progress.advance((Math.min(reached, end) - confirmed) >> 20);
-          confirmed = reached;
+    long left = budget;
+    long needed = 0;
+    try (Rows chunk = new Rows()) {
+      while (confirmed < end && needed == 0) {
+        long until = Math.max(Math.min(end, confirmed + 16 * CHUNK_BYTES), spilledBefore.endLsn());
+        try (Transactions.Committed next = reader.next(until, replication::await)) {
+          long size = next == null ? 0 : next.walBytes();
+          boolean isFull = chunk.walBytes() >= CHUNK_BYTES || chunk.walBytes() + size > left;
+          // Not before it is known whether the chunk was spilled before.
+          if ((next == null || isFull) && reader.reached() >= spilledBefore.endLsn()) {
+            if (chunk.walBytes() > left) {
+              needed = chunk.walBytes();
+              break;
+            }
+            left -= chunk.walBytes();
+            long reached = Math.max(confirmed, reader.reached());
+            commit(chunk, reached);
+            progress.advance((Math.min(reached, end) - confirmed) >> 20);
+            confirmed = reached;
+            needed = size > left ? size : 0;
+          }
+          if (next != null && needed == 0) {
+            add(next, chunk);
+          }
         }
       }
     }
-    while (slot.confirmedLsn() < confirmed) {
-      while (stream.readPending() != null) {} // or the server cannot finish a large transaction
-      pause("the server has not moved the slot", "run this command again");
+    reader.finishAt(confirmed);
+    return needed;
+  }
+
+  private void add(Transactions.Committed transaction, Rows chunk)
+      throws SQLException, IOException {
+    if (transaction.identity().equals(spilledBefore)) {
+      chunk.close();
+      lastSpilled = spilledBefore;
+    } else if (transaction.walBytes() > 0) {
+      transaction.moveTo(chunk);
+      lastSpilled = transaction.identity().id() == 0 ? lastSpilled : transaction.identity();
     }
   }
 
-  private void confirm(PGReplicationStream stream, long lsn)
-      throws SQLException, InterruptedException {
-    Optional<String> behind =
-        new Standbys(database.connection(), Registry.home(database), slot.name).await(MAX_WAIT);
-    if (behind.isPresent()) {
-      throw overdue(
-          "the standby of slot [%s] has not received the stored events".formatted(behind.get()),
-          "a failover would lose them, so check that standby");
+  private void commit(Rows chunk, long lsn) throws SQLException, IOException, InterruptedException {
+    Tally stored = new Tally();
+    store.setAutoCommit(false);
+    chunk.drain(batch -> insert(batch, stored));
+    Queries.run(
+        store,
+        "SELECT outbox_cdc_spill_confirm(?::text, ?, ?::pg_lsn, ?, ?, ?)",
+        slot.name,
+        reader.senderPid(),
+        PgOutput.lsnText(lsn),
+        lastSpilled.endLsn(),
+        lastSpilled.id(),
+        lastSpilled.micros());
+    store.setAutoCommit(true);
+    tally.moved += stored.moved;
+    tally.walBytes += stored.walBytes;
+    replication.await();
+    reader.confirm(lsn);
+  }
+
+  private void insert(List<Rows.Row> batch, Tally stored) throws SQLException {
+    List<byte[]> relations = new ArrayList<>();
+    int[] relationNumbers = new int[batch.size()];
+    for (int i = 0; i < relationNumbers.length; i++) {
+      Changes.Change change = batch.get(i).change();
+      if (change.relation().length > 0) {
+        if (relations.isEmpty()
+            || !Arrays.equals(relations.get(relations.size() - 1), change.relation())) {
+          relations.add(change.relation());
+        }
+        relationNumbers[i] = relations.size();
+      }
+      stored.moved += change.isEvent() ? 1 : 0;
+      stored.walBytes += batch.get(i).walBytes();
     }
-    stream.setFlushedLSN(LogSequenceNumber.valueOf(lsn));
-    stream.setAppliedLSN(LogSequenceNumber.valueOf(lsn));
-    stream.forceUpdateStatus();
-    startWaiting();
-  }
-
-  private void startWaiting() {
-    deadline = System.nanoTime() + MAX_WAIT.toNanos();
-  }
-
-  private boolean isOverdue() {
-    return System.nanoTime() - deadline > 0;
-  }
-
-  /** The server sends nothing while it decodes a large transaction without events. */
-  private boolean isDecoding() throws SQLException {
-    return database.holds(
-        "SELECT wait_event IS NULL OR wait_event_type IN ('IO', 'LWLock') FROM pg_stat_activity WHERE pid = ?",
-        senderPid);
-  }
-
-  private void pause(String problem, String hint) throws InterruptedException {
-    if (isOverdue()) {
-      throw overdue(problem, hint);
-    }
-    Thread.sleep(2);
-  }
-
-  private CommandException overdue(String problem, String hint) {
-    return CommandException.refused(
-        "Slot [%s] was not spilled to its end, because for %d minutes %s. No event is lost"
-            .formatted(slot.name, MAX_WAIT.toMinutes(), problem),
-        hint);
+    Queries.run(
+        store,
+        "SELECT outbox_cdc_spill(?::text, ?, ?::text[], ?, ?, ?, ?, ?, ?)",
+        slot.name,
+        batch.stream().mapToLong(row -> row.change().outbox()).toArray(),
+        batch.stream().map(row -> row.change().id()).toArray(String[]::new),
+        batch.stream().mapToLong(Rows.Row::lsn).toArray(),
+        batch.stream().mapToLong(Rows.Row::transactionId).toArray(),
+        batch.stream().mapToLong(Rows.Row::micros).toArray(),
+        relationNumbers,
+        relations.toArray(byte[][]::new),
+        batch.stream().map(row -> row.change().message()).toArray(byte[][]::new));
   }
 }

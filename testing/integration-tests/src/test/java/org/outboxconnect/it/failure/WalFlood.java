@@ -40,6 +40,8 @@ record WalFlood(CdcPipeline pipeline, int limitMegabytes, int totalMegabytes) {
   }
 
   String walStatus() throws SQLException {
-    return pipeline.texts("SELECT wal_status FROM pg_replication_slots").get(0);
+    return pipeline
+        .texts("SELECT wal_status FROM pg_replication_slots WHERE slot_name = 'outbox'")
+        .get(0);
   }
 }

@@ -1,0 +1,159 @@
+package org.outboxconnect.operations.internal.spill;
+
+import static java.util.stream.Collectors.groupingBy;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.OffsetDateTime;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.contract.internal.postgresql.PgOutput;
+import org.outboxconnect.operations.internal.cli.Json;
+
+/** The safety copies of a slot's events. Without outbox V21, there are none. */
+final class Copies {
+
+  private static final int DELETED_PER_CALL = 5_000;
+
+  /** Deleting a copy writes its key, and can write its page. */
+  private static final int WAL_PER_DELETION = 500;
+
+  private final Connection store;
+  private final StalledSlot slot;
+  private final Tally tally;
+  final boolean areSupported;
+
+  Copies(Connection store, StalledSlot slot, Tally tally) throws SQLException {
+    this.store = store;
+    this.slot = slot;
+    this.tally = tally;
+    this.areSupported =
+        Queries.one(
+            store,
+            "SELECT has_function_privilege(to_regprocedure('outbox_cdc_secured(text, pg_lsn, timestamptz, boolean)'), 'EXECUTE')",
+            row -> row.getBoolean(1));
+  }
+
+  /** Makes writers copy from the next second on. Returns the LSN that earlier runs have reached. */
+  long start() throws SQLException {
+    return note(null, null, true);
+  }
+
+  /** Records that every event written before this time is moved or copied, which narrows a gap. */
+  void noteSecured(@Nullable OffsetDateTime time) throws SQLException {
+    note(null, time, false);
+  }
+
+  private long note(@Nullable String lsn, @Nullable OffsetDateTime time, boolean starts)
+      throws SQLException {
+    return !areSupported
+        ? 0
+        : Queries.one(
+            store,
+            "SELECT outbox_cdc_secured(?::text, nullif(?, '')::pg_lsn, nullif(?, '')::timestamptz, ?) - '0/0'",
+            row -> row.getLong(1),
+            slot.name,
+            lsn == null ? "" : lsn,
+            time == null ? "" : time.toInstant().toString(),
+            starts);
+  }
+
+  /**
+   * Copies what has committed before an LSN, and has no copy yet.
+   *
+   * @param budget the WAL that it may write
+   * @return false if that was not enough
+   */
+  boolean store(SlotReader reader, long end, long budget)
+      throws SQLException, IOException, InterruptedException, Transactions.UnknownOutcome {
+    long ceiling = tally.walBytes + Math.min(budget, Long.MAX_VALUE / 2);
+    try (Rows chunk = new Rows()) {
+      while (reader.reached() < end) {
+        try (Transactions.Committed next = reader.next(end, () -> {})) {
+          if (next == null || chunk.walBytes() >= Transfer.CHUNK_BYTES) {
+            chunk.drain(batch -> insert(batch, reader.reached(), ceiling));
+            if (tally.walBytes >= ceiling) {
+              return false;
+            }
+            note(PgOutput.lsnText(reader.reached()), null, false);
+          }
+          if (next != null) {
+            next.moveTo(chunk);
+          }
+        }
+      }
+    }
+    return true;
+  }
+
+  private void insert(List<Rows.Row> batch, long endLsn, long ceiling)
+      throws SQLException, IOException {
+    Map<Long, List<Rows.Row>> byOutbox =
+        batch.stream()
+            .filter(row -> row.change().isEvent() && row.transactionId() != 0)
+            .collect(groupingBy(row -> row.change().outbox()));
+    for (List<Rows.Row> rows : byOutbox.values()) {
+      if (tally.walBytes >= ceiling) {
+        return;
+      }
+      boolean[] isMessage = new boolean[rows.size()];
+      byte[][] contents = new byte[rows.size()][];
+      for (int i = 0; i < contents.length; i++) {
+        isMessage[i] = rows.get(i).change().relation().length == 0;
+        contents[i] = contentOf(rows.get(i).change());
+      }
+      long copied =
+          Queries.one(
+              store,
+              "SELECT outbox_cdc_copy(?::text, ?::text, ?, ?, ?, ?, ?, ?)",
+              row -> row.getLong(1),
+              slot.name,
+              slot.publication,
+              rows.get(0).change().outbox(),
+              rows.stream().mapToLong(Rows.Row::lsn).toArray(),
+              rows.stream().mapToLong(Rows.Row::micros).toArray(),
+              endLsn,
+              isMessage,
+              contents);
+      tally.copied += copied;
+      tally.walBytes += rows.stream().mapToLong(Rows.Row::walBytes).sum() * copied / rows.size();
+    }
+  }
+
+  /** A message's own content, or a row's column texts as a JSON object. */
+  private static byte[] contentOf(Changes.Change change) throws IOException {
+    PgOutput.Message parsed = PgOutput.parse(ByteBuffer.wrap(change.message()));
+    if (parsed instanceof PgOutput.Emitted emitted) {
+      return Changes.bytes(emitted.content());
+    }
+    var relation = (PgOutput.Relation) PgOutput.parse(ByteBuffer.wrap(change.relation()));
+    @Nullable String[] values = ((PgOutput.Insert) parsed).values();
+    ObjectNode row = Json.MAPPER.createObjectNode();
+    int column = 0;
+    for (String name : relation.columnTypes().keySet()) {
+      row.put(name, values[column++]);
+    }
+    return Json.MAPPER.writeValueAsBytes(row);
+  }
+
+  /** Deletes the copies of events that have left the slot, as far as this much WAL allows. */
+  void deletePassed(long budget) throws SQLException {
+    long batchBytes = (long) DELETED_PER_CALL * WAL_PER_DELETION;
+    long deleted = areSupported ? DELETED_PER_CALL : 0;
+    for (long left = budget; deleted >= DELETED_PER_CALL && left > batchBytes; left -= batchBytes) {
+      deleted =
+          Queries.one(
+              store,
+              "SELECT deleted FROM outbox_cdc_settle_copies(?::text, ?)",
+              row -> row.getLong(1),
+              slot.name,
+              DELETED_PER_CALL);
+      tally.walBytes += deleted * WAL_PER_DELETION;
+    }
+  }
+}

@@ -1,0 +1,94 @@
+package org.outboxconnect.operations.internal.spill;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.Optional;
+import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.internal.standby.Standbys;
+
+/** Waits for the standbys, without a lock and with a deadline. */
+final class Replication {
+
+  /** A standby that receives nothing for this long counts as down. */
+  private static final Duration PATIENCE = Duration.ofSeconds(10);
+
+  private static final Duration MAX_WAIT = Duration.ofMinutes(5);
+
+  /** A commit waits only if its transaction has written WAL. No reader sees this message. */
+  private static final String EMPTY_COMMIT =
+      """
+      BEGIN; SET LOCAL synchronous_commit = on;
+      SAVEPOINT unseen; SELECT pg_catalog.pg_logical_emit_message(true, 'outboxctl'::text, ''::text); ROLLBACK TO unseen;
+      COMMIT
+      """;
+
+  /** The slot must not move, because a failover would lose the events that it has passed. */
+  static final class StandbyDown extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    private StandbyDown(String cause) {
+      super(cause);
+    }
+  }
+
+  private final Connection store;
+  private final Standbys standbys;
+
+  Replication(Connection store, String installation, String slot) {
+    this.store = store;
+    this.standbys = new Standbys(store, installation, slot);
+  }
+
+  /**
+   * Returns when the standbys have all that is committed.
+   *
+   * @throws StandbyDown if one does not get there
+   */
+  void await() throws SQLException, InterruptedException {
+    awaitSlots();
+    boolean hasSynchronous =
+        !Queries.one(store, "SHOW synchronous_standby_names", row -> row.getString(1)).isBlank();
+    if (hasSynchronous && Standbys.commitLevel(store).equals("on")) {
+      awaitSynchronous();
+    }
+  }
+
+  private void awaitSlots() throws SQLException, InterruptedException {
+    long lsn = Standbys.flushedLsn(store);
+    long start = System.nanoTime();
+    long movedAt = start;
+    long lastReceived = 0;
+    for (Optional<String> behind = standbys.behind(lsn);
+        behind.isPresent();
+        behind = standbys.behind(lsn)) {
+      long received =
+          Queries.one(
+              store,
+              "SELECT max(restart_lsn - '0/0') FROM pg_replication_slots WHERE slot_name = ?::name",
+              row -> row.getLong(1),
+              behind.get());
+      long now = System.nanoTime();
+      movedAt = received == lastReceived ? movedAt : now;
+      lastReceived = received;
+      if (now - movedAt > PATIENCE.toNanos() || now - start > MAX_WAIT.toNanos()) {
+        throw new StandbyDown(
+            "the standby of slot [%s] does not receive the WAL".formatted(behind.get()));
+      }
+      Thread.sleep(10);
+    }
+  }
+
+  /** The server reports a cancelled wait as success, so only the time tells. */
+  private void awaitSynchronous() throws SQLException {
+    long start = System.nanoTime();
+    try (Statement statement = store.createStatement()) {
+      statement.setQueryTimeout((int) PATIENCE.toSeconds());
+      statement.execute(EMPTY_COMMIT);
+      if (statement.getWarnings() != null || System.nanoTime() - start >= PATIENCE.toNanos()) {
+        throw new StandbyDown("no standby in synchronous_standby_names confirms commits");
+      }
+    }
+  }
+}

@@ -1,0 +1,194 @@
+package org.outboxconnect.operations.internal.spill;
+
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.OffsetDateTime;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.contract.internal.postgresql.SessionSettings;
+import org.outboxconnect.internal.standby.Standbys;
+import org.outboxconnect.operations.internal.cli.CommandException;
+import org.outboxconnect.operations.internal.cli.Context;
+import org.outboxconnect.operations.internal.cli.Progress;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import org.outboxconnect.operations.internal.server.Registry;
+
+/**
+ * Secures the events of one slot. Storing them writes WAL, which the slot retains too. So each pass
+ * has a budget, and is followed by another that passes what it has written.
+ */
+final class Rescue implements AutoCloseable {
+
+  /** Passing less of its own WAL than this is not worth another pass. */
+  private static final long NEGLIGIBLE_BYTES = 1 << 20;
+
+  /** Writers look at most once a second whether they have to store copies. */
+  private static final long WRITERS_NOTICE_MILLIS = 1_100;
+
+  private static final int OPEN_TRANSACTION_POLLS = 20;
+
+  /** A transaction with an older snapshot does not see that it has to store copies. */
+  private static final String TRANSACTIONS_AND_SNAPSHOTS =
+      """
+      SELECT concat(pid, ' ', horizon) FROM pg_stat_activity, unnest(ARRAY[backend_xid, backend_xmin]) AS horizon
+      WHERE horizon IS NOT NULL AND datname = current_database() AND usesysid IS NOT NULL AND pid <> pg_backend_pid()
+        AND pid NOT IN (SELECT pid FROM pg_stat_replication)
+      UNION ALL SELECT gid FROM pg_prepared_xacts
+      """;
+
+  private interface OpenTransactions {
+    List<String> list() throws SQLException;
+  }
+
+  final Tally tally = new Tally();
+
+  private final Context context;
+  private final PostgresDatabase database;
+  private final StalledSlot slot;
+  private final Connection store;
+  private final Replication replication;
+  private final Copies copies;
+
+  /** The headroom that is left to the writers. */
+  private long reserve;
+
+  private boolean mayStream = true;
+
+  Rescue(Context context, StalledSlot slot) throws SQLException {
+    this.context = context;
+    this.database = context.database();
+    this.slot = slot;
+    this.store = database.dataSource().getConnection();
+    try {
+      SessionSettings.BASE.with("synchronous_commit", "local").apply(store);
+      this.replication = new Replication(store, Registry.home(database), slot.name);
+      this.copies = new Copies(store, slot, tally);
+    } catch (SQLException e) {
+      store.close();
+      throw e;
+    }
+  }
+
+  /**
+   * @throws Replication.StandbyDown if the slot could not be moved now
+   */
+  void requireStandbys() throws SQLException, InterruptedException {
+    slot.flush();
+    replication.await();
+  }
+
+  /**
+   * Moves the events, and releases their WAL.
+   *
+   * @return false if it has stopped, because the headroom is too small
+   * @throws Replication.StandbyDown if the slot cannot be moved any further
+   */
+  boolean move() throws SQLException, IOException, InterruptedException {
+    reserveHeadroom();
+    long writtenByLastPass = Long.MAX_VALUE;
+    while (true) {
+      long before = tally.walBytes;
+      long needed = movePass();
+      copies.deletePassed(budget() - needed);
+      long written = tally.walBytes - before;
+      if (needed > budget()) {
+        copies.start();
+        return false;
+      } else if (needed == 0 && (written < NEGLIGIBLE_BYTES || written > writtenByLastPass / 2)) {
+        return true;
+      }
+      writtenByLastPass = needed == 0 ? written : Long.MAX_VALUE;
+    }
+  }
+
+  private long movePass() throws SQLException, IOException, InterruptedException {
+    OffsetDateTime secured = timeOnceEnded(() -> List.of(WalHolders.openTransactions(database)));
+    slot.logRunningTransactions();
+    try (SlotReader reader = new SlotReader(database, slot, on -> slot.take(on, mayStream))) {
+      String obstacle = slot.obstacle();
+      if (obstacle != null) {
+        throw StalledSlot.refusal(slot.name, obstacle);
+      }
+      long end = endOfCommits();
+      try (Progress progress =
+          context.output().progress("MB of WAL", (end - slot.confirmedLsn()) >> 20)) {
+        long needed =
+            new Transfer(store, slot, reader, replication, tally).run(end, budget(), progress);
+        copies.noteSecured(needed == 0 ? secured : null);
+        return needed;
+      }
+    } catch (Transactions.UnknownOutcome e) {
+      mayStream = false;
+    } finally {
+      slot.releaseWal();
+    }
+    return movePass();
+  }
+
+  /**
+   * Stores safety copies of the events, and leaves the slot and its connector alone.
+   *
+   * @return false if it has stopped, because the headroom is too small
+   */
+  boolean copy(Replication.StandbyDown cause)
+      throws SQLException, IOException, InterruptedException {
+    if (!copies.areSupported) {
+      throw CommandException.refused(
+          "Slot [%s] was not spilled, because %s. Its events are lost if it exceeds max_slot_wal_keep_size"
+              .formatted(slot.name, cause.getMessage()),
+          "start that standby; or run outboxctl install, after which this command stores safety copies");
+    }
+    reserveHeadroom();
+    long copiedBefore = copies.start();
+    Thread.sleep(WRITERS_NOTICE_MILLIS);
+    OffsetDateTime secured =
+        timeOnceEnded(() -> database.query(TRANSACTIONS_AND_SNAPSHOTS, row -> row.getString(1)));
+    try (SlotReader reader =
+        new SlotReader(database, slot, on -> slot.streamCopy(on, copiedBefore, mayStream))) {
+      boolean isComplete = copies.store(reader, endOfCommits(), budget());
+      copies.noteSecured(isComplete ? secured : null);
+      return isComplete;
+    } catch (Transactions.UnknownOutcome e) {
+      mayStream = false;
+    }
+    return copy(cause);
+  }
+
+  private long endOfCommits() throws SQLException {
+    slot.flush();
+    return Standbys.flushedLsn(store);
+  }
+
+  private void reserveHeadroom() throws SQLException {
+    reserve = Math.max(0, Math.min(StalledSlot.limit(database) / 8, slot.headroom() / 2));
+  }
+
+  private long budget() throws SQLException {
+    return Math.max(0, slot.headroom() - reserve);
+  }
+
+  /**
+   * The current time, once the transactions that are open now have ended. Null if that takes long.
+   */
+  private @Nullable OffsetDateTime timeOnceEnded(OpenTransactions transactions)
+      throws SQLException, InterruptedException {
+    OffsetDateTime now =
+        Queries.one(
+            store, "SELECT clock_timestamp()", row -> row.getObject(1, OffsetDateTime.class));
+    List<String> open = transactions.list();
+    for (int polls = 0; polls < OPEN_TRANSACTION_POLLS; polls++) {
+      if (transactions.list().stream().noneMatch(open::contains)) {
+        return now;
+      }
+      Thread.sleep(50);
+    }
+    return null;
+  }
+
+  @Override
+  public void close() throws SQLException {
+    store.close();
+  }
+}

@@ -1,0 +1,194 @@
+package org.outboxconnect.operations.internal.spill;
+
+import static java.util.Objects.requireNonNull;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.contract.internal.postgresql.PgOutput;
+
+/**
+ * Turns the messages of pgoutput into committed transactions.
+ *
+ * <p>With protocol version 1, the server writes a large transaction to its own disk until the
+ * commit, even if it has no event. With version 2, it streams such a transaction in blocks before
+ * the outcome is known, and each change names its subtransaction. This class keeps those changes
+ * until then, in the form of version 1, which connectors read.
+ */
+final class Transactions implements AutoCloseable {
+
+  /** The function takes the 64-bit form of an ID, which is the one nearest to the newest ID. */
+  private static final String ROLLED_BACK =
+      """
+      SELECT id FROM unnest(?::bigint[]) AS id, CAST(pg_snapshot_xmax(pg_current_snapshot())::text AS bigint) AS newest
+      WHERE pg_xact_status((newest + ((id - newest + 2147483648) & 4294967295) - 2147483648)::text::xid8) = 'aborted'
+      """;
+
+  /** Its ID and commit time identify a transaction, unlike where it ends. */
+  record Identity(long id, long micros, long endLsn) {}
+
+  /** The changes that may be events. The caller closes it. */
+  record Committed(Identity identity, Pending changes) implements AutoCloseable {
+
+    long walBytes() {
+      return changes.walBytesOfSubtransaction.values().stream().mapToLong(bytes -> bytes).sum();
+    }
+
+    void moveTo(Rows target) throws SQLException, IOException {
+      changes.rows.drain(
+          batch -> {
+            for (Rows.Row row : batch) {
+              if (changes.walBytesOfSubtransaction.containsKey(row.transactionId())) {
+                target.add(new Rows.Row(row.change(), row.lsn(), identity.id, identity.micros));
+              }
+            }
+          });
+    }
+
+    @Override
+    public void close() throws IOException {
+      changes.rows.close();
+    }
+  }
+
+  /**
+   * A streamed logical decoding message names only its top-level transaction, so nothing shows
+   * whether a rollback to a savepoint has undone it. Read the slot again without streaming.
+   */
+  static final class UnknownOutcome extends Exception {
+    private static final long serialVersionUID = 1;
+  }
+
+  static final class Pending {
+    private final Rows rows = new Rows();
+
+    /** Without those that were rolled back. */
+    private final Map<Long, Long> walBytesOfSubtransaction = new HashMap<>();
+
+    private boolean hasStreamedMessages;
+  }
+
+  private final Connection store;
+  private final Changes changes;
+  private final Map<Long, Pending> open = new HashMap<>();
+  private PgOutput.@Nullable Begin begun;
+
+  /** The transaction of the current block of streamed changes. */
+  private @Nullable Long streaming;
+
+  Transactions(Connection store, String slot, String publication) {
+    this.store = store;
+    this.changes = new Changes(store, slot, publication);
+  }
+
+  /** Whether the server has begun to send a committed transaction, and not finished. */
+  boolean isInCommitted() {
+    return begun != null;
+  }
+
+  /** Takes the next message, and returns the transaction that it completes. */
+  @Nullable Committed read(ByteBuffer message, long lsn)
+      throws SQLException, IOException, UnknownOutcome {
+    ByteBuffer fields = message.duplicate();
+    byte kind = fields.get();
+    switch (kind) {
+      case 'S' -> streaming = transactionId(fields);
+      case 'E' -> streaming = null;
+      case 'A' -> rollBack(transactionId(fields), transactionId(fields));
+      case 'c' -> {
+        long id = transactionId(fields);
+        fields.get(); // flags
+        fields.getLong(); // where the commit record starts
+        long endLsn = fields.getLong();
+        return commit(new Identity(id, fields.getLong() + PgOutput.POSTGRES_EPOCH_MICROS, endLsn));
+      }
+      case 'O' -> {} // an origin names no transaction, also in a block
+      default -> {
+        if (streaming == null) {
+          return readWhole(message, lsn);
+        }
+        long subtransaction = transactionId(fields);
+        ByteBuffer plain = ByteBuffer.allocate(1 + fields.remaining()).put(kind).put(fields).flip();
+        keep(streaming, subtransaction, PgOutput.parse(plain), plain, lsn);
+      }
+    }
+    return null;
+  }
+
+  private @Nullable Committed readWhole(ByteBuffer message, long lsn)
+      throws SQLException, IOException, UnknownOutcome {
+    PgOutput.Message parsed = PgOutput.parse(message);
+    PgOutput.Begin current = begun;
+    if (parsed instanceof PgOutput.Begin begin) {
+      begun = begin;
+    } else if (parsed instanceof PgOutput.Commit commit) {
+      begun = null;
+      long id = requireNonNull(current).transactionId();
+      return commit(new Identity(id, current.commitMicros(), commit.endLsn()));
+    } else if (current != null) {
+      keep(current.transactionId(), current.transactionId(), parsed, message, lsn);
+    } else { // a message that is not transactional counts as a transaction without an ID
+      keep(0, 0, parsed, message, lsn);
+      return commit(new Identity(0, 0, lsn));
+    }
+    return null;
+  }
+
+  private void keep(
+      long transaction, long subtransaction, PgOutput.Message parsed, ByteBuffer message, long lsn)
+      throws SQLException, IOException {
+    Changes.Change change = changes.select(parsed, message);
+    if (change != null) {
+      Pending pending = open.computeIfAbsent(transaction, id -> new Pending());
+      Rows.Row row = new Rows.Row(change, lsn, subtransaction, 0);
+      pending.rows.add(row);
+      pending.walBytesOfSubtransaction.merge(subtransaction, row.walBytes(), Long::sum);
+      pending.hasStreamedMessages |= streaming != null && parsed instanceof PgOutput.Emitted;
+    }
+  }
+
+  /** The server omits this for some large subtransactions, so only the commit decides on those. */
+  private void rollBack(long transaction, long subtransaction) throws IOException {
+    Pending pending = subtransaction == transaction ? open.remove(transaction) : null;
+    if (pending != null) {
+      pending.rows.close();
+    }
+  }
+
+  private @Nullable Committed commit(Identity identity) throws SQLException, UnknownOutcome {
+    Pending pending = open.get(identity.id);
+    if (pending == null) {
+      return null;
+    } else if (pending.hasStreamedMessages) {
+      throw new UnknownOutcome();
+    }
+    Set<Long> subtransactions = pending.walBytesOfSubtransaction.keySet();
+    if (!subtransactions.equals(Set.of(identity.id))) {
+      Queries.query(
+              store,
+              ROLLED_BACK,
+              row -> row.getLong(1),
+              (Object) subtransactions.stream().mapToLong(id -> id).toArray())
+          .forEach(subtransactions::remove);
+    }
+    open.remove(identity.id);
+    return new Committed(identity, pending);
+  }
+
+  private static long transactionId(ByteBuffer fields) {
+    return Integer.toUnsignedLong(fields.getInt());
+  }
+
+  @Override
+  public void close() throws IOException {
+    for (Pending pending : open.values()) {
+      pending.rows.close();
+    }
+  }
+}
