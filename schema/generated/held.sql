@@ -593,6 +593,8 @@ BEGIN
       RETURNING event_id)
     SELECT ARRAY(TABLE released) INTO resolved;
   END IF;
+  -- Recovery would bring a discarded event back, or the original of a corrected one.
+  DELETE FROM public.outbox_copies WHERE outbox_table = outbox AND event_id IN (SELECT unnest(resolved));
   RETURN resolved;
 END
 $function$;
@@ -616,14 +618,6 @@ AS $function$
       THEN 'something else has moved or recreated the slot since OutboxCdcSource last ran'
     WHEN (SELECT two_phase FROM pg_replication_slots WHERE slot_name = slot::name)
       THEN 'it decodes prepared transactions (two_phase), whose events can still be rolled back'
-    -- They are restored behind all spilled events, which must therefore be older.
-    WHEN EXISTS (
-      SELECT FROM public.outbox_shards AS shard JOIN public.outbox_copying AS state USING (slot_name), LATERAL (
-        SELECT FROM public.outbox_copies AS copy
-        WHERE (copy.outbox_table, copy.shards, copy.shard) = (shard.outbox_table, shard.shards, shard.shard)
-          AND lsn < coalesce(read_from, known.relay_lsn) ORDER BY lsn LIMIT 1) AS due
-      WHERE slot_name = slot)
-      THEN 'it has skipped events, and their safety copies have not been restored yet'
     ELSE spills.obstacle END
   FROM (SELECT min(publication_name), bool_or(relay = 'switching'), $name$public.outbox_heartbeat$name$::regclass
         FROM public.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching')) AS served (publication, is_switching, heartbeat)

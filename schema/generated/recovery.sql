@@ -549,7 +549,7 @@ $function$;
 ALTER ROUTINE outbox_resend_rows(boolean,integer,regclass,name,name,integer) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_resend_rows(boolean,integer,regclass,name,name,integer) IS 'Private: part of outbox_resend.';
 
-CREATE OR REPLACE FUNCTION public.outbox_restore_batch(entry outbox_registry, copies tid[], least_lsn pg_lsn, most_lsn pg_lsn)
+CREATE OR REPLACE FUNCTION public.outbox_restore_batch(entry outbox_registry, copies tid[], flag_lsn pg_lsn)
  RETURNS bigint
  LANGUAGE plpgsql
  SET search_path TO 'pg_catalog', 'pg_temp'
@@ -579,7 +579,7 @@ BEGIN
     ELSE pg_get_expr(adbin, adrelid) END) AS own (fill)
   WHERE attrelid = entry.outbox_table AND attnum > 0 AND NOT attisdropped;
 
-  -- Negative positions put the rows before all that writers have left in the table.
+  -- A second row for a held or spilled event would change its place. Negative positions put the rows before all that writers have left in the table.
   EXECUTE format($restore$
     WITH taken AS (DELETE FROM %2$s WHERE ctid = ANY ($2) RETURNING lsn, tiebreaker, event_id AS id, event),
     numbered AS (
@@ -601,7 +601,7 @@ BEGIN
     stored AS (SELECT *, false AS existed FROM inserted UNION ALL SELECT *, true FROM existing),
     flagged AS (
       INSERT INTO %3$s (outbox_table, lsn, position, id, shard_hash, system_identifier, retained)
-      SELECT $1, least(greatest(lsn, $3), $5), position, id, hashtextextended(aggregate_id, 0) & 9223372036854775807,
+      SELECT $1, coalesce($3, lsn), position, id, hashtextextended(aggregate_id, 0) & 9223372036854775807,
              (SELECT system_identifier FROM pg_control_system()), existed
       FROM stored JOIN numbered USING (id) WHERE $4 AND is_first AND published_at IS NULL
       ON CONFLICT DO NOTHING)
@@ -611,7 +611,7 @@ BEGIN
         IS DISTINCT FROM (aggregate_type, aggregate_id, event_type, payload, headers) END$restore$,
     entry.outbox_table, $name$public.outbox_copies$name$, $name$public.outbox_fallback$name$, columns, defaults, $name$public.outbox_held$name$,
     coalesce('(left(event::text, -1) ' || hstores || $sql$ || '}')::json$sql$, 'event'))
-  INTO repeats USING entry.outbox_table, copies, least_lsn, entry.relay <> 'polling', most_lsn;
+  INTO repeats USING entry.outbox_table, copies, flag_lsn, entry.relay <> 'polling';
   RETURN repeats;
 EXCEPTION WHEN integrity_constraint_violation OR data_exception OR syntax_error OR undefined_object THEN -- their details contain the event
   RAISE EXCEPTION USING
@@ -621,8 +621,8 @@ EXCEPTION WHEN integrity_constraint_violation OR data_exception OR syntax_error 
     HINT = 'Drop or relax that constraint, default or column until the restored events are delivered, and repeat this step.';
 END
 $function$;
-ALTER ROUTINE outbox_restore_batch(outbox_registry,tid[],pg_lsn,pg_lsn) OWNER TO outbox_owner;
-COMMENT ON ROUTINE outbox_restore_batch(outbox_registry,tid[],pg_lsn,pg_lsn) IS 'Private: turns safety copies into fallback rows, unless their events are held. Returns how many it dropped, because the table has another event with their ID.';
+ALTER ROUTINE outbox_restore_batch(outbox_registry,tid[],pg_lsn) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_restore_batch(outbox_registry,tid[],pg_lsn) IS 'Private: turns safety copies into fallback rows, unless their events are held. Returns how many it dropped, because the table has another event with their ID.';
 
 CREATE OR REPLACE FUNCTION public.outbox_restore_copies(slot text, max_rows integer)
  RETURNS bigint
@@ -661,11 +661,9 @@ BEGIN
     UPDATE public.outbox_copies
     SET shards = served.shards, shard = mod(hashtextextended(event ->> 'aggregate_id', 0) & 9223372036854775807, served.shards)
     WHERE outbox_table = served.outbox_table AND (shards BETWEEN 1 AND served.shards - 1 OR shards > served.shards);
-    -- They follow the spilled events, which can be of the same transactions. Those of a restored dump or an upgraded
-    -- cluster are older than everything in this WAL.
+    -- The events of a restored dump or an upgraded cluster are older than everything in this WAL.
     restored := restored + public.outbox_restore_shard(
       slot, served.outbox_table, served.shards, served.shard, due_before, max_rows,
-      (SELECT '0/0'::pg_lsn + last_lsn FROM public.outbox_spills WHERE slot_name = slot AND last_lsn <= pg_current_wal_insert_lsn() - '0/0'),
       CASE WHEN state.system_identifier <> this_system THEN '0/1'::pg_lsn END);
   END LOOP;
 
@@ -714,14 +712,13 @@ BEGIN
     INSERT INTO public.outbox_copies (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
     VALUES (outbox, 0, 0, flag_lsn, 0, change.committed_at, (found_event ->> 'id')::uuid, found_event);
   END LOOP;
-  PERFORM public.outbox_restore_shard(slot, registered::regclass, 0, 0, flag_lsn + 1, NULL::integer, NULL::pg_lsn, NULL::pg_lsn)
-  FROM unnest(outboxes) AS registered;
+  PERFORM public.outbox_restore_shard(slot, registered::regclass, 0, 0, flag_lsn + 1, NULL::integer, NULL::pg_lsn) FROM unnest(outboxes) AS registered;
 END
 $function$;
 ALTER ROUTINE outbox_restore_events(text,text,pg_lsn,name) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_restore_events(text,text,pg_lsn,name) IS 'Private: part of the files in recovery/.';
 
-CREATE OR REPLACE FUNCTION public.outbox_restore_shard(slot text, outbox regclass, of_shards integer, of_shard integer, before pg_lsn, max_rows integer, least_lsn pg_lsn, most_lsn pg_lsn)
+CREATE OR REPLACE FUNCTION public.outbox_restore_shard(slot text, outbox regclass, of_shards integer, of_shard integer, before pg_lsn, max_rows integer, flag_lsn pg_lsn)
  RETURNS bigint
  LANGUAGE plpgsql
  SET search_path TO 'pg_catalog', 'pg_temp'
@@ -740,7 +737,7 @@ BEGIN
       WHERE outbox_table = outbox AND shards = of_shards AND shard = of_shard AND lsn >= reached AND lsn < before
       ORDER BY lsn, tiebreaker LIMIT least(max_rows, 10000)) AS due;
     EXIT WHEN batch IS NULL;
-    IF public.outbox_restore_batch(public.outbox_entry(outbox), batch, least_lsn, most_lsn) > 0 THEN
+    IF public.outbox_restore_batch(public.outbox_entry(outbox), batch, flag_lsn) > 0 THEN
       PERFORM public.outbox_note_gap(slot, format('recovery dropped events of %s that repeat the ID of another event with different content', outbox));
     END IF;
     restored := restored + cardinality(batch);
@@ -748,5 +745,5 @@ BEGIN
   RETURN restored;
 END
 $function$;
-ALTER ROUTINE outbox_restore_shard(text,regclass,integer,integer,pg_lsn,integer,pg_lsn,pg_lsn) OWNER TO outbox_owner;
-COMMENT ON ROUTINE outbox_restore_shard(text,regclass,integer,integer,pg_lsn,integer,pg_lsn,pg_lsn) IS 'Private: restores the copies of one shard before an LSN, oldest first. Each row is due where it was written, within the given bounds.';
+ALTER ROUTINE outbox_restore_shard(text,regclass,integer,integer,pg_lsn,integer,pg_lsn) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_restore_shard(text,regclass,integer,integer,pg_lsn,integer,pg_lsn) IS 'Private: restores the copies of one shard before an LSN, oldest first. Each row is due at flag_lsn, or else where it was written.';

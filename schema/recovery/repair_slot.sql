@@ -168,7 +168,7 @@ BEGIN
       COMMIT;
       PERFORM pg_temp.outbox_call('outbox_await_slot(%L::text)', slot.slot_name);
       PERFORM pg_drop_replication_slot(slot.slot_name);
-      RAISE WARNING 'Slot "%" was invalidated and has been dropped. Transient events that it held after LSN % are lost.',
+      RAISE WARNING 'Slot "%" was invalidated and has been dropped. Transient events that it held after LSN % are lost, unless they have safety copies.',
         slot.slot_name, slot.confirmed_flush_lsn;
     -- A publication that is older than everything in the slot needs no check, however large the backlog is.
     ELSIF current_setting('server_version_num')::integer >= 180000 OR publication_age > age(slot.catalog_xmin) THEN

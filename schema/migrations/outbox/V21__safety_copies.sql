@@ -422,7 +422,7 @@ $function$;
 
 -- Restoring and deleting copies.
 
-CREATE FUNCTION outbox_restore_batch(entry outbox_registry, copies tid[], least_lsn pg_lsn, most_lsn pg_lsn) RETURNS bigint
+CREATE FUNCTION outbox_restore_batch(entry outbox_registry, copies tid[], flag_lsn pg_lsn) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off SET enable_nestloop = off
 AS $function$
@@ -448,7 +448,7 @@ BEGIN
     ELSE pg_get_expr(adbin, adrelid) END) AS own (fill)
   WHERE attrelid = entry.outbox_table AND attnum > 0 AND NOT attisdropped;
 
-  -- Negative positions put the rows before all that writers have left in the table.
+  -- A second row for a held or spilled event would change its place. Negative positions put the rows before all that writers have left in the table.
   EXECUTE format($restore$
     WITH taken AS (DELETE FROM %2$s WHERE ctid = ANY ($2) RETURNING lsn, tiebreaker, event_id AS id, event),
     numbered AS (
@@ -470,7 +470,7 @@ BEGIN
     stored AS (SELECT *, false AS existed FROM inserted UNION ALL SELECT *, true FROM existing),
     flagged AS (
       INSERT INTO %3$s (outbox_table, lsn, position, id, shard_hash, system_identifier, retained)
-      SELECT $1, least(greatest(lsn, $3), $5), position, id, hashtextextended(aggregate_id, 0) & 9223372036854775807,
+      SELECT $1, coalesce($3, lsn), position, id, hashtextextended(aggregate_id, 0) & 9223372036854775807,
              (SELECT system_identifier FROM pg_control_system()), existed
       FROM stored JOIN numbered USING (id) WHERE $4 AND is_first AND published_at IS NULL
       ON CONFLICT DO NOTHING)
@@ -480,7 +480,7 @@ BEGIN
         IS DISTINCT FROM (aggregate_type, aggregate_id, event_type, payload, headers) END$restore$,
     entry.outbox_table, $name$outbox_home.outbox_copies$name$, $name$outbox_home.outbox_fallback$name$, columns, defaults, $name$outbox_home.outbox_held$name$,
     coalesce('(left(event::text, -1) ' || hstores || $sql$ || '}')::json$sql$, 'event'))
-  INTO repeats USING entry.outbox_table, copies, least_lsn, entry.relay <> 'polling', most_lsn;
+  INTO repeats USING entry.outbox_table, copies, flag_lsn, entry.relay <> 'polling';
   RETURN repeats;
 EXCEPTION WHEN integrity_constraint_violation OR data_exception OR syntax_error OR undefined_object THEN -- their details contain the event
   RAISE EXCEPTION USING
@@ -490,12 +490,11 @@ EXCEPTION WHEN integrity_constraint_violation OR data_exception OR syntax_error 
     HINT = 'Drop or relax that constraint, default or column until the restored events are delivered, and repeat this step.';
 END
 $function$;
-COMMENT ON FUNCTION outbox_restore_batch(outbox_registry, tid[], pg_lsn, pg_lsn) IS
+COMMENT ON FUNCTION outbox_restore_batch(outbox_registry, tid[], pg_lsn) IS
   'Private: turns safety copies into fallback rows, unless their events are held. Returns how many it dropped, because the table has another event with their ID.';
 
 CREATE FUNCTION outbox_restore_shard(
-  slot text, outbox regclass, of_shards integer, of_shard integer, before pg_lsn, max_rows integer, least_lsn pg_lsn, most_lsn pg_lsn)
-RETURNS bigint
+  slot text, outbox regclass, of_shards integer, of_shard integer, before pg_lsn, max_rows integer, flag_lsn pg_lsn) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
 AS $function$
@@ -511,7 +510,7 @@ BEGIN
       WHERE outbox_table = outbox AND shards = of_shards AND shard = of_shard AND lsn >= reached AND lsn < before
       ORDER BY lsn, tiebreaker LIMIT least(max_rows, 10000)) AS due;
     EXIT WHEN batch IS NULL;
-    IF outbox_home.outbox_restore_batch(outbox_home.outbox_entry(outbox), batch, least_lsn, most_lsn) > 0 THEN
+    IF outbox_home.outbox_restore_batch(outbox_home.outbox_entry(outbox), batch, flag_lsn) > 0 THEN
       PERFORM outbox_home.outbox_note_gap(slot, format('recovery dropped events of %s that repeat the ID of another event with different content', outbox));
     END IF;
     restored := restored + cardinality(batch);
@@ -519,8 +518,8 @@ BEGIN
   RETURN restored;
 END
 $function$;
-COMMENT ON FUNCTION outbox_restore_shard(text, regclass, integer, integer, pg_lsn, integer, pg_lsn, pg_lsn) IS
-  'Private: restores the copies of one shard before an LSN, oldest first. Each row is due where it was written, within the given bounds.';
+COMMENT ON FUNCTION outbox_restore_shard(text, regclass, integer, integer, pg_lsn, integer, pg_lsn) IS
+  'Private: restores the copies of one shard before an LSN, oldest first. Each row is due at flag_lsn, or else where it was written.';
 
 CREATE FUNCTION outbox_restore_copies(slot text, max_rows integer) RETURNS bigint
 LANGUAGE plpgsql
@@ -556,11 +555,9 @@ BEGIN
     UPDATE outbox_home.outbox_copies
     SET shards = served.shards, shard = mod(hashtextextended(event ->> 'aggregate_id', 0) & 9223372036854775807, served.shards)
     WHERE outbox_table = served.outbox_table AND (shards BETWEEN 1 AND served.shards - 1 OR shards > served.shards);
-    -- They follow the spilled events, which can be of the same transactions. Those of a restored dump or an upgraded
-    -- cluster are older than everything in this WAL.
+    -- The events of a restored dump or an upgraded cluster are older than everything in this WAL.
     restored := restored + outbox_home.outbox_restore_shard(
       slot, served.outbox_table, served.shards, served.shard, due_before, max_rows,
-      (SELECT '0/0'::pg_lsn + last_lsn FROM outbox_home.outbox_spills WHERE slot_name = slot AND last_lsn <= pg_current_wal_insert_lsn() - '0/0'),
       CASE WHEN state.system_identifier <> this_system THEN '0/1'::pg_lsn END);
   END LOOP;
 
@@ -625,6 +622,35 @@ AS $function$
 $function$;
 COMMENT ON FUNCTION outbox_copies_since(regclass) IS
   'Returns when the event of the oldest safety copy was written, or NULL if the outbox has no copies.';
+
+CREATE OR REPLACE FUNCTION outbox_resolve_held(outbox regclass, event_ids uuid[], discard boolean) RETURNS uuid[]
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  stopped CONSTANT text[] := '{parked, topic_denied, topic_missing}';
+  resolved uuid[];
+BEGIN
+  -- First, as in outbox_cdc_hold. The relay reads all its held events again when it sees the new number.
+  UPDATE outbox_home.outbox_held_slots SET operator_changes = operator_changes + 1
+  WHERE slot_name IN (SELECT slot_name FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped));
+  -- An event that waits for its topic is resolved only by its ID.
+  IF discard THEN
+    WITH discarded AS (
+      DELETE FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped) AND event_id = ANY (event_ids) RETURNING event_id)
+    SELECT ARRAY(TABLE discarded) INTO resolved;
+  ELSE
+    WITH released AS (
+      UPDATE outbox_home.outbox_held SET state = 'queued', reason = NULL, attempts = 0, is_refused = false, holds_topic = false
+      WHERE outbox_table = outbox AND (state = 'parked' AND event_ids IS NULL OR state = ANY (stopped) AND event_id = ANY (event_ids))
+      RETURNING event_id)
+    SELECT ARRAY(TABLE released) INTO resolved;
+  END IF;
+  -- Recovery would bring a discarded event back, or the original of a corrected one.
+  DELETE FROM outbox_home.outbox_copies WHERE outbox_table = outbox AND event_id IN (SELECT unnest(resolved));
+  RETURN resolved;
+END
+$function$;
 
 -- Copies of the events in a slot.
 
@@ -699,8 +725,7 @@ BEGIN
     INSERT INTO outbox_home.outbox_copies (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
     VALUES (outbox, 0, 0, flag_lsn, 0, change.committed_at, (found_event ->> 'id')::uuid, found_event);
   END LOOP;
-  PERFORM outbox_home.outbox_restore_shard(slot, registered::regclass, 0, 0, flag_lsn + 1, NULL::integer, NULL::pg_lsn, NULL::pg_lsn)
-  FROM unnest(outboxes) AS registered;
+  PERFORM outbox_home.outbox_restore_shard(slot, registered::regclass, 0, 0, flag_lsn + 1, NULL::integer, NULL::pg_lsn) FROM unnest(outboxes) AS registered;
 END
 $function$;
 
@@ -1243,14 +1268,6 @@ AS $function$
       THEN 'something else has moved or recreated the slot since OutboxCdcSource last ran'
     WHEN (SELECT two_phase FROM pg_replication_slots WHERE slot_name = slot::name)
       THEN 'it decodes prepared transactions (two_phase), whose events can still be rolled back'
-    -- They are restored behind all spilled events, which must therefore be older.
-    WHEN EXISTS (
-      SELECT FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_copying AS state USING (slot_name), LATERAL (
-        SELECT FROM outbox_home.outbox_copies AS copy
-        WHERE (copy.outbox_table, copy.shards, copy.shard) = (shard.outbox_table, shard.shards, shard.shard)
-          AND lsn < coalesce(read_from, known.relay_lsn) ORDER BY lsn LIMIT 1) AS due
-      WHERE slot_name = slot)
-      THEN 'it has skipped events, and their safety copies have not been restored yet'
     ELSE spills.obstacle END
   FROM (SELECT min(publication_name), bool_or(relay = 'switching'), $name$outbox_home.outbox_heartbeat$name$::regclass
         FROM outbox_home.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching')) AS served (publication, is_switching, heartbeat)

@@ -59,15 +59,11 @@ record MemoryCopies(MemoryServer server, Defect defect) {
     if (due.isEmpty()) {
       return 0;
     }
-    long afterSpilled =
-        defect == Defect.RESTORES_COPIES_AMONG_THE_SPILLED_EVENTS
-            ? 0
-            : before.lastSpilledTransaction.commitLsn();
     MemoryServer.Transaction transaction = server.begin();
     for (Map.Entry<Long, Event> copy : due) {
       Event event = copy.getValue();
       if (!before.outbox.containsKey(event.id()) && !before.isHeldOrSpilled(event)) {
-        transaction.restore(event, Math.max(copy.getKey(), afterSpilled), copy.getKey() - NEVER);
+        transaction.restore(event, copy.getKey(), copy.getKey() - NEVER);
       }
     }
     transaction.commit(tables -> due.forEach(copy -> tables.copies.remove(copy.getKey())));

@@ -34,8 +34,7 @@ final class MemorySpill {
     return server.slot() != null
         && server.tables().hasSpillReader
         && server.tables().announcedLsn != 0
-        && !server.hasSlotSkipped()
-        && !server.tables().hasCopiesToRestore();
+        && !server.hasSlotSkipped();
   }
 
   boolean isRunning() {

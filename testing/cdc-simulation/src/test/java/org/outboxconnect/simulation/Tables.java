@@ -132,10 +132,6 @@ final class Tables {
     return isHeld(event.id()) || spilled.values().stream().anyMatch(row -> event.equals(row.event));
   }
 
-  boolean hasCopiesToRestore() {
-    return !(readFromLsn == UNKNOWN ? copies : copies.headMap(readFromLsn)).isEmpty();
-  }
-
   /** The IDs of the held and spilled events, and of the fallback rows. */
   Set<String> storedEvents() {
     Set<String> ids = new HashSet<>();

@@ -266,6 +266,21 @@ class SafetyCopiesIT {
   }
 
   @Test
+  void should_delete_the_copy_of_a_discarded_event() throws Exception {
+    copyEverything(18);
+    inNewSession("SELECT outbox_write('o', 'a', 'E', '1', id => '%s')".formatted(ID));
+    write(2);
+    database.run(
+        "SELECT outbox_cdc_held_begin('outbox', '%s')".formatted(ID),
+        "SELECT outbox_cdc_hold('outbox', '%1$s', '[{\"id\": \"%1$s\", \"hash\": 1, \"topic\": \"t\", \"state\": \"parked\", \"names\": [], \"types\": [], \"texts\": []}]')"
+            .formatted(ID));
+
+    database.run("SELECT outbox_discard('{%s}')".formatted(ID));
+
+    assertThat(database.texts(COPIES)).containsExactly("2");
+  }
+
+  @Test
   void should_leave_no_copy_when_the_connector_is_replaced() throws Exception {
     copyEverything(18);
     write(1);

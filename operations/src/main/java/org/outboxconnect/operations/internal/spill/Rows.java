@@ -33,7 +33,7 @@ final class Rows implements AutoCloseable {
 
     /** About how much WAL it takes to store it. */
     long walBytes() {
-      return change.message().length + change.relation().length + ROW_BYTES;
+      return (long) change.message().length + change.relation().length + ROW_BYTES;
     }
   }
 

@@ -271,7 +271,7 @@ public final class SpillCommand extends Subcommand {
       throws SQLException, IOException, InterruptedException {
     boolean isComplete = rescue.copy(cause);
     output.warning(
-        "Slot %s keeps its WAL, because %s. Stored safety copies of %d event(s) that were only in the slot. [Hint: start that standby, or remove it from the server's settings; if the slot exceeds max_slot_wal_keep_size first, outboxctl recover restores the copies]"
+        "Slot %s keeps its WAL, because %s. Stored safety copies of %d event(s) that were only in the slot. [Hint: start that standby, or remove it from the server's settings; if the slot exceeds max_slot_wal_keep_size first, the steps in docs/operations/slot-recovery.md restore the copies]"
             .formatted(slot.name, cause.getMessage(), rescue.tally.copied));
     report(
         output, slot, isComplete ? "copied" : STOPPED, rescue.tally.moved + rescue.tally.copied, 0);

@@ -64,7 +64,7 @@ final class StalledSlot {
   static CommandException refusal(String slot, String obstacle) {
     return CommandException.refused(
         "Slot [%s] was not spilled, because %s".formatted(slot, obstacle),
-        "correct that, or retire the slot if it works and you need its WAL released now; docs/operations/slot-recovery.md describes that, and how to recover a broken slot");
+        "recover a broken slot as an administrator; otherwise correct that, or retire the slot if you need its WAL released now (docs/operations/slot-recovery.md)");
   }
 
   @Nullable String obstacle() throws SQLException {

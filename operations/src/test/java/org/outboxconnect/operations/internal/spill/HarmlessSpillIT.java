@@ -185,8 +185,8 @@ class HarmlessSpillIT {
 
     JsonNode result = spill(0).json().path("slots").get(0);
 
+    assertThat(number(RETAINED)).isLessThan(2 * MB); // first, because reading rows can write WAL
     assertThat(spilledPayloads()).hasSize(events);
-    assertThat(number(RETAINED)).isLessThan(2 * MB);
     assertThat(result.path("released_bytes").asLong()).isBetween(before - 2 * MB, before + MB);
   }
 

@@ -180,9 +180,8 @@ public record PostgresStatus(PostgresClient database, String table) {
               table,
               "Events may be lost: " + row.getString("possible_gap"),
               "Consumers may never receive them",
-              (problem == null ? "" : "run `outboxctl recover`; ")
-                  + "write the lost events again (docs/operations/slot-recovery.md#what-can-still-be-lost), then run `SELECT %s.outbox_clear_gap(%s)`"
-                      .formatted(home, database.text("SELECT quote_literal(?::text)", table))));
+              "run `outboxctl recover`, which restores any safety copies; if the gap remains, write the lost events again (docs/operations/slot-recovery.md#what-can-still-be-lost), then run `SELECT %s.outbox_clear_gap(%s)`"
+                  .formatted(home, database.text("SELECT quote_literal(?::text)", table))));
     }
     return findings;
   }
