@@ -71,7 +71,17 @@ public record SlotSample(
       @Nullable Long catalogXminAge,
       @Nullable Long catalogXmin,
       @Nullable Long failoverXminAge,
-      @Nullable Boolean failoverReplayed) {}
+      @Nullable Boolean failoverReplayed) {
+
+    /** Without what shows a standby's copy of a slot. */
+    public Holds(
+        @Nullable Lsn restart,
+        @Nullable Lsn confirmed,
+        @Nullable Long xminAge,
+        @Nullable Long catalogXminAge) {
+      this(restart, confirmed, xminAge, catalogXminAge, null, null, null);
+    }
+  }
 
   /**
    * Whether a slot's WAL is at risk of removal.
