@@ -32,7 +32,7 @@ import org.outboxconnect.operations.internal.cli.Json;
 import org.outboxconnect.operations.internal.server.ConnectClient;
 import org.outboxconnect.stack.process.Wait;
 
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class RecoverIT {
 

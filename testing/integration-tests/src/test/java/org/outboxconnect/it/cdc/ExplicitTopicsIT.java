@@ -25,7 +25,7 @@ import org.outboxconnect.client.UnsupportedPayloadException;
 import org.outboxconnect.storecontract.RecordComparison;
 
 /** Explicit topics under CDC. The store contract covers polling. */
-@Tag("ci")
+@Tag("extended")
 class ExplicitTopicsIT {
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 

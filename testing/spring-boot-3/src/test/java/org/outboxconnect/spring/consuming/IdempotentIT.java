@@ -36,7 +36,7 @@ import org.springframework.kafka.listener.ContainerProperties.AckMode;
 import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.kafka.listener.KafkaListenerErrorHandler;
 
-@Tag("ci")
+@Tag("extended")
 class IdempotentIT {
   private static final ConditionFactory WAIT = await().atMost(Duration.ofSeconds(90));
 
