@@ -130,6 +130,7 @@
     <spring-boot4.version>4.2.0</spring-boot4.version>
     <!-- Tests of the client with the frameworks of services: the lines of Spring Boot 3.5, and of jOOQ for JDK 17. -->
     <spring.version>6.2.19</spring.version>
+    <apicurio.version>2.6.13.Final</apicurio.version>
     <spring-kafka.version>3.3.11</spring-kafka.version>
     <spring-cloud-stream.version>4.3.0</spring-cloud-stream.version>
     <spring-data-jpa.version>3.5.5</spring-data-jpa.version>

@@ -246,6 +246,64 @@
             </configuration>
           </execution>
           <execution>
+            <!-- A worker's plugin in ChainFailuresIT. -->
+            <id>avro-converter</id>
+            <goals>
+              <goal>copy</goal>
+            </goals>
+            <phase>process-test-resources</phase>
+            <configuration>
+              <outputDirectory>${project.build.directory}/converters/avro</outputDirectory>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>io.apicurio</groupId>
+                  <artifactId>apicurio-registry-utils-converter</artifactId>
+                  <version>${apicurio.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>io.apicurio</groupId>
+                  <artifactId>apicurio-registry-serdes-avro-serde</artifactId>
+                  <version>${apicurio.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>io.apicurio</groupId>
+                  <artifactId>apicurio-registry-serde-common</artifactId>
+                  <version>${apicurio.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>io.apicurio</groupId>
+                  <artifactId>apicurio-registry-schema-resolver</artifactId>
+                  <version>${apicurio.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>io.apicurio</groupId>
+                  <artifactId>apicurio-registry-client</artifactId>
+                  <version>${apicurio.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>io.apicurio</groupId>
+                  <artifactId>apicurio-registry-common</artifactId>
+                  <version>${apicurio.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>io.apicurio</groupId>
+                  <artifactId>apicurio-common-rest-client-jdk</artifactId>
+                  <version>0.1.18.Final</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>io.apicurio</groupId>
+                  <artifactId>apicurio-common-rest-client-common</artifactId>
+                  <version>0.1.18.Final</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.apache.avro</groupId>
+                  <artifactId>avro</artifactId>
+                  <version>1.12.0</version>
+                </artifactItem>
+              </artifactItems>
+            </configuration>
+          </execution>
+          <execution>
             <!-- Official plugin archives, for the tests of the slim archive. -->
             <id>debezium-archives</id>
             <goals>

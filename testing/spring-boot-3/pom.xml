@@ -125,7 +125,7 @@
     <dependency>
       <groupId>io.apicurio</groupId>
       <artifactId>apicurio-registry-serdes-avro-serde</artifactId>
-      <version>2.6.13.Final</version>
+      <version>${apicurio.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

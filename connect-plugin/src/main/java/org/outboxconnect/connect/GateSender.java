@@ -4,11 +4,9 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.delivery.Delivery;
-import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.relay.internal.engine.Message;
 import org.outboxconnect.relay.internal.engine.Sender;
 import org.outboxconnect.relay.store.Event;
-import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 
 /** Queues the engine's messages in a task's gate, from which the task returns them to Connect. */
 record GateSender(Delivery delivery, String table, boolean carriesBytes) implements Sender {
@@ -28,11 +26,7 @@ record GateSender(Delivery delivery, String table, boolean carriesBytes) impleme
     delivery.gate().add(messages.stream().map(this::recordOf).toList());
   }
 
-  /** Throws for an event that the connector's converter would publish as its stored text. */
   private SourceRecord recordOf(Message message) {
-    if (message.format() != PayloadFormat.JSON && !carriesBytes) {
-      throw PayloadMarker.unsupported(message, message.format());
-    }
     return new EventRecord(message, table);
   }
 

@@ -22,6 +22,7 @@ import org.outboxconnect.postgresql.internal.PostgresStore;
 import org.outboxconnect.postgresql.internal.Reports;
 import org.outboxconnect.relay.internal.engine.Buckets;
 import org.outboxconnect.relay.internal.engine.Engine;
+import org.outboxconnect.relay.internal.engine.Refusal;
 import org.outboxconnect.relay.internal.engine.Sender;
 import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreException;
@@ -129,7 +130,9 @@ public final class PollingOutboxTask extends SourceTask {
       }
       List<SourceRecord> records = engine.poll() ? started.gate().release() : List.of();
       counters.onSent(records.size());
-      return records.isEmpty() ? null : started.handOver(records, this::onFatalRefusal);
+      return records.isEmpty()
+          ? null
+          : started.handOver(records, this::onFatalRefusal, this::onSkip);
     } catch (StoreException e) {
       closeEngine();
       switch (e.kind()) {
@@ -172,12 +175,28 @@ public final class PollingOutboxTask extends SourceTask {
     }
     try {
       idleMarker.rethrowFailure();
-      requireNonNull(engine).park(EventRecord.receiptOf(record));
+      requireNonNull(engine).park(EventRecord.receiptOf(record), Refusal.of(null));
       return "The event is parked, and the connector restarts the task. [Hint: if this error stays, restart the task]";
     } catch (StoreException e) {
       return "The connector restarts the task, which could not park the event: " + e.getMessage();
     } finally {
       requireNonNull(delivery).restarts().request();
+    }
+  }
+
+  private void onSkip(SourceRecord record) {
+    Delivery started = requireNonNull(delivery);
+    EventRecord.receiptOf(record).settle(started.chain().skipped(record));
+    started.settle(record, null);
+  }
+
+  private void parkFailed(SourceRecord record, String cause) {
+    try {
+      idleMarker.rethrowFailure();
+      requireNonNull(engine)
+          .park(EventRecord.receiptOf(record), Refusal.inChain(cause, Refusal.Consequence.PARK));
+    } catch (StoreException e) {
+      LOG.warn("Cannot park the failed event, so the next task sends it again: {}", e.getMessage());
     }
   }
 
@@ -215,8 +234,8 @@ public final class PollingOutboxTask extends SourceTask {
   @Override
   public void commitRecord(SourceRecord record, @Nullable RecordMetadata metadata) {
     Delivery started = requireNonNull(delivery);
-    if (metadata == null && !started.gate().isInFlight(record)) {
-      return; // already reported as dropped
+    if (metadata == null && started.isReportedElsewhere(record)) {
+      return;
     }
     if (record instanceof EventRecord) {
       EventRecord.receiptOf(record).settle(metadata == null ? started.refusal(record) : null);
@@ -240,10 +259,10 @@ public final class PollingOutboxTask extends SourceTask {
     if (started == null) {
       return;
     }
-    started.close();
     if (toleratesRefusals) {
-      started.restarts().requestLaterIfOutageFailedTask();
+      started.restartIfRecordFailedTask(this::parkFailed);
     }
+    started.close();
     if (idleMarker.hasFailed()) {
       closeEngine(); // marking later events would leave only the earlier ones to be resent
     } else if (engine != null) {

@@ -30,6 +30,7 @@ final class CdcSimulation {
   private final MemoryBroker broker = new MemoryBroker();
   private final Ledger ledger;
   private final MemoryWorker worker;
+  private final Writers writers;
   private final int pageRows;
   private final int interleavedPercent;
   private final List<Action> actions = new ArrayList<>();
@@ -56,7 +57,8 @@ final class CdcSimulation {
     schedule.note(
         "parks: %s, exactly-once: %s, standby: %s, page: %d"
             .formatted(parks, isExactlyOnce, server.standby, pageRows));
-    addWork(new Writers(copies, schedule, ledger, parks));
+    this.writers = new Writers(copies, schedule, ledger, parks);
+    addWork();
     addFaults();
   }
 
@@ -96,7 +98,7 @@ final class CdcSimulation {
   }
 
   /** Each seed has its own speeds, so that some have a backlog, a slow broker or a slow standby. */
-  private void addWork(Writers writers) {
+  private void addWork() {
     actions.add(new Action(200, worker::runTaskThread));
     sometimes(40, worker::runBackgroundThread);
     sometimes(80, worker::transmit);
@@ -126,6 +128,8 @@ final class CdcSimulation {
     inSomeSeeds(40, 3, noted("end the task's connections", this::disconnect));
     inSomeSeeds(40, 2, () -> breakTopic(Access.DENIED));
     inSomeSeeds(30, 2, () -> breakTopic(Access.MISSING));
+    inSomeSeeds(
+        30, 2, () -> worker.chain.set(schedule.oneOf(List.of(MemoryChain.Outage.values()))));
     inSomeSeeds(40, 2, noted("crash the server", server::crash));
     inSomeSeeds(45, 3, this::startOrInterruptSpill);
     inSomeSeeds(25, 2, this::spillWhileStandbyIsDown);
@@ -176,6 +180,7 @@ final class CdcSimulation {
   }
 
   private void repairTopics() {
+    worker.chain.set(MemoryChain.Outage.NONE);
     if (broker.repairTopics()) {
       schedule.note("repair the topics");
     }
@@ -284,7 +289,7 @@ final class CdcSimulation {
 
   private void drain() {
     schedule.note("the faults and the writers stop");
-    broker.repairTopics();
+    repairTopics();
     actions.clear();
     actions.add(new Action(6, worker::runTaskThread));
     Stream.<Runnable>of(worker::transmit, worker::acknowledge)
@@ -304,6 +309,8 @@ final class CdcSimulation {
       if (step == MAX_STEPS_TO_DRAIN) {
         throw new AssertionError(
             "The relay does not finish, and has not delivered " + ledger.outstanding());
+      } else if (worker.takeLongBackoff()) {
+        writers.commitValidEvent();
       }
       step();
     }

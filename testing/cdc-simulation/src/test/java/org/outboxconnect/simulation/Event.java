@@ -15,6 +15,8 @@ record Event(String id, String aggregateType, String aggregateId, Mode mode, Pay
     VALID("valid"),
     /** The broker refuses it, and nothing lets the task expect that. */
     UNKNOWN_SCHEMA("alien"),
+    /** An SMT or a converter throws. */
+    FAILS_IN_CHAIN("wrong"),
     /** The broker refuses it. It is larger than all accepted ones, so the task sends it alone. */
     OVER_TOPIC_LIMIT("x".repeat(100)),
     /** The task's own rules refuse it. */

@@ -44,6 +44,8 @@ final class MemoryWorker {
   /** After this many checks, {@code StallWatch} would restart a task that waits for a topic. */
   private static final int STALL_CHECKS = 8;
 
+  final MemoryChain chain = new MemoryChain();
+
   private final CdcConfig config;
   private final ConnectorModel connector;
   private final ChangeInspector inspector;
@@ -62,6 +64,8 @@ final class MemoryWorker {
   private boolean interruptsNextBatch;
   private int callsInProgress;
   private int stalledChecks;
+  private int chainFailures;
+  private SourceRecord failedInChain;
 
   /**
    * @param disconnect ends the database connections of a task that is gone
@@ -91,6 +95,8 @@ final class MemoryWorker {
       start();
     } else if (producer.hasFailed()) {
       stop("Kafka has failed it");
+    } else if (failedInChain != null) {
+      stop("the chain has failed it");
     } else if (config.requiresExactlyOnce() && !producer.isEmpty()) {
       producer
           .commitTransaction()
@@ -106,6 +112,8 @@ final class MemoryWorker {
 
   private void start() {
     schedule.note("start a task");
+    failedInChain = null;
+    chain.startTask();
     delivery =
         new SimulatedDelivery(connector, inspector, broker::describe, schedule, restartRequest);
     producer =
@@ -125,7 +133,7 @@ final class MemoryWorker {
 
   private void poll() {
     try {
-      call(() -> task.poll(this::admit).forEach(producer::send));
+      call(() -> send(task.poll(this::admit)));
     } catch (Problem.Blocked | InterruptedPoll failure) {
       stop(failure.getMessage());
     } catch (ConnectException failure) {
@@ -135,6 +143,40 @@ final class MemoryWorker {
       needsOffsetReset = true;
       stop("its offset is of another history");
     }
+  }
+
+  private void send(List<SourceRecord> records) {
+    for (SourceRecord record : records) {
+      if (!chain.passes(record)) {
+        schedule.note("the chain fails for " + inspector.eventId(record));
+        failedInChain = record;
+        chainFailures++;
+        return;
+      }
+      producer.send(record);
+    }
+  }
+
+  /** True after every few failures in the chain. */
+  boolean takeLongBackoff() {
+    boolean isLong = chainFailures >= 7;
+    if (isLong) {
+      chainFailures = 0;
+    }
+    return isLong;
+  }
+
+  private Optional<String> checkChain() {
+    Runnable park =
+        () -> {
+          if (!chain.mayPark()) {
+            throw new AssertionError("An event is parked during an outage");
+          }
+          schedule.note("park it");
+          task.parkRefused(failedInChain, "DataException");
+        };
+    return Optional.ofNullable(failedInChain)
+        .map(record -> delivery.failedInChain(record, chain.diagnosis(), park));
   }
 
   void interruptNextBatch() {
@@ -225,7 +267,10 @@ final class MemoryWorker {
     call(
         () -> {
           if (connector.parks()) {
-            delivery.checkFailed(task::parkRefused).ifPresent(request -> restartRequest = request);
+            delivery
+                .checkFailed(task::parkRefused)
+                .or(this::checkChain)
+                .ifPresent(request -> restartRequest = request);
           }
           task.stop();
         });

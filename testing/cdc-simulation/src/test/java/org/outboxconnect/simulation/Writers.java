@@ -66,6 +66,21 @@ final class Writers {
     }
   }
 
+  /** Only an event that passes tells failing events from an outage. */
+  void commitValidEvent() {
+    Event event =
+        new Event(
+            ++lastNumber,
+            schedule.oneOf(AGGREGATE_TYPES),
+            "new" + lastNumber,
+            Event.Mode.RETAINED,
+            Event.Payload.VALID);
+    MemoryServer.Transaction transaction = server.begin();
+    transaction.write(event, server.slot() == null);
+    ledger.committed(transaction.commit());
+    schedule.note("commit " + event);
+  }
+
   /** An old snapshot makes a writer copy needlessly. */
   private boolean storesCopy() {
     boolean hasOldSnapshot =

@@ -66,7 +66,17 @@ class BinaryRollbackIT {
             .with(QUARANTINE, "quarantine"),
         "cannot carry");
     database.execute("SELECT outbox_release()");
-    assertFails(released("outbox-polling.json"), "cannot carry");
+    ConnectorFile textOnly = released("outbox-polling.json");
+    create(textOnly);
+    await()
+        .atMost(UpgradeIT.TIMEOUT)
+        .until(
+            () ->
+                database
+                    .column("SELECT state || ' ' || reason FROM outbox_parked")
+                    .contains("parked payload"));
+    rest().delete(textOnly.name());
+    database.execute("DELETE FROM outbox_parked");
 
     database.execute("SELECT outbox_set_relay('cdc')");
     create(current);

@@ -126,7 +126,10 @@ public final class CdcTask extends SourceTask {
               "park needs OutboxInterceptor, which the task's producer has not loaded",
               "list it in producer.override.interceptor.classes"));
     }
-    return new Parking(new Triage(connector, topics, inspector, formats), progress.parking);
+    return new Parking(
+        new Triage(connector, topics, inspector, formats),
+        started.chain().suspects(),
+        progress.parking);
   }
 
   private PostgresCdcStore.Reader reader() {
@@ -161,7 +164,14 @@ public final class CdcTask extends SourceTask {
     }
     List<SourceRecord> released = gate.release();
     linger.polled(released.size());
-    return started.handOver(released, refused -> remedies.afterRefusal());
+    return started.handOver(released, refused -> remedies.afterRefusal(), this::failAt);
+  }
+
+  /** The offset of the next record would let the slot pass a skipped one. */
+  private void failAt(SourceRecord skipped) {
+    throw new ConnectException(
+        "An SMT or a converter threw a RetriableException for %s, which this version of Connect would drop. The event is not lost. [Hint: set errors.log.enable=true to see the exception, and errors.retry.timeout to retry it; restart the task if it stays failed]"
+            .formatted(inspector.describe(skipped)));
   }
 
   /** Omits a test event that would block all others. */
@@ -182,8 +192,8 @@ public final class CdcTask extends SourceTask {
   @Override
   public void commitRecord(SourceRecord record, @Nullable RecordMetadata metadata) {
     Delivery started = requireNonNull(delivery);
-    if (metadata == null && !started.gate().isInFlight(record)) {
-      return; // already reported as dropped
+    if (metadata == null && started.isReportedElsewhere(record)) {
+      return;
     }
     if (mayReroute
         && metadata != null
@@ -212,8 +222,9 @@ public final class CdcTask extends SourceTask {
     relay = null;
     GuardHost.setForThread(null);
     if (started != null) {
-      started.restartIfKafkaFailedTask(
-          current == null ? (record, cause) -> {} : current::parkRefused);
+      if (parks && current != null) {
+        started.restartIfRecordFailedTask(current::parkRefused);
+      }
       started.close();
     }
     if (current != null) {

@@ -148,7 +148,7 @@ final class Relay {
     }
   }
 
-  /** Parks a record that Kafka has refused. Without a session, the next task is refused again. */
+  /** Parks a record that has failed the task. Without a session, the next task fails again. */
   void parkRefused(SourceRecord record, String cause) {
     Session current = session;
     if (current != null) {

@@ -5,6 +5,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.function.IntConsumer;
+import java.util.function.Predicate;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.internal.engine.Refusal;
@@ -17,6 +18,7 @@ import org.outboxconnect.relay.internal.engine.Refusal;
 final class Batch extends AbstractList<SourceRecord> {
 
   private final List<SourceRecord> records;
+  private final Predicate<SourceRecord> endsAfter;
   private final Runnable afterSend;
   private final IntConsumer takeBack;
   private volatile @Nullable SourceRecord current;
@@ -24,11 +26,17 @@ final class Batch extends AbstractList<SourceRecord> {
   private boolean split;
 
   /**
+   * @param endsAfter gets each record that Connect has got past, and can throw
    * @param afterSend runs after the last record was sent, as the task's only chance to throw its
    *     own error for a failed send
-   * @param takeBack gets the number of records that are left if an outage ends the batch early
+   * @param takeBack gets the number of records that are left if the batch ends early
    */
-  Batch(List<SourceRecord> records, Runnable afterSend, IntConsumer takeBack) {
+  Batch(
+      List<SourceRecord> records,
+      Predicate<SourceRecord> endsAfter,
+      Runnable afterSend,
+      IntConsumer takeBack) {
+    this.endsAfter = endsAfter;
     this.records = records;
     this.afterSend = afterSend;
     this.takeBack = takeBack;
@@ -69,23 +77,48 @@ final class Batch extends AbstractList<SourceRecord> {
   public List<SourceRecord> subList(int from, int to) {
     current = null;
     split = true;
-    return records.subList(from, to);
+    return new AbstractList<>() {
+      @Override
+      public SourceRecord get(int index) {
+        return records.get(from + index);
+      }
+
+      @Override
+      public int size() {
+        return to - from;
+      }
+
+      @Override
+      public List<SourceRecord> subList(int first, int end) {
+        return Batch.this.subList(from + first, from + end);
+      }
+
+      @Override
+      public Iterator<SourceRecord> iterator() {
+        return follow(from, to);
+      }
+    };
   }
 
   @Override
   public Iterator<SourceRecord> iterator() {
+    return follow(0, records.size());
+  }
+
+  private Iterator<SourceRecord> follow(int from, int to) {
     return new Iterator<>() {
-      private int taken;
+      private int taken = from;
 
       @Override
       public boolean hasNext() {
         WriterTrace.leave();
         Refusal latest = refusal;
-        if (latest != null && latest.isOutage()) {
-          takeBack.accept(records.size() - taken);
-          taken = records.size();
+        SourceRecord last = current;
+        if ((last != null && endsAfter.test(last)) || (latest != null && latest.isOutage())) {
+          takeBack.accept(to - taken);
+          taken = to;
         }
-        if (taken < records.size()) {
+        if (taken < to) {
           return true;
         }
         afterSend.run();
@@ -95,7 +128,7 @@ final class Batch extends AbstractList<SourceRecord> {
 
       @Override
       public SourceRecord next() {
-        if (taken == records.size()) {
+        if (taken == to) {
           throw new NoSuchElementException();
         }
         SourceRecord record = records.get(taken++);

@@ -15,20 +15,28 @@ import org.outboxconnect.relay.internal.engine.Refusal;
  */
 final class ConnectWorker {
 
+  private static final String SKIPPED = "total-records-skipped";
+
   /** Null unless the producer has {@code OutboxInterceptor}. */
   final @Nullable ProducerLink link;
 
   final ProducerMetrics metrics;
   final boolean hadMetrics;
   final String clientId;
+  private final ProducerMetrics taskErrors;
+  private double skippedRecords;
+  private boolean hasSkippedCurrent;
   private volatile @Nullable Thread taskThread;
   private volatile @Nullable Batch batch;
 
-  /**
-   * @param ownClientId what the producer is called, unless the worker has one ID for all producers.
-   *     The metrics under such an ID may be another task's, so they are not used
-   */
-  ConnectWorker(@Nullable ProducerLink link, String ownClientId) {
+  ConnectWorker(@Nullable ProducerLink link, Map<String, String> settings, int task) {
+    // If the worker has one ID for all producers, the metrics under it may be another task's.
+    String ownClientId = ProducerMetrics.clientId(settings, task);
+    this.taskErrors =
+        ProducerMetrics.ofBean(
+            "kafka.connect:type=task-error-metrics,task=" + task + ",connector=",
+            String.valueOf(settings.get("name")));
+    this.skippedRecords = taskErrors.value(SKIPPED);
     this.link = link;
     this.clientId = link == null ? ownClientId : link.clientId();
     this.metrics = ProducerMetrics.ofClient(ownClientId);
@@ -63,6 +71,36 @@ final class ConnectWorker {
   @Nullable SourceRecord unfinished() {
     Batch last = batch;
     return last == null ? null : last.unfinished();
+  }
+
+  /**
+   * Whether an SMT or a converter has just thrown an exception that Connect tolerates. It reports
+   * such a record like one that a filter has dropped. Before 4.0, it always tolerates a {@code
+   * RetriableException}.
+   */
+  boolean isSkipping() {
+    if (!isTaskThread() || unfinished() == null) {
+      return false;
+    }
+    double before = skippedRecords;
+    skippedRecords = taskErrors.value(SKIPPED);
+    hasSkippedCurrent |= skippedRecords > before;
+    return hasSkippedCurrent;
+  }
+
+  /** Call it after each record, because an exactly-once worker reports a skipped one too late. */
+  boolean takeSkipped() {
+    boolean isUnsent = link != null && !link.takeSent();
+    boolean isSkipped = hasSkippedCurrent || (isUnsent && isSkipping());
+    hasSkippedCurrent = false;
+    return isSkipped;
+  }
+
+  /** The record at which the task has failed, unless Kafka or a closed producer was the cause. */
+  @Nullable SourceRecord failedInChain() {
+    boolean isOtherCause =
+        link == null || hasClosedProducer() || (link.hasFailed() && link.ownFailure() == null);
+    return isOtherCause ? null : unfinished();
   }
 
   /** Whether Connect has interrupted the last batch since the previous call. */

@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.SourceRecord;
@@ -54,6 +55,7 @@ public final class Delivery implements AutoCloseable {
   private final @Nullable ProducerLink link;
   private final TaskRestarts restarts;
   private final SendGate gate;
+  private final ChainFailures chain;
   private final @Nullable TopicWatch topics;
   private final @Nullable Culprits culprits;
   private final ScheduledExecutorService threads;
@@ -85,7 +87,7 @@ public final class Delivery implements AutoCloseable {
                   previous.topics(),
                   settings.get("name")));
     }
-    this.worker = new ConnectWorker(claim.link(), ProducerMetrics.clientId(settings, task));
+    this.worker = new ConnectWorker(claim.link(), settings, task);
     this.link = worker.link;
     this.producer = worker.metrics;
     this.restarts = new TaskRestarts(previous, reports, link);
@@ -99,6 +101,8 @@ public final class Delivery implements AutoCloseable {
     boolean enabled =
         !settings.getOrDefault("transaction.boundary", "").strip().equalsIgnoreCase("interval");
     this.gate = new SendGate(inspector, previous.windows(), quarantineTopics, enabled);
+    this.chain = new ChainFailures(connector, inspector, previous, reports, restarts);
+    gate.isolate(chain.suspects());
     this.topics =
         link == null || connector.onViolation().equals("fail")
             ? null
@@ -172,6 +176,10 @@ public final class Delivery implements AutoCloseable {
     return topics;
   }
 
+  public ChainFailures chain() {
+    return chain;
+  }
+
   /** Where the task counts the publish errors that only it can see. */
   public Feedback reports() {
     return reports;
@@ -184,13 +192,18 @@ public final class Delivery implements AutoCloseable {
    * @param commitRecord gets those records now, and has to ignore Connect's late report
    */
   public void reportDropped(Consumer<SourceRecord> commitRecord) {
-    WriterTrace.leave(); // the rest of a split batch does not
+    WriterTrace.leave(); // an interrupted batch has not
     worker.beginPoll();
     List<SourceRecord> unreported = gate.beginPoll();
     // A task that is paused in a split batch commits before it has sent the rest.
     if (!worker.hasSplitBatch()) {
       unreported.forEach(commitRecord);
     }
+  }
+
+  /** Whether to ignore a record without metadata, because it is reported in another way. */
+  public boolean isReportedElsewhere(SourceRecord record) {
+    return !gate.isInFlight(record) || worker.isSkipping();
   }
 
   /** Call it from {@code commitRecord} for a record without metadata. */
@@ -208,6 +221,9 @@ public final class Delivery implements AutoCloseable {
     if (metadata != null && quarantineTopics.contains(metadata.topic())) {
       reports.quarantined(inspector.table(record));
     }
+    if (metadata != null) {
+      chain.delivered(record);
+    }
     gate.settle(record, metadata);
   }
 
@@ -217,9 +233,13 @@ public final class Delivery implements AutoCloseable {
    * @param onRefusal called on the task's thread if Kafka has refused a record that was sent alone,
    *     for a reason in the record, and Connect is about to fail the task; returns the end of the
    *     error message
+   * @param onSkip gets a record that Connect has skipped after an exception, which ends the batch;
+   *     it has to settle that record or throw
    */
   public List<SourceRecord> handOver(
-      List<SourceRecord> released, Function<SourceRecord, String> onRefusal) {
+      List<SourceRecord> released,
+      Function<SourceRecord, String> onRefusal,
+      Consumer<SourceRecord> onSkip) {
     if (released.isEmpty()) {
       return released;
     }
@@ -237,7 +257,15 @@ public final class Delivery implements AutoCloseable {
                         refusal.isOutage() ? OUTAGE_HINT : onRefusal.apply(first)));
           }
         };
-    Batch next = new Batch(released, afterSend, gate::takeBack);
+    Predicate<SourceRecord> endsAfter =
+        record -> {
+          boolean isSkipped = worker.takeSkipped();
+          if (isSkipped) {
+            onSkip.accept(record);
+          }
+          return isSkipped;
+        };
+    Batch next = new Batch(released, endsAfter, afterSend, gate::takeBack);
     worker.follow(next);
     return next;
   }
@@ -285,14 +313,17 @@ public final class Delivery implements AutoCloseable {
   /**
    * Call it when a task that parks stops, before {@link #close}.
    *
-   * @param park gets a record that Kafka has refused, and the cause
+   * @param park gets a record that has failed the task, and the cause
    */
-  public void restartIfKafkaFailedTask(BiConsumer<SourceRecord, String> park) {
+  public void restartIfRecordFailedTask(BiConsumer<SourceRecord, String> park) {
     if (!restarts.isRequested() && culprits != null) {
-      culprits
-          .ofFailedTask(worker.unfinished(), park)
-          .ifPresentOrElse(this::restart, restarts::requestLaterIfOutageFailedTask);
+      culprits.ofFailedTask(worker.unfinished(), park).ifPresent(this::restart);
     }
+    SourceRecord failed = worker.failedInChain();
+    if (!restarts.isRequested() && failed != null && link != null) {
+      chain.failedTask(failed, gate.alone() != null, link.ownFailure(), park);
+    }
+    restarts.requestLaterIfOutageFailedTask();
   }
 
   private void restart(Culprits.Found found) {

@@ -2,6 +2,7 @@ package org.outboxconnect.connect.internal.delivery;
 
 import java.util.Map;
 import java.util.Set;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,8 @@ public final class ProducerLink implements AutoCloseable {
   private final String clientId;
   private final TopicAdmin topics;
   private final boolean compresses;
+  private boolean hasSent;
+  private volatile boolean isClosed;
   private volatile @Nullable String lastTopic;
   private volatile @Nullable Refused refused;
   private volatile @Nullable Unexplained unexplained;
@@ -73,6 +76,14 @@ public final class ProducerLink implements AutoCloseable {
   /** Takes the topic of a record, after all SMTs and before the producer waits for its metadata. */
   public void sending(String topic) {
     lastTopic = topic;
+    hasSent = true;
+  }
+
+  /** Whether a record has reached the producer since the previous call. For the task's thread. */
+  boolean takeSent() {
+    boolean was = hasSent;
+    hasSent = false;
+    return was;
   }
 
   /** Asks Kafka about the topic of the last record. Without an answer, it is not missing. */
@@ -121,6 +132,7 @@ public final class ProducerLink implements AutoCloseable {
 
   /** Call it before each batch: its errors do not explain records that were dropped earlier. */
   void beginBatch() {
+    hasSent = false;
     unexplained = null;
   }
 
@@ -142,6 +154,17 @@ public final class ProducerLink implements AutoCloseable {
     return refused;
   }
 
+  /**
+   * What a partitioner, for example, has thrown. The other errors are Kafka's, or a closed
+   * producer's.
+   */
+  @Nullable Exception ownFailure() {
+    Exception error = unreported;
+    return error instanceof KafkaException || error instanceof InterruptedException || isClosed
+        ? null
+        : error;
+  }
+
   boolean hasFailed() {
     return unreported != null;
   }
@@ -161,6 +184,7 @@ public final class ProducerLink implements AutoCloseable {
 
   @Override
   public void close() {
+    isClosed = true;
     topics.close();
   }
 }

@@ -34,9 +34,12 @@ interface ProducerMetrics {
   }
 
   static ProducerMetrics ofClient(String id) {
-    String bean =
-        "kafka.producer:type=producer-metrics,client-id="
-            + (id.matches("[\\w%. \t-]*") ? id : ObjectName.quote(id));
+    return ofBean("kafka.producer:type=producer-metrics,client-id=", id);
+  }
+
+  /** Any bean whose name ends with a value that a user has chosen. */
+  static ProducerMetrics ofBean(String prefix, String id) {
+    String bean = prefix + (id.matches("[\\w%. \t-]*") ? id : ObjectName.quote(id));
     return name -> {
       try {
         Object value =

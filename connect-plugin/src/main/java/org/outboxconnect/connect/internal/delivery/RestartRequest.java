@@ -27,7 +27,7 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
   /** Without a dollar sign, which Connect would hand to a config provider. */
   private static final Pattern FORM =
       Pattern.compile(
-          "(NEW_PRODUCER|STALLED|MISSING_TOPIC|REFUSED|METRICS) (\\d{1,18}) ([\\w.,-]*) ([\\w.,=-]*);");
+          "(NEW_PRODUCER|STALLED|MISSING_TOPIC|REFUSED|FAILED|METRICS) (\\d{1,18}) ([\\w.,-]*) ([\\w.,=-]*);");
 
   private static final Pattern WINDOW = Pattern.compile("([\\w.-]+)=(\\d{1,9})");
 
@@ -40,6 +40,8 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
     MISSING_TOPIC,
     /** The topic has refused one of several records, which the successor is to find. */
     REFUSED,
+    /** A record has failed before it reached Kafka. In place of topics, it has {@link Suspects}. */
+    FAILED,
     /** The producer's metrics have disappeared. */
     METRICS
   }

@@ -60,6 +60,7 @@ public final class SendGate {
 
   private final IdentityHashMap<SourceRecord, Entry> byRecord = new IdentityHashMap<>();
   private final TransactionBudget budget = new TransactionBudget();
+  private Predicate<SourceRecord> isSuspect = record -> false;
   private long added;
   private long polls;
   private @Nullable Entry alone;
@@ -85,6 +86,11 @@ public final class SendGate {
   /** See {@link TopicLimits#assumeNothing}. */
   synchronized void assumeNothing(TopicWatch facts, String refusing) {
     limits.assumeNothing(facts, refusing);
+  }
+
+  /** Also sends these records alone. */
+  synchronized void isolate(Suspects suspects) {
+    isSuspect = suspects::contains;
   }
 
   /** Appends records to the queue. The caller must not change the list afterwards. */
@@ -155,7 +161,7 @@ public final class SendGate {
       Entry entry = waiting.removeFirst();
       records.add(entry.record);
       bytes += entry.shape.size() + OVERHEAD;
-      alone = enabled && inFlight.isEmpty() && limits.isDoubtful(entry.shape) ? entry : null;
+      alone = enabled && inFlight.isEmpty() && isDoubtful(entry) ? entry : null;
       inFlight.add(entry);
       byRecord.put(entry.record, entry);
       limits.useWindow(entry.shape, 1);
@@ -169,7 +175,11 @@ public final class SendGate {
     if (entry == null || !enabled) {
       return entry != null;
     }
-    return limits.isDoubtful(entry.shape) ? inFlight.isEmpty() : limits.fitsWindow(entry.shape);
+    return isDoubtful(entry) ? inFlight.isEmpty() : limits.fitsWindow(entry.shape);
+  }
+
+  private boolean isDoubtful(Entry entry) {
+    return limits.isDoubtful(entry.shape) || isSuspect.test(entry.record);
   }
 
   /** Returns the last released records, which Connect has not taken, to the head of the queue. */

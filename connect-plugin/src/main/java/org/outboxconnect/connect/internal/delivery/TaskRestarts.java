@@ -33,6 +33,12 @@ public final class TaskRestarts {
     request(new RestartRequest(reason, System.currentTimeMillis(), topic, previous.windows()));
   }
 
+  void requestAfter(int seconds, Reason reason, String topic) {
+    isRequested = true;
+    CompletableFuture.delayedExecutor(seconds, TimeUnit.SECONDS)
+        .execute(() -> request(reason, topic));
+  }
+
   void request(RestartRequest request) {
     isRequested = request.reason() != Reason.METRICS;
     reports.requestRestart(request);

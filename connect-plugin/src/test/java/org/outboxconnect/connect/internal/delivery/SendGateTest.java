@@ -130,7 +130,7 @@ class SendGateTest {
     add("t", 5_000, 10);
     gate.beginPoll();
     SourceRecord dropped = releaseOne();
-    ConnectWorker worker = new ConnectWorker(null, "producer");
+    ConnectWorker worker = new ConnectWorker(null, Map.of(), 0);
     worker.beginPoll();
 
     CompletableFuture.runAsync(() -> worker.committed(gate), work -> new Thread(work).start())
@@ -174,7 +174,7 @@ class SendGateTest {
   @Test
   void should_take_back_the_rest_of_a_batch_when_an_outage_begins() {
     add("t", 1, 2, 3);
-    Batch batch = new Batch(gate.release(), () -> {}, gate::takeBack);
+    Batch batch = new Batch(gate.release(), record -> false, () -> {}, gate::takeBack);
 
     for (SourceRecord record : batch) {
       batch.refused(Refusal.of(new TopicAuthorizationException("denied")));

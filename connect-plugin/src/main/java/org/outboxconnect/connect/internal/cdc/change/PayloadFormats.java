@@ -34,6 +34,11 @@ public final class PayloadFormats {
     this.inspector = new ChangeInspector(settings);
   }
 
+  /** False for an event for which {@link #note} throws. */
+  public boolean isCarried(SourceRecord record) {
+    return carriesBytes || HeaderSet.formatOf(headersOf(record)) == PayloadFormat.JSON;
+  }
+
   /** Throws for an event that the connector's converter would publish as its stored text. */
   public void note(SourceRecord record) {
     String headers = headersOf(record);

@@ -1,5 +1,6 @@
 package org.outboxconnect.connect.internal.cdc.hold;
 
+import org.apache.kafka.connect.errors.DataException;
 import org.outboxconnect.connect.internal.cdc.store.HeldState;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.records.internal.guard.Violation;
@@ -31,6 +32,13 @@ sealed interface Decision {
         violation.rule().toString(),
         "rule [%s], %s. [Hint: %s, then run outboxctl parked retry]"
             .formatted(violation.rule(), violation.reason(), violation.hint()));
+  }
+
+  /** Only the task's own {@code DataException} is known not to quote the event. */
+  static Hold park(RuntimeException failure) {
+    String name = failure.getClass().getSimpleName();
+    return park(
+        name, failure instanceof DataException ? String.valueOf(failure.getMessage()) : name + ".");
   }
 
   static Hold awaitTopic(HeldState state, String explanation) {

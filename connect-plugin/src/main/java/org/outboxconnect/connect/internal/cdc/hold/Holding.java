@@ -183,7 +183,7 @@ public final class Holding {
 
   private List<SourceRecord> sort(List<SourceRecord> records)
       throws SQLException, InterruptedException {
-    Sorter.Sorted batch = sorter.sort(records, lastReceipt.isAcknowledged());
+    Sorter.Sorted batch = sorter.sort(records, lastReceipt.isAcknowledged(), !hasCaughtUp);
     if (!batch.hasStored()) {
       return handOver(batch);
     }
@@ -222,7 +222,7 @@ public final class Holding {
   }
 
   /**
-   * Parks a record that Kafka has refused. The session ends, and the slot repeats a streamed one.
+   * Parks a record that has failed the task. The session ends, and the slot repeats a streamed one.
    */
   public void parkRefused(SourceRecord record, String cause) throws SQLException {
     Triage.Event event = parking.triage.eventOf(record);
@@ -230,8 +230,8 @@ public final class Holding {
       return;
     }
     String explanation =
-        "Kafka refused it with %s. [Hint: see outboxctl parked list]".formatted(cause);
-    parking.report(event, parking.triage.topicOf(event), Decision.park(cause, explanation));
+        "sending it failed with %s. [Hint: see outboxctl parked list]".formatted(cause);
+    parking.report(event.id(), parking.triage.topicOf(event), Decision.park(cause, explanation));
     boolean wasReleased =
         state instanceof Releasing releasing && releasing.release.parkRefused(record, cause);
     if (!wasReleased) {

@@ -4,6 +4,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import org.outboxconnect.connect.internal.cdc.store.HeldState;
+import org.outboxconnect.connect.internal.delivery.Suspects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,16 +18,18 @@ public final class Parking {
   public record Counters(LongAdder held, LongAdder released, LongAdder parked) {}
 
   final Triage triage;
+  final Suspects suspects;
   final Counters counters;
   private final Set<String> logged = new HashSet<>();
 
-  public Parking(Triage triage, Counters counters) {
+  public Parking(Triage triage, Suspects suspects, Counters counters) {
+    this.suspects = suspects;
     this.triage = triage;
     this.counters = counters;
   }
 
   /** Logs the first event that is held for each cause and topic. For the task's thread. */
-  void report(Triage.Event event, String topic, Decision.Hold hold) {
+  void report(String eventId, String topic, Decision.Hold hold) {
     boolean isParked = hold.reason().state() == HeldState.PARKED;
     if (isParked) {
       counters.parked.increment();
@@ -37,7 +40,7 @@ public final class Parking {
       LOG.warn(
           "{} event [{}] for topic [{}]: {} Further such events are only counted",
           isParked ? "Parked" : "Holding",
-          event.id(),
+          eventId,
           topic,
           hold.explanation());
     }

@@ -91,15 +91,21 @@ final class Release {
     Decision.Hold hold = Triage.NO_EVENT;
     String topic = row.topic();
     if (stored.isEvent()) {
-      SourceRecord change = columns.change(row.schema(), row.table(), stored, offset);
-      parking.triage.note(change);
-      Triage.Event event = requireNonNull(parking.triage.eventOf(change));
-      topic = parking.triage.topicOf(event);
-      if (!(parking.triage.decide(event) instanceof Decision.Hold again)) {
-        return Optional.of(new Sent(row.sequence(), change, topic));
+      String id = "unknown";
+      try {
+        SourceRecord change = columns.change(row.schema(), row.table(), stored, offset);
+        parking.triage.note(change);
+        Triage.Event event = requireNonNull(parking.triage.eventOf(change));
+        id = event.id();
+        topic = parking.triage.topicOf(event);
+        if (!(parking.triage.decide(event) instanceof Decision.Hold again)) {
+          return Optional.of(new Sent(row.sequence(), change, topic));
+        }
+        hold = again;
+      } catch (RuntimeException e) {
+        hold = Decision.park(e); // the table or the settings may have changed since it was stored
       }
-      hold = again;
-      parking.report(event, topic, hold);
+      parking.report(id, topic, hold);
     }
     if (hold.reason().state() != row.state() || !topic.equals(row.topic())) {
       updates.add(new HeldStore.Update(row.sequence(), topic, hold.reason()));

@@ -54,8 +54,10 @@ final class Sorter {
    * Stores the events that have to wait.
    *
    * @param isAllAcknowledged whether no earlier record is in flight
+   * @param isPassAhead whether the session has yet to begin its first pass over the held events
    */
-  Sorted sort(List<SourceRecord> records, boolean isAllAcknowledged) throws SQLException {
+  Sorted sort(List<SourceRecord> records, boolean isAllAcknowledged, boolean isPassAhead)
+      throws SQLException {
     if (isAllAcknowledged) {
       mayHaveFallbackRowInFlight = false;
     }
@@ -69,7 +71,8 @@ final class Sorter {
     for (; next < records.size(); next++) {
       SourceRecord record = records.get(next);
       Triage.Event event = events.get(next);
-      if (event != null && decide(event, heldAggregates) instanceof Decision.Hold hold) {
+      if (event != null
+          && decide(event, heldAggregates, isPassAhead) instanceof Decision.Hold hold) {
         boolean isNothingInFlight = isAllAcknowledged && sendable.isEmpty();
         if (mayHaveFallbackRowInFlight || (event.isFallbackRow() && !isNothingInFlight)) {
           break;
@@ -78,7 +81,7 @@ final class Sorter {
         HeldTable table =
             heldAggregates.computeIfAbsent(row.aggregate(), first -> tables.tableFor(row));
         rows.computeIfAbsent(table, first -> new ArrayList<>()).add(row);
-        parking.report(event, row.topic(), hold);
+        parking.report(row.id(), row.topic(), hold);
         if (record instanceof Flag.FlaggedRecord flagged) {
           storedFlags.add(flagged.flag);
         }
@@ -92,8 +95,11 @@ final class Sorter {
         sendable, !rows.isEmpty(), storedFlags, List.copyOf(records.subList(next, records.size())));
   }
 
-  private Decision decide(Triage.Event event, Map<Long, HeldTable> heldAggregates) {
+  private Decision decide(
+      Triage.Event event, Map<Long, HeldTable> heldAggregates, boolean isPassAhead) {
     if (!heldAggregates.isEmpty() && heldAggregates.containsKey(event.aggregateHash())) {
+      return Decision.QUEUE;
+    } else if (isPassAhead && parking.suspects.isPremature(event.record())) {
       return Decision.QUEUE;
     }
     return triage.decide(event);
@@ -106,7 +112,7 @@ final class Sorter {
     }
   }
 
-  /** Parks an event from the stream or a fallback row, which Kafka has refused. */
+  /** Parks an event from the stream or a fallback row, which has failed the task. */
   void storeRefused(Triage.Event event, String cause) throws SQLException {
     HeldStore.NewRow row = rowOf(event, Decision.QUEUE);
     HeldTable table = tables.tableFor(row);

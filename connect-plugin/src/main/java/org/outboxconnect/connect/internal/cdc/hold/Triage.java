@@ -115,7 +115,9 @@ public final class Triage {
 
   /** Call it once for each record. The rules depend on what it adds. */
   void note(SourceRecord record) {
-    formats.note(record);
+    if (formats.isCarried(record)) {
+      formats.note(record);
+    }
   }
 
   /** Null for a heartbeat, or another application's message. */
@@ -138,6 +140,8 @@ public final class Triage {
   Decision decide(Event event) {
     if (event.row == null) {
       return NO_EVENT;
+    } else if (!formats.isCarried(event.change)) {
+      return Decision.park(Violation.NOT_CARRIED);
     }
     var headers = event.change.headers();
     Violation violation =

@@ -7,6 +7,7 @@ import org.outboxconnect.contract.internal.TopicNaming;
 import org.outboxconnect.records.internal.guard.Rule;
 import org.outboxconnect.records.internal.guard.Violation;
 import org.outboxconnect.relay.RelayListener;
+import org.outboxconnect.relay.internal.engine.Refusal.Consequence;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.EventRow;
 import org.outboxconnect.relay.store.StoreException;
@@ -86,7 +87,7 @@ final class Dispatch {
                 Rule.RECORD_SIZE,
                 "It has more than twice the size of payload.max.bytes, and was not loaded",
                 "none")
-            : messages.violation(row);
+            : messages.violation(row, sender.carriesBytes());
     if (violation != null) {
       sender.reportError(
           "Event [%s] violates rule [%s], and was parked.".formatted(event.id(), violation.rule()));
@@ -109,7 +110,7 @@ final class Dispatch {
       } else if (refusal.isOutage()) {
         unavailable(outcome.event(), outcome.topic(), refusal);
       } else {
-        refused(outcome.event(), outcome.topic(), refusal, true);
+        refused(outcome.event(), outcome.topic(), refusal, refusal.consequence());
       }
       anyRefused |= refusal != null;
     }
@@ -150,23 +151,36 @@ final class Dispatch {
     listener.onRefused();
     sender.reportRefusal(
         topic,
-        "Cannot send to %s: %s. Its events wait, and delivery resumes by itself. Check the producer's ACLs and credentials, and the brokers."
-            .formatted(refusal.partition().describe(topic), refusal.cause()));
+        "Cannot send to %s: %s. Its events wait, and delivery resumes by itself. Check %s."
+            .formatted(
+                refusal.partition().describe(topic),
+                refusal.cause() + (refusal.isInChain() ? " at event [" + event.id() + "]" : ""),
+                refusal.suspects()));
     outages.refused(event, topic, refusal);
     interrupted(event);
   }
 
-  /** Without retries, the event is parked whatever attempts it has left. */
-  void refused(Event event, String topic, Refusal refusal, boolean retries) throws StoreException {
+  void refused(Event event, String topic, Refusal refusal, Consequence consequence)
+      throws StoreException {
     listener.onRefused();
+    inFlight.remove(List.of(event));
+    if (refusal.isInChain()) {
+      String failure = "An SMT, a converter or the producer failed with " + refusal.cause();
+      sender.reportError("%s for event [%s] for topic [%s].".formatted(failure, event.id(), topic));
+      held.refused(event, refusal.cause(), failure, consequence);
+      return;
+    }
     String cause =
         refusal.isExplained()
             ? ": " + refusal.cause()
             : ", or an SMT dropped it; " + refusal.cause();
     sender.reportRefusal(
         topic, "Kafka rejected event [%s] for topic [%s]%s.".formatted(event.id(), topic, cause));
-    held.refused(event, "Kafka rejected it for topic [%s]%s".formatted(topic, cause), retries);
-    inFlight.remove(List.of(event));
+    held.refused(
+        event,
+        HeldEvents.REFUSED,
+        "Kafka rejected it for topic [%s]%s".formatted(topic, cause),
+        consequence);
   }
 
   /** Takes back the queued events. Only a rescan reads them again. */

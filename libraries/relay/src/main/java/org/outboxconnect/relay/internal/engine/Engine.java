@@ -149,8 +149,8 @@ public final class Engine implements AutoCloseable {
   }
 
   /** Parks an event at once whose refusal the host cannot report through its receipt. */
-  public void park(Outcomes.Receipt receipt) throws StoreException {
-    dispatch.refused(receipt.event(), receipt.topic(), Refusal.of(null), false);
+  public void park(Outcomes.Receipt receipt, Refusal refusal) throws StoreException {
+    dispatch.refused(receipt.event(), receipt.topic(), refusal, Refusal.Consequence.PARK);
   }
 
   /**

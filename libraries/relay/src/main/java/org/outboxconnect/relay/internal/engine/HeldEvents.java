@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.records.internal.guard.Rule;
 import org.outboxconnect.relay.RelayListener;
+import org.outboxconnect.relay.internal.engine.Refusal.Consequence;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.EventRow;
 import org.outboxconnect.relay.store.Parked;
@@ -34,7 +35,7 @@ public final class HeldEvents {
   /** In one poll. */
   private static final int MAX_RETRIES = 100;
 
-  private static final String REFUSED = "refused";
+  static final String REFUSED = "refused";
 
   private static final Logger LOG = LoggerFactory.getLogger(HeldEvents.class);
 
@@ -249,19 +250,19 @@ public final class HeldEvents {
     }
   }
 
-  /**
-   * Kafka has refused the event.
-   *
-   * @param retries false parks it, whatever attempts it has left
-   */
-  void refused(Event event, String details, boolean retries) throws StoreException {
+  /** An attempt has failed for this event, and not for its whole topic. */
+  void refused(Event event, String reason, String details, Consequence consequence)
+      throws StoreException {
     Held one = heldOrNew(event, 1, State.RETRYING);
     one.isInFlight = false;
     one.backOff();
-    if (retries && one.attempts < maxAttempts) {
-      save(one, REFUSED);
+    if (consequence == Consequence.RETRY) {
+      one.attempts = Math.min(one.attempts, maxAttempts - 1);
+    }
+    if (consequence != Consequence.PARK && one.attempts < maxAttempts) {
+      save(one, reason);
     } else {
-      park(one, REFUSED, details);
+      park(one, reason, details);
     }
   }
 

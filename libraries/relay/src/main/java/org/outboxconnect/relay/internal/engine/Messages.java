@@ -35,6 +35,12 @@ public final class Messages {
     return rules.brokenBy(new Columns(row), HeaderSet.formatOf(row.headers()), PriorHeaders.NONE);
   }
 
+  @Nullable Violation violation(EventRow row, boolean carriesBytes) {
+    return carriesBytes || HeaderSet.formatOf(row.headers()) == PayloadFormat.JSON
+        ? violation(row)
+        : Violation.NOT_CARRIED;
+  }
+
   /** The message of a row without a violation. */
   public Message of(EventRow row) {
     Columns columns = new Columns(row);

@@ -91,9 +91,10 @@ final class Outages {
     }
     ofType.add(new Outage(event.aggregateType(), topic, partition));
     LOG.warn(
-        "Cannot send to {}: {}. Its events wait in the outbox, and delivery resumes by itself. [Hint: check the producer's ACLs and credentials, and the brokers]",
+        "Cannot send to {}: {}. Its events wait in the outbox, and delivery resumes by itself. [Hint: check {}]",
         partition.describe(topic),
-        refusal.cause());
+        refusal.cause(),
+        refusal.suspects());
   }
 
   /**

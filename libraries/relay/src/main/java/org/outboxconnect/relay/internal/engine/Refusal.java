@@ -1,5 +1,6 @@
 package org.outboxconnect.relay.internal.engine;
 
+import java.util.Objects;
 import java.util.Optional;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.errors.CorruptRecordException;
@@ -19,7 +20,19 @@ public final class Refusal {
   /** The record was not at fault, and may be sent again at once. */
   public static final Refusal CANCELLED = new Refusal(false);
 
-  private final boolean isOutageByDefault;
+  /** What the engine does with the event. */
+  public enum Consequence {
+    /** It waits with all others of its topic or partition. */
+    SUSPEND_TOPIC,
+    /** It is sent again, however often, because nothing shows that it is at fault. */
+    RETRY,
+    /** It is sent again, and parked after its last attempt. */
+    COUNT_ATTEMPT,
+    PARK
+  }
+
+  private final Consequence byDefault;
+  private final @Nullable String chainCause;
   private volatile @Nullable Exception error;
   private Partition partition = Partition.ALL;
 
@@ -29,7 +42,17 @@ public final class Refusal {
    * @param isOutageByDefault the verdict as long as the producer's error is unknown
    */
   public Refusal(boolean isOutageByDefault) {
-    this.isOutageByDefault = isOutageByDefault;
+    this(isOutageByDefault ? Consequence.SUSPEND_TOPIC : Consequence.COUNT_ATTEMPT, null);
+  }
+
+  private Refusal(Consequence byDefault, @Nullable String chainCause) {
+    this.byDefault = byDefault;
+    this.chainCause = chainCause;
+  }
+
+  /** Creates it for the exception of an SMT or a converter, by its name. */
+  public static Refusal inChain(String cause, Consequence consequence) {
+    return new Refusal(consequence, cause);
   }
 
   /** Creates it with the producer's error, if that is known. */
@@ -58,8 +81,26 @@ public final class Refusal {
 
   /** Whether any other record for the topic would have been refused too. */
   public boolean isOutage() {
+    return consequence() == Consequence.SUSPEND_TOPIC;
+  }
+
+  Consequence consequence() {
     Exception known = error;
-    return known == null ? isOutageByDefault : !concernsRecord(known);
+    if (known == null) {
+      return byDefault;
+    }
+    return concernsRecord(known) ? Consequence.COUNT_ATTEMPT : Consequence.SUSPEND_TOPIC;
+  }
+
+  boolean isInChain() {
+    return chainCause != null;
+  }
+
+  /** What an operator should look at during an outage. */
+  String suspects() {
+    return isInChain()
+        ? "the SMTs and converters, and the services that they call"
+        : "the producer's ACLs and credentials, and the brokers";
   }
 
   private static boolean concernsRecord(Exception error) {
@@ -79,7 +120,7 @@ public final class Refusal {
   public String cause() {
     Exception known = error;
     return known == null
-        ? "the worker's log has the cause"
+        ? Objects.requireNonNullElse(chainCause, "the worker's log has the cause")
         : missingClass(known).orElse(known.getClass().getSimpleName());
   }
 

@@ -27,6 +27,11 @@ public interface Sender {
     return List.of();
   }
 
+  /** False if the host would publish a binary payload or a tombstone as its stored text. */
+  default boolean carriesBytes() {
+    return true;
+  }
+
   /** False skips the test event of outboxctl, which the sender then reports. */
   default boolean admitsTestEvent(Message message) throws InterruptedException {
     return true;

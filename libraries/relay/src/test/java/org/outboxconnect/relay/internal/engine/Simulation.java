@@ -280,7 +280,9 @@ final class Simulation implements Ticker {
       return Refusal.CANCELLED;
     } else if (oversized.contains(event)) {
       count("refusal");
-      return Refusal.of(new RecordTooLargeException());
+      return random.nextInt(3) == 0
+          ? Refusal.inChain("DataException", Refusal.Consequence.values()[random.nextInt(4)])
+          : Refusal.of(new RecordTooLargeException());
     }
     assertThat(
             committed.subList(0, (int) event.position() - 1).stream()

@@ -48,7 +48,9 @@ public final class SimulatedTask {
                 ticker,
                 delivery.gate,
                 progress,
-                connector.parks() ? new Parking(triage, progress.parking) : null));
+                connector.parks()
+                    ? new Parking(triage, delivery.suspects, progress.parking)
+                    : null));
   }
 
   /** The admission is the last code that can fail before the gate has the records. */

@@ -18,6 +18,7 @@ public final class SimulatedDelivery {
 
   public final SendGate gate;
   public final TopicWatch topics;
+  public final Suspects suspects;
   private final ProducerLink link = ProducerLink.register(Map.of());
   private final Culprits culprits;
   private final Ticker ticker;
@@ -35,6 +36,13 @@ public final class SimulatedDelivery {
     this.gate = new SendGate(inspector, Map.of(), Set.of(), true);
     this.topics = new TopicWatch(link, broker::apply, ticker, true, gate::forgetAcceptedSize);
     this.culprits = new Culprits(gate, inspector, link, topics, connector.heartbeatTopic());
+    this.suspects =
+        new Suspects(
+            inspector,
+            connector.heartbeatTopic(),
+            RestartRequest.parse(restartRequest),
+            nowMillis());
+    gate.isolate(suspects);
     if (connector.parks()) {
       culprits.after(RestartRequest.parse(restartRequest), nowMillis());
     }
@@ -53,6 +61,7 @@ public final class SimulatedDelivery {
   }
 
   public void acknowledged(SourceRecord record, String topic) {
+    suspects.delivered(record);
     gate.settle(record, new RecordMetadata(new TopicPartition(topic, 0), 0, 0, 0, 0, 0));
   }
 
@@ -76,6 +85,15 @@ public final class SimulatedDelivery {
   /** A request to restart, if Kafka has failed the task. */
   public Optional<String> checkFailed(BiConsumer<SourceRecord, String> park) {
     return culprits.ofFailedTask(null, park).map(this::request);
+  }
+
+  /** The request to restart after the chain has failed the task. */
+  public String failedInChain(SourceRecord record, Diagnosis.Scope scope, Runnable park) {
+    Suspects.Verdict verdict = suspects.failed(record, isAlone(), scope);
+    if (verdict.parks()) {
+      park.run();
+    }
+    return request(new Culprits.Found(RestartRequest.Reason.FAILED, verdict.note()));
   }
 
   private String request(Culprits.Found found) {

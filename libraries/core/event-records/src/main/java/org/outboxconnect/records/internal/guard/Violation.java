@@ -10,6 +10,16 @@ package org.outboxconnect.records.internal.guard;
  */
 public record Violation(Rule rule, String reason, String topic, String hint) {
 
+  /**
+   * Of a binary payload or a tombstone, which another converter would publish as its stored text.
+   */
+  public static final Violation NOT_CARRIED =
+      new Violation(
+          Rule.PAYLOAD,
+          "The connector cannot carry a binary payload or a tombstone without OutboxConverter",
+          "none",
+          "set value.converter=org.outboxconnect.connect.OutboxConverter");
+
   /** With the rule's own hint. */
   public Violation(Rule rule, String reason, String topic) {
     this(rule, reason, topic, rule.hint());

@@ -1,0 +1,237 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import java.io.InterruptedIOException;
+import java.net.SocketException;
+import java.net.UnknownHostException;
+import java.net.http.HttpTimeoutException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.connect.errors.RetriableException;
+import org.apache.kafka.connect.header.Header;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.apache.kafka.connect.storage.Converter;
+import org.apache.kafka.connect.storage.HeaderConverter;
+import org.apache.kafka.connect.storage.SimpleHeaderConverter;
+import org.apache.kafka.connect.transforms.Transformation;
+import org.apache.kafka.connect.transforms.predicates.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.delivery.Diagnosis.Scope;
+import org.outboxconnect.contract.internal.Causes;
+import org.outboxconnect.contract.internal.Daemons;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.contract.internal.connector.Plugin;
+import org.outboxconnect.smt.internal.row.GuardHost;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Repeats a failure in new instances of a connector's SMTs and converters, because Connect does not
+ * show a task their exceptions. It sends nothing. A converter that only the worker's properties
+ * name is unknown to the task, and is left out.
+ */
+final class ChainCopy implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ChainCopy.class);
+  private static final long MAX_MILLIS = 10_000;
+
+  private static final List<Class<?>> OUTAGES =
+      List.of(
+          SocketException.class,
+          UnknownHostException.class,
+          InterruptedIOException.class,
+          HttpTimeoutException.class,
+          SSLException.class,
+          TimeoutException.class,
+          RetriableException.class,
+          org.apache.kafka.common.errors.RetriableException.class,
+          LinkageError.class);
+
+  /** Returns null for a record that it drops. */
+  private interface Step extends BiFunction<SourceRecord, Headers, @Nullable SourceRecord> {}
+
+  private final ConnectorModel connector;
+  private final List<Object> plugins = new ArrayList<>();
+  private final List<Step> steps = new ArrayList<>();
+
+  private ChainCopy(ConnectorModel connector) {
+    this.connector = connector;
+  }
+
+  /**
+   * Blocks for at most ten seconds.
+   *
+   * @param delivered an event that has passed the chain before
+   */
+  static Diagnosis diagnose(
+      ConnectorModel connector,
+      EventInspector inspector,
+      SourceRecord failed,
+      @Nullable SourceRecord delivered) {
+    boolean isSameTopic =
+        delivered != null && inspector.topic(delivered).equals(inspector.topic(failed));
+    var result = new AtomicReference<>(new Diagnosis("TimeoutException", Scope.OUTAGE));
+    Runnable repeat =
+        () -> {
+          GuardHost.setForThread(new GuardHost(true, row -> {}, ""));
+          try (ChainCopy copy = new ChainCopy(connector)) {
+            copy.configure();
+            result.set(copy.compare(failed, delivered, isSameTopic));
+          } catch (Exception | LinkageError e) {
+            LOG.warn("Cannot copy the SMTs and converters to name a failure: {}", causeOf(e));
+            result.set(isOutage(e) ? new Diagnosis(causeOf(e), Scope.OUTAGE) : Diagnosis.UNKNOWN);
+          }
+        };
+    Daemons.runAndWait("outbox-diagnosis", repeat, MAX_MILLIS);
+    return Objects.requireNonNull(result.get());
+  }
+
+  private Diagnosis compare(
+      SourceRecord failed, @Nullable SourceRecord delivered, boolean isSameTopic) {
+    // In this order, so that the end of an outage cannot look like the event's fault.
+    boolean othersFail = delivered != null && failureOf(delivered).isPresent();
+    Throwable error = failureOf(failed).orElse(null);
+    if (error == null) {
+      return Diagnosis.UNKNOWN;
+    } else if (othersFail || (isOutage(error) && !isSameTopic)) {
+      return new Diagnosis(causeOf(error), Scope.OUTAGE);
+    }
+    boolean isProven = delivered != null && !isOutage(error);
+    return new Diagnosis(causeOf(error), isProven ? Scope.EVENT : Scope.UNKNOWN);
+  }
+
+  private static boolean isOutage(Throwable error) {
+    return Causes.of(error).anyMatch(e -> OUTAGES.stream().anyMatch(type -> type.isInstance(e)));
+  }
+
+  private static String causeOf(Throwable error) {
+    return Diagnosis.nameOf(Causes.root(error));
+  }
+
+  private Optional<Throwable> failureOf(SourceRecord given) {
+    Headers headers = new ProducerRecord<>("", "").headers();
+    try {
+      SourceRecord record = given;
+      for (int i = 0; record != null && i < steps.size(); i++) {
+        record = steps.get(i).apply(record, headers);
+      }
+      return Optional.empty();
+    } catch (Throwable e) {
+      return Optional.of(e);
+    }
+  }
+
+  private void configure() throws ReflectiveOperationException {
+    for (Plugin smt : connector.transforms()) {
+      addSmt(smt);
+    }
+    addHeaderConverter();
+    addConverter("key.converter", true);
+    addConverter("value.converter", false);
+  }
+
+  @SuppressWarnings("unchecked") // as in Connect
+  private void addSmt(Plugin smt) throws ReflectiveOperationException {
+    var transformation = (Transformation<SourceRecord>) create(smt.setting("type", ""));
+    transformation.configure(smt.settings());
+    if (smt.predicate().alias().isEmpty()) {
+      steps.add((record, headers) -> enter(transformation).apply(record));
+      return;
+    }
+    var predicate = (Predicate<SourceRecord>) create(smt.predicate().setting("type", ""));
+    predicate.configure(smt.predicate().settings());
+    boolean negate = Boolean.parseBoolean(smt.setting("negate", ""));
+    steps.add(
+        (record, headers) ->
+            enter(predicate).test(record) == negate ? record : enter(transformation).apply(record));
+  }
+
+  private void addHeaderConverter() throws ReflectiveOperationException {
+    String key = "header.converter";
+    var converter =
+        (HeaderConverter) create(connector.setting(key, SimpleHeaderConverter.class.getName()));
+    Map<String, String> settings = settingsOf(key);
+    settings.put("converter.type", "header");
+    converter.configure(settings);
+    steps.add(
+        (record, headers) -> {
+          enter(converter);
+          for (Header one : record.headers()) {
+            headers.add(
+                one.key(),
+                converter.fromConnectHeader(record.topic(), one.key(), one.schema(), one.value()));
+          }
+          return record;
+        });
+  }
+
+  private void addConverter(String key, boolean isKey) throws ReflectiveOperationException {
+    if (connector.setting(key, "").isEmpty()) {
+      return;
+    }
+    var converter = (Converter) create(connector.setting(key, ""));
+    converter.configure(settingsOf(key), isKey);
+    steps.add(
+        (record, headers) -> {
+          enter(converter);
+          if (isKey) {
+            converter.fromConnectData(record.topic(), headers, record.keySchema(), record.key());
+          } else {
+            converter.fromConnectData(
+                record.topic(), headers, record.valueSchema(), record.value());
+          }
+          return record;
+        });
+  }
+
+  private Map<String, String> settingsOf(String converter) {
+    Map<String, String> own = new HashMap<>();
+    for (Map.Entry<String, String> setting : connector.settings().entrySet()) {
+      if (setting.getKey().startsWith(converter + ".")) {
+        own.put(setting.getKey().substring(converter.length() + 1), setting.getValue());
+      }
+    }
+    return own;
+  }
+
+  /** The parent of a plugin's class loader finds the worker's other plugins, also by alias. */
+  private Object create(String type) throws ReflectiveOperationException {
+    Class<?> plugin = ChainCopy.class.getClassLoader().loadClass(type);
+    if (!plugin.getName().matches("(org\\.outboxconnect|io\\.debezium)\\..*")
+        && Stream.of(plugin.getMethods()).anyMatch(m -> m.getName().equals("withPluginMetrics"))) {
+      // It could fail for every record without the metrics that only the worker supplies.
+      throw new InstantiationException(type);
+    }
+    Thread.currentThread().setContextClassLoader(plugin.getClassLoader());
+    plugins.add(plugin.getConstructor().newInstance());
+    return plugins.get(plugins.size() - 1);
+  }
+
+  private static <T> T enter(T plugin) {
+    Thread.currentThread().setContextClassLoader(plugin.getClass().getClassLoader());
+    return plugin;
+  }
+
+  @Override
+  public void close() {
+    for (Object plugin : plugins) {
+      try {
+        if (plugin instanceof AutoCloseable open) {
+          enter(open).close();
+        }
+      } catch (Exception e) {
+        LOG.debug("Cannot close the copy of {}: {}", plugin.getClass(), causeOf(e));
+      }
+    }
+  }
+}
