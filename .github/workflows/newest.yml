@@ -1,0 +1,50 @@
+name: Newest
+
+# Tries the newest releases of Kafka and Debezium, whose minor and major updates Dependabot ignores. It commits nothing.
+on:
+  schedule:
+    - cron: "17 3 * * 1"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  newest:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+      # -Dkafka.version would miss the servers, and replace the older API that the plugins compile against.
+      - name: Select the newest releases
+        shell: bash
+        run: |
+          version() { sed -n "s|.*<$1.version>\(.*\)</.*|\1|p" pom.xml; }
+          kafka=$(version kafka)
+          debezium=$(version debezium)
+          mvn -B -ntp -N org.codehaus.mojo:versions-maven-plugin:2.18.0:update-properties -DgenerateBackupPoms=false \
+            -DincludeProperties=kafka.version,debezium.version -Dmaven.version.ignore='(?i).*(alpha|beta|cr|rc).*'
+          git grep -lF ">$kafka<" testing/embedded-stack/runtimes | xargs sed -i "s|>$kafka<|>$(version kafka)<|"
+          # This includes FastPath.TESTED_DEBEZIUM, so that the fast path runs too.
+          git grep -lF "$debezium" | xargs sed -i "s|$debezium|$(version debezium)|g"
+          echo "Kafka $(version kafka), Debezium $(version debezium)" | tee -a "$GITHUB_STEP_SUMMARY"
+      # Not the whole gate, which also pins the archive's list of jars.
+      - name: Test the main paths, loss and order
+        run: >-
+          mvn -B -ntp verify -Pci -pl testing/integration-tests -am -Dfailsafe.failIfNoSpecifiedTests=false
+          -Dit.test=CdcPathIT,PollingPathIT,ParkingIT,SpillIT,RecordBytesIT,ResumeIT,ServerFaultsIT,ParkingFaultsIT,PollingFaultsIT,ExactlyOnceKillsIT
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: test-logs
+          path: |
+            **/target/surefire-reports
+            **/target/failsafe-reports
+            **/target/stack-logs
