@@ -150,7 +150,7 @@ final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--held",
       description =
-          "pipeline: only drain_vs_tuned_debezium, and the drain, slot lag and heap with 100000 held events and without.")
+          "pipeline: only drain_vs_tuned_debezium, and the drain, slot lag and heap with a million held events and without.")
   private boolean held;
 
   @Option(

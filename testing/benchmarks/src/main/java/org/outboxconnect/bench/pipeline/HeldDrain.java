@@ -26,7 +26,7 @@ final class HeldDrain {
   static final String LAG = "_slot_lag";
   static final String HEAP = "_heap";
 
-  private static final int MAX_HELD = 100_000;
+  private static final int MAX_HELD = 1_000_000;
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
   private static final Pattern TOTAL = Pattern.compile("(?m)^Total +\\d+ +(\\d+)");
 
@@ -42,8 +42,8 @@ final class HeldDrain {
   }
 
   /**
-   * Holds 100,000 events, or as many as a smaller backlog has, and deletes them afterwards. Each
-   * side drains twice, in an order that cancels a drift, and once after a full garbage collection.
+   * Holds a million events, or ten times a smaller backlog, and deletes them afterwards. Each side
+   * drains twice, in an order that cancels a drift, and once after a full garbage collection.
    */
   static Map<String, Double> measure(EmbeddedStack stack, RunningRelay relay, int backlog)
       throws Exception {
@@ -54,7 +54,7 @@ final class HeldDrain {
       try {
         run.drain(WITHOUT, backlog);
         run.measureLagAndHeap(WITHOUT);
-        run.hold(Math.min(MAX_HELD, backlog));
+        run.hold(Math.min(MAX_HELD, 10 * backlog));
         statement.execute("VACUUM ANALYZE outbox_held"); // else autovacuum runs during a drain
         run.drain(WITH, backlog);
         run.drain(WITH, backlog);
@@ -84,16 +84,25 @@ final class HeldDrain {
     values.put(prefix + HEAP, liveHeapBytes() / 1e6);
   }
 
-  /** Their topic accepts no record of their size. */
+  /** The relay parks one, whose topic accepts no record of its size. The others are its copies. */
   private void hold(int events) throws SQLException {
     String type = "held-" + System.nanoTime();
     stack.broker().createTopic(type + ".events", 1, Map.of("max.message.bytes", "200"));
-    for (int first = 0; first < events; first += 1_000) {
-      number(
-          "SELECT count(outbox_write('%s', n::text, 'Placed', to_jsonb(repeat('x', 498)))) FROM generate_series(%d, %d) AS n"
-              .formatted(type, first, Math.min(events, first + 1_000) - 1));
-    }
+    number(
+        "SELECT count(outbox_write('%s', '0', 'Placed', to_jsonb(repeat('x', 498))))"
+            .formatted(type));
     settledLag();
+    number(
+"""
+WITH copies AS (
+  INSERT INTO outbox_held (slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash,
+    topic, state, reason, attempts, column_names, column_types, column_texts, bytes)
+  SELECT slot_name, place + n, outbox_table, md5(n::text)::uuid, lsn, committed_at, hashint8extended(n, 0),
+    topic, state, reason, attempts, column_names, column_types, column_texts, bytes
+  FROM outbox_held, generate_series(1, %1$d) AS n)
+UPDATE outbox_held_slots SET last_place = last_place + %1$d, operator_changes = operator_changes + 1
+RETURNING last_place"""
+            .formatted(events - 1));
     long held = number("SELECT count(*) FROM outbox_held");
     if (held != events) {
       throw new IllegalStateException("Expected %d held events, found %d".formatted(events, held));

@@ -74,7 +74,7 @@ final class PipelineLines {
     List<Line> lines =
         new ArrayList<>(
             List.of(
-                faster("drain_with_held_vs_without", with, without).withBar(0.9), with, without));
+                faster("drain_with_held_vs_without", with, without).withBar(0.8), with, without));
     for (String prefix : List.of(HeldDrain.WITH, HeldDrain.WITHOUT)) {
       lines.add(Figure.of(Side.OURS, prefix + HeldDrain.LAG, "bytes"));
       lines.add(Figure.of(Side.OURS, prefix + HeldDrain.HEAP, "mb"));

@@ -1,6 +1,7 @@
 package org.outboxconnect.it.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
 
 import java.nio.file.Files;
@@ -228,11 +229,13 @@ class ChainFailuresIT {
       write(type, "'a'", 1, 1, "valid");
       awaitParked("aggregate-type-not-listed");
       parking.awaitConfirmation();
-      pipeline.run("ALTER PUBLICATION outbox SET TABLE outbox, outbox_heartbeat");
-      pipeline.reconfigure(
+      ConnectorFile timed =
           connector(CDC)
               .with("transforms.guard.created.at.header", "true")
-              .with("transforms.headers.created.at.header", "true"));
+              .with("transforms.headers.created.at.header", "true");
+      String refusal = catchThrowable(() -> pipeline.rest().put(timed)).getMessage();
+      pipeline.run(refusal.substring(refusal.indexOf("BEGIN;"), refusal.indexOf("COMMIT") + 6));
+      pipeline.reconfigure(timed);
 
       pipeline.run("SELECT outbox_release()");
       awaitParked("DataException");

@@ -13,6 +13,7 @@ import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.contract.internal.connector.Plugin;
 
 /** The result of checking server, role, slot and publication. Checking changes nothing. */
 public final class DatabaseCheck {
@@ -24,6 +25,17 @@ public final class DatabaseCheck {
       """;
   private static final String HOLDING_SCHEMAS =
       "SELECT pronamespace::regnamespace::text FROM pg_proc WHERE proname = 'outbox_cdc_hold'";
+
+  /** The outer row stands in for the columns that PostgreSQL 14 does not have. */
+  private static final String ADD_CREATED_AT =
+      """
+      SELECT command FROM (SELECT NULL::name[] AS attnames, NULL::text AS rowfilter) AS postgres_14, LATERAL (
+        SELECT format('BEGIN; ALTER PUBLICATION %1$I DROP TABLE %2$I.%3$I; ALTER PUBLICATION %1$I ADD TABLE %2$I.%3$I (%4$s, created_at)%5$s; COMMIT',
+          pubname, schemaname, tablename, (SELECT string_agg(quote_ident(name), ', ') FROM unnest(attnames) AS name), ' WHERE (' || rowfilter || ')')
+        FROM pg_publication_tables
+        WHERE pubname = ? AND schemaname || '.' || tablename = ANY (?::text[]) AND 'created_at' <> ALL (attnames)) AS lacking (command)
+      """;
+
   private static final String RECOVERY = "follow docs/operations/slot-recovery.md";
 
   public final List<Problem> problems = new ArrayList<>();
@@ -147,7 +159,7 @@ public final class DatabaseCheck {
       throws SQLException {
     ConnectorModel connector = new ConnectorModel(config.given());
     String topicsKey = connector.ruleKey(ExplicitTopics.KEY);
-    List<Problem> harmful = new ArrayList<>();
+    List<Problem> harmful = new ArrayList<>(unpublishedColumns(database, connector));
     for (String installation : database.installationsWith("outbox_cdc_hold")) {
       if (!connector.parks()
           && !PostgresHeldStore.aggregates(database, installation, config.slot(), Long.MIN_VALUE, 1)
@@ -170,6 +182,27 @@ public final class DatabaseCheck {
       }
     }
     return harmful;
+  }
+
+  private List<Problem> unpublishedColumns(CdcConnection database, ConnectorModel connector)
+      throws SQLException {
+    for (Plugin smt : connector.transforms()) {
+      if (smt.type().matches("Outbox(Guard|Headers)")
+          && Boolean.parseBoolean(smt.setting("created.at.header", ""))
+          && connector.transform("OutboxMessage").isEmpty()) {
+        return database.query(
+            ADD_CREATED_AT,
+            row ->
+                new Problem(
+                    smt.key("created.at.header"),
+                    "the publication lacks the column created_at, so every event would fail the task",
+                    "set this key when the slot has no event from before this statement: "
+                        + row.getString(1)),
+            connector.publication(),
+            outboxes.toArray(String[]::new));
+      }
+    }
+    return List.of();
   }
 
   Findings orThrow() {
