@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.connect.errors.ConnectException;
@@ -129,6 +130,13 @@ public final class PollingOutboxTask extends SourceTask {
         engine = open(started);
       }
       List<SourceRecord> records = engine.poll() ? started.gate().release() : List.of();
+      // The gate releases a suspect alone.
+      Optional<Refusal> postponed =
+          records.stream().findFirst().flatMap(started.chain()::postponed);
+      if (postponed.isPresent() && records.size() == 1) {
+        refuse(records.get(0), postponed.get());
+        return null;
+      }
       counters.onSent(records.size());
       return records.isEmpty()
           ? null
@@ -185,9 +193,12 @@ public final class PollingOutboxTask extends SourceTask {
   }
 
   private void onSkip(SourceRecord record) {
-    Delivery started = requireNonNull(delivery);
-    EventRecord.receiptOf(record).settle(started.chain().skipped(record));
-    started.settle(record, null);
+    refuse(record, requireNonNull(delivery).chain().skipped(record));
+  }
+
+  private void refuse(SourceRecord record, Refusal refusal) {
+    EventRecord.receiptOf(record).settle(refusal);
+    requireNonNull(delivery).settle(record, null);
   }
 
   private void parkFailed(SourceRecord record, String cause) {

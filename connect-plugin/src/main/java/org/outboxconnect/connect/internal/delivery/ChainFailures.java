@@ -1,9 +1,12 @@
 package org.outboxconnect.connect.internal.delivery;
 
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +15,7 @@ import org.outboxconnect.connect.internal.delivery.RestartRequest.Reason;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.relay.internal.engine.Refusal;
 import org.outboxconnect.relay.internal.engine.Refusal.Consequence;
+import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,12 +30,19 @@ public final class ChainFailures {
   /** So many skipped events in a row suspend a topic, which could otherwise fill the engine. */
   private static final int MAX_IN_A_ROW = 100;
 
+  private static final int PROBES_PER_EVENT = 3;
+  private static final int MAX_REMEMBERED = 10_000;
+  private static final int SUSPECT_EVENT_SECONDS = 5;
+  private static final int SUSPECT_TOPIC_SECONDS = 60;
+
   private final ConnectorModel connector;
   private final EventInspector inspector;
   private final Suspects suspects;
   private final Feedback reports;
   private final TaskRestarts restarts;
   private final Map<String, Set<String>> skippedInARow = new ConcurrentHashMap<>();
+  private final Map<String, Integer> outageProbes = new HashMap<>();
+  private final long startNanos = System.nanoTime();
   private @Nullable SourceRecord deliveredBeforeLastSkip;
 
   ChainFailures(
@@ -72,32 +83,61 @@ public final class ChainFailures {
     deliveredBeforeLastSkip = suspects.lastDelivered();
     Set<String> inARow =
         skippedInARow.computeIfAbsent(inspector.topic(record), topic -> new HashSet<>());
-    inARow.add(inspector.eventId(record));
+    boolean isFirstInRow = inARow.add(inspector.eventId(record));
     if (inARow.size() > MAX_IN_A_ROW) {
       inARow.clear();
       return Consequence.SUSPEND_TOPIC;
     }
     return switch (scope) {
-      case OUTAGE -> Consequence.SUSPEND_TOPIC;
+      case OUTAGE -> duringOutage(inspector.eventId(record), isFirstInRow);
       case EVENT -> Consequence.PARK;
       case UNKNOWN -> othersPass ? Consequence.COUNT_ATTEMPT : Consequence.RETRY;
     };
   }
 
+  /** One event can look like an outage, so the others of its topic have to get a turn. */
+  private Consequence duringOutage(String eventId, boolean hasTopicDelivered) {
+    if (outageProbes.size() > MAX_REMEMBERED) {
+      outageProbes.clear();
+    }
+    if (outageProbes.merge(eventId, 1, Integer::sum) <= PROBES_PER_EVENT) {
+      return Consequence.SUSPEND_TOPIC;
+    }
+    return hasTopicDelivered ? Consequence.COUNT_ATTEMPT : Consequence.RETRY;
+  }
+
   /**
-   * Parks the record that has failed the task if it is at fault, and asks for a successor.
-   *
-   * @param ofProducer what the producer has thrown, if the record got that far
+   * What the polling engine is to do with a record, instead of letting it fail this task too soon.
    */
-  void failedTask(
-      SourceRecord record,
-      boolean isAlone,
-      @Nullable Exception ofProducer,
-      BiConsumer<SourceRecord, String> park) {
+  public Optional<Refusal> postponed(SourceRecord record) {
+    long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos);
+    if (seconds < SUSPECT_TOPIC_SECONDS && suspects.containsTopicOf(record)) {
+      return Optional.of(Refusal.inChain(Diagnosis.UNKNOWN.cause(), Consequence.SUSPEND_TOPIC));
+    } else if (seconds < SUSPECT_EVENT_SECONDS && suspects.isPremature(record)) {
+      return Optional.of(Refusal.inChain(Diagnosis.UNKNOWN.cause(), Consequence.RETRY));
+    }
+    return Optional.empty();
+  }
+
+  /** If a record has failed the task, parks it if it is at fault, and asks for a successor. */
+  void checkStoppedTask(
+      ConnectWorker worker, boolean isAlone, BiConsumer<SourceRecord, String> park) {
+    SourceRecord record = worker.failedInChain();
+    ProducerLink link = worker.link;
+    if (record == null || link == null) {
+      return;
+    }
+    Exception ofProducer = link.ownFailure();
     Diagnosis diagnosis =
         ofProducer == null
             ? diagnose(record)
             : new Diagnosis(Diagnosis.nameOf(ofProducer), Scope.UNKNOWN);
+    // Connect also fails at a record whose topic it cannot describe or create.
+    boolean isUnexplained = diagnosis.equals(Diagnosis.UNKNOWN) && !worker.hasFatalChainError();
+    if (isUnexplained
+        && Set.of(Access.DENIED, Access.MISSING).contains(link.ask(inspector.topic(record)))) {
+      return;
+    }
     Suspects.Verdict verdict = suspects.failed(record, isAlone, diagnosis.scope());
     if (verdict.parks()) {
       park.accept(record, diagnosis.cause());

@@ -22,10 +22,12 @@ final class ConnectWorker {
 
   final ProducerMetrics metrics;
   final boolean hadMetrics;
+  final boolean countsSkipped;
   final String clientId;
   private final ProducerMetrics taskErrors;
   private double skippedRecords;
   private boolean hasSkippedCurrent;
+  private boolean isCancelled;
   private volatile @Nullable Thread taskThread;
   private volatile @Nullable Batch batch;
 
@@ -37,6 +39,7 @@ final class ConnectWorker {
             "kafka.connect:type=task-error-metrics,task=" + task + ",connector=",
             String.valueOf(settings.get("name")));
     this.skippedRecords = taskErrors.value(SKIPPED);
+    this.countsSkipped = !Double.isNaN(skippedRecords);
     this.link = link;
     this.clientId = link == null ? ownClientId : link.clientId();
     this.metrics = ProducerMetrics.ofClient(ownClientId);
@@ -82,9 +85,15 @@ final class ConnectWorker {
     if (!isTaskThread() || unfinished() == null) {
       return false;
     }
-    double before = skippedRecords;
-    skippedRecords = taskErrors.value(SKIPPED);
-    hasSkippedCurrent |= skippedRecords > before;
+    double count = taskErrors.value(SKIPPED);
+    // Every version drops the record of a task that it cancels during retries, and removes the
+    // count.
+    isCancelled |=
+        (Double.isNaN(count) && countsSkipped)
+            || count < skippedRecords
+            || (link != null && link.isClosed());
+    hasSkippedCurrent |= isCancelled || count > skippedRecords;
+    skippedRecords = count;
     return hasSkippedCurrent;
   }
 
@@ -96,10 +105,18 @@ final class ConnectWorker {
     return isSkipped;
   }
 
+  /** Whether Connect has counted an exception of an SMT or a converter that it did not tolerate. */
+  boolean hasFatalChainError() {
+    return taskErrors.value("total-record-errors") > taskErrors.value(SKIPPED);
+  }
+
   /** The record at which the task has failed, unless Kafka or a closed producer was the cause. */
   @Nullable SourceRecord failedInChain() {
     boolean isOtherCause =
-        link == null || hasClosedProducer() || (link.hasFailed() && link.ownFailure() == null);
+        link == null
+            || link.isClosed()
+            || hasClosedProducer()
+            || (link.hasFailed() && link.ownFailure() == null);
     return isOtherCause ? null : unfinished();
   }
 

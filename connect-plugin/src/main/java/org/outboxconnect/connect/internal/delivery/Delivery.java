@@ -97,6 +97,10 @@ public final class Delivery implements AutoCloseable {
           "Producer [{}] has no JMX metrics of its own, so the task detects stalls later, mistakes a quota's long pause for one, and may not count a refused event as a publish error. [Hint: add org.apache.kafka.common.metrics.JmxReporter to the worker's producer.metric.reporters, and do not set its producer.client.id]",
           worker.clientId);
     }
+    if (!worker.countsSkipped) {
+      LOG.warn(
+          "The worker has no JMX metrics, so the task mistakes an event that Connect skips after an exception for a filtered one. [Hint: add org.apache.kafka.common.metrics.JmxReporter to the worker's metric.reporters]");
+    }
     // With this boundary, Connect reports outcomes only once per interval.
     boolean enabled =
         !settings.getOrDefault("transaction.boundary", "").strip().equalsIgnoreCase("interval");
@@ -316,13 +320,13 @@ public final class Delivery implements AutoCloseable {
    * @param park gets a record that has failed the task, and the cause
    */
   public void restartIfRecordFailedTask(BiConsumer<SourceRecord, String> park) {
+    if (!restarts.isRequested()) {
+      chain.checkStoppedTask(worker, gate.alone() != null, park);
+    }
     if (!restarts.isRequested() && culprits != null) {
       culprits.ofFailedTask(worker.unfinished(), park).ifPresent(this::restart);
     }
-    SourceRecord failed = worker.failedInChain();
-    if (!restarts.isRequested() && failed != null && link != null) {
-      chain.failedTask(failed, gate.alone() != null, link.ownFailure(), park);
-    }
+
     restarts.requestLaterIfOutageFailedTask();
   }
 

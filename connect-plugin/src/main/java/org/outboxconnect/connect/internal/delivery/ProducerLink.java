@@ -89,13 +89,15 @@ public final class ProducerLink implements AutoCloseable {
   /** Asks Kafka about the topic of the last record. Without an answer, it is not missing. */
   boolean isLastTopicMissing() {
     String topic = lastTopic;
+    return topic != null && ask(topic) == TopicFacts.Access.MISSING;
+  }
+
+  TopicFacts.Access ask(String topic) {
     try {
-      return topic != null
-          && topics.facts(Set.of(topic)).getOrDefault(topic, TopicFacts.UNKNOWN).access()
-              == TopicFacts.Access.MISSING;
+      return topics.facts(Set.of(topic)).getOrDefault(topic, TopicFacts.UNKNOWN).access();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return false;
+      return TopicFacts.Access.UNKNOWN;
     }
   }
 
@@ -160,9 +162,11 @@ public final class ProducerLink implements AutoCloseable {
    */
   @Nullable Exception ownFailure() {
     Exception error = unreported;
-    return error instanceof KafkaException || error instanceof InterruptedException || isClosed
-        ? null
-        : error;
+    return error instanceof KafkaException || error instanceof InterruptedException ? null : error;
+  }
+
+  boolean isClosed() {
+    return isClosed;
   }
 
   boolean hasFailed() {

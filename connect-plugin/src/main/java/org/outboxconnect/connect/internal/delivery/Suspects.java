@@ -46,7 +46,7 @@ public final class Suspects {
   private int earlierFailures;
   private Scope earlierScope = Scope.UNKNOWN;
   private volatile @Nullable SourceRecord lastDelivered;
-  private volatile boolean lacksHeartbeat;
+  private volatile boolean hasHeartbeat;
 
   /**
    * @param heartbeatTopic null if the relay sends none
@@ -58,7 +58,7 @@ public final class Suspects {
       long nowMillis) {
     this.inspector = inspector;
     this.heartbeatTopic = heartbeatTopic;
-    this.lacksHeartbeat = heartbeatTopic != null;
+
     if (previous.isRecent(Reason.FAILED, nowMillis, RECENT_MILLIS)
         && previous.topics().matches(FORM)) {
       List<String> note = previous.topicList();
@@ -75,6 +75,10 @@ public final class Suspects {
     return lastDelivered == null && contains(record);
   }
 
+  boolean containsTopicOf(SourceRecord record) {
+    return !byTopic.isEmpty() && WHOLE_TOPIC.equals(byTopic.get(topicOf(record)));
+  }
+
   boolean contains(SourceRecord record) {
     String suspect = byTopic.isEmpty() ? null : byTopic.get(topicOf(record));
     return suspect != null && (suspect.equals(WHOLE_TOPIC) || suspect.equals(idOf(record)));
@@ -83,7 +87,7 @@ public final class Suspects {
   /** Call it when Kafka has acknowledged a record. */
   void delivered(SourceRecord record) {
     if (isHeartbeat(record)) {
-      lacksHeartbeat = false;
+      hasHeartbeat = true;
       return;
     }
     lastDelivered = record;
@@ -112,7 +116,7 @@ public final class Suspects {
     } else if (!contains(record)) {
       byTopic.merge(topicOf(record), idOf(record), (first, second) -> WHOLE_TOPIC);
     } else if (isAlone && (hasDelivered || isAtFaultInIdleOutbox(scope))) {
-      byTopic.remove(topicOf(record), idOf(record));
+
       return verdict(true, 0, Scope.EVENT);
     } else {
       // New events of these topics get their turn, or none could ever pass.
@@ -125,8 +129,8 @@ public final class Suspects {
   /** No other event was there to pass, so a heartbeat has to stand in for one. */
   private boolean isAtFaultInIdleOutbox(Scope scope) {
     return switch (scope) {
-      case EVENT -> !lacksHeartbeat;
-      case UNKNOWN -> !lacksHeartbeat && byTopic.size() == 1;
+      case EVENT -> hasHeartbeat || heartbeatTopic == null;
+      case UNKNOWN -> hasHeartbeat && byTopic.size() == 1;
       case OUTAGE -> false;
     };
   }

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
@@ -49,8 +50,6 @@ class ChainFailuresIT {
     @BeforeEach
     void removeRelays() throws SQLException {
       new TopicFaults(pipeline);
-      pipeline.stack().broker().createTopic(type + ".events", 1);
-      pipeline.stack().broker().createTopic(other + ".events", 1);
     }
 
     @ParameterizedTest
@@ -80,7 +79,11 @@ class ChainFailuresIT {
     }
 
     ConnectorFile connector(String preset) {
-      return preset.equals(CDC) ? parking.connector(CDC) : pipeline.packagedConnector(preset);
+      ConnectorFile packaged =
+          preset.equals(CDC)
+              ? parking.connector(CDC)
+              : pipeline.packagedConnector(preset).with("park.attempts", "1");
+      return packaged.with("topic.creation.default.partitions", "1");
     }
 
     ConnectorFile withSmt(String preset) {
@@ -190,8 +193,7 @@ class ChainFailuresIT {
         registry.dropsConnections = true;
         write(type, "'a'", 1, 50, "valid");
         write(other, "'a'", 1, 50, "valid");
-        ConnectorFile avro = registry.withAvro(connector(preset));
-        pipeline.rest().create(preset.equals(CDC) ? avro : avro.with("park.attempts", "1"));
+        pipeline.rest().create(registry.withAvro(connector(preset)));
         Wait.require("retries", GENEROUS, () -> registry.failures.get() >= 10);
         registry.dropsConnections = false;
 
@@ -201,13 +203,34 @@ class ChainFailuresIT {
     }
 
     @Test
-    void should_park_a_polled_event_whose_error_connect_does_not_tolerate() throws Exception {
-      write(type, "'a'", 1, 1, "fatal");
+    void should_keep_a_held_event_that_connect_drops_when_it_cancels_the_task() throws Exception {
+      ConnectorFile retrying = withSmt(CDC).with("errors.retry.timeout", "-1");
+      pipeline.create(retrying.with("transforms.guard.aggregate.types", other));
+      write(type, "'a'", 1, 1, "valid");
+      awaitParked("aggregate-type-not-listed");
+      parking.awaitConfirmation();
+      pipeline.reconfigure(retrying);
+      Path outage = Files.createDirectory(folder.resolve("outage"));
+      pipeline.run("SELECT outbox_release()");
+      Wait.require("the SMT to hang", GENEROUS, () -> Files.exists(outage.resolve("hanging")));
+
+      pipeline.stopTasks(CdcPipeline.CONNECTOR);
+      Files.move(outage, folder.resolve("over"));
+      pipeline.reconfigure(retrying);
+
+      assertThat(delivered(type, 1)).containsExactly(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"fatal, NoClassDefFoundError", "slow, RetriableException"})
+    void should_park_a_polled_event_whose_failure_looks_like_an_outage(String field, String reason)
+        throws Exception {
+      write(type, "'a'", 1, 1, field);
       write(type, "'a'", 2, 2, "valid");
       write(type, "'b'", 3, 3, "valid");
       pipeline.rest().create(withSmt(POLLING));
 
-      awaitParked("StackOverflowError");
+      awaitParked(reason);
       assertThat(delivered(type, 1)).containsExactly(3);
     }
 

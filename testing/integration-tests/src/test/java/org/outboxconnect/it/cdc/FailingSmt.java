@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import org.apache.kafka.common.config.ConfigDef;
@@ -28,14 +29,22 @@ public final class FailingSmt<R extends ConnectRecord<R>> implements Transformat
   public R apply(R record) {
     if (!(record.value() instanceof String value)) {
       return record;
-    } else if (Files.exists(outage)) {
+    } else if (Files.exists(outage) || value.contains("slow")) {
+      hangWhileOutageIsFolder();
       throw new RetriableException("outage");
     } else if (value.contains("rejected")) {
       throw new NumberFormatException(value);
     } else if (value.contains("fatal")) {
-      throw new StackOverflowError();
+      throw new NoClassDefFoundError();
     }
     return record;
+  }
+
+  private void hangWhileOutageIsFolder() {
+    while (Files.isDirectory(outage)) {
+      var unused = outage.resolve("hanging").toFile().mkdir();
+      LockSupport.parkNanos(50_000_000);
+    }
   }
 
   @Override

@@ -45,6 +45,7 @@ public final class HeldEvents {
   private final class Held {
     private final Event event;
     private int attempts;
+    private int uncountedAttempts;
     private State state;
     private boolean isInFlight;
     private long nextAttemptNanos = time.nanos();
@@ -61,7 +62,8 @@ public final class HeldEvents {
 
     /** Each backoff is twice as long as the one before. */
     void backOff() {
-      int seconds = Math.min(MAX_BACKOFF_SECONDS, 1 << Math.min(attempts - 1, 6));
+      int seconds =
+          Math.min(MAX_BACKOFF_SECONDS, 1 << Math.min(attempts + uncountedAttempts - 1, 6));
       nextAttemptNanos = time.nanos() + TimeUnit.SECONDS.toNanos(seconds);
     }
   }
@@ -257,7 +259,8 @@ public final class HeldEvents {
     one.isInFlight = false;
     one.backOff();
     if (consequence == Consequence.RETRY) {
-      one.attempts = Math.min(one.attempts, maxAttempts - 1);
+      one.attempts = Math.max(0, one.attempts - 1);
+      one.uncountedAttempts++;
     }
     if (consequence != Consequence.PARK && one.attempts < maxAttempts) {
       save(one, reason);
