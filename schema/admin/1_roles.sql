@@ -261,7 +261,8 @@ BEGIN
         outbox_confirmed, outbox_last_position, outbox_publication_entry, outbox_baseline, outbox_start_marks,
         outbox_release, outbox_discard, outbox_need_parked_table, outbox_parked_table, outbox_clear_gap, outbox_clear_quarantine,
         outbox_discard_stale_marks, outbox_is_forwarded, outbox_cleanup_adopted, outbox_column_type, outbox_is_replaying,
-        outbox_highest_position, outbox_marks_await_read, outbox_adoption_fault, outbox_adoption_has_marker, outbox_resolve_held}'::name[]),
+        outbox_highest_position, outbox_marks_await_read, outbox_adoption_fault, outbox_adoption_has_marker, outbox_resolve_held,
+        outbox_pending_events, outbox_discard_pending}'::name[]),
       ('outbox_relay', '{
         outbox_beat, outbox_note_gap, outbox_cdc_check, outbox_cdc_register, outbox_cdc_confirm, outbox_cdc_undecodable,
         outbox_cdc_fallback, outbox_cdc_delivered, outbox_cdc_messages_until,

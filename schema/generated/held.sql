@@ -533,6 +533,61 @@ $function$;
 ALTER ROUTINE outbox_correct(uuid,jsonb,regclass) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_correct(uuid,jsonb,regclass) IS 'Replaces columns of a parked event with the members of a JSON object. The event stays parked until outbox_release. It needs the owner role.';
 
+CREATE OR REPLACE FUNCTION public.outbox_correct_pending(outbox regclass, event_ids uuid[], places bigint[], is_last boolean, new_types text[], new_ids text[], new_event_types text[], new_payloads jsonb[], new_headers jsonb[])
+ RETURNS void
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET enable_hashjoin TO 'off'
+ SET enable_mergejoin TO 'off'
+ SET jit TO 'off'
+AS $function$
+BEGIN
+  -- An event keeps its place and aggregate_hash. IS TRUE leaves only the index on the ID, whatever the statistics say.
+  UPDATE public.outbox_held AS held
+  SET state = 'queued', reason = NULL, attempts = 0, is_refused = false, holds_topic = false, column_texts = ARRAY(
+    SELECT coalesce(CASE name WHEN 'aggregate_type' THEN aggregate_type WHEN 'aggregate_id' THEN aggregate_id WHEN 'event_type' THEN event_type
+                              WHEN 'payload' THEN payload::text WHEN 'headers' THEN headers::text END, value)
+    FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
+  FROM unnest(event_ids, places, new_types, new_ids, new_event_types, new_payloads, new_headers)
+    AS given (id, place, aggregate_type, aggregate_id, event_type, payload, headers)
+  WHERE held.event_id = given.id AND (held.place = given.place AND outbox_table = outbox AND state <> 'spilled') IS TRUE;
+  EXECUTE format(
+    'UPDATE %s AS event SET
+       aggregate_type = coalesce(given.aggregate_type, event.aggregate_type), aggregate_id = coalesce(given.aggregate_id, event.aggregate_id),
+       event_type = coalesce(given.event_type, event.event_type), payload = coalesce(given.payload, event.payload), headers = coalesce(given.headers, event.headers)
+     FROM unnest($1, $2, $3, $4, $5, $6) AS given (id, aggregate_type, aggregate_id, event_type, payload, headers)
+     WHERE event.id = given.id AND num_nulls(published_at) = 1', outbox)
+  USING event_ids, new_types, new_ids, new_event_types, new_payloads, new_headers;
+  PERFORM public.outbox_resume_repaired(outbox, event_ids, is_last);
+END
+$function$;
+ALTER ROUTINE outbox_correct_pending(regclass,uuid[],bigint[],boolean,text[],text[],text[],jsonb[],jsonb[]) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_correct_pending(regclass,uuid[],bigint[],boolean,text[],text[],text[],jsonb[],jsonb[]) IS 'Private: corrects and releases a batch of outbox_pending_events. NULL keeps a column.';
+
+CREATE OR REPLACE FUNCTION public.outbox_discard_pending(outbox regclass, event_ids uuid[], places bigint[], is_last boolean)
+ RETURNS void
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+BEGIN
+  PERFORM public.outbox_need_owned(outbox);
+  DELETE FROM public.outbox_held
+  WHERE event_id = ANY (event_ids) AND ((event_id, place) IN (SELECT * FROM unnest(event_ids, places)) AND outbox_table = outbox AND state <> 'spilled') IS TRUE;
+  EXECUTE format(
+    'WITH marked AS (UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND num_nulls(published_at) = 1 RETURNING id)
+     INSERT INTO %s SELECT $2, id FROM marked ON CONFLICT DO NOTHING', outbox, $name$public.outbox_discarded$name$)
+  USING event_ids, outbox;
+  PERFORM public.outbox_resume_repaired(outbox, event_ids, is_last);
+END
+$function$;
+ALTER ROUTINE outbox_discard_pending(regclass,uuid[],bigint[],boolean) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_discard_pending(regclass,uuid[],bigint[],boolean) IS 'Private: outbox_discard for a batch of outbox_pending_events.';
+GRANT EXECUTE ON ROUTINE outbox_discard_pending(regclass,uuid[],bigint[],boolean) TO outbox_housekeeper;
+
 CREATE OR REPLACE FUNCTION public.outbox_held_problem(outbox regclass, OUT code text, OUT message text)
  RETURNS record
  LANGUAGE sql
@@ -563,10 +618,49 @@ AS $function$
     ('topic_missing', 'Events of %s are held, because topic "%s" does not exist and nothing creates it. Create it; they then follow in order.')
   ) AS waiting (state, text),
   LATERAL (SELECT topic, event_id FROM public.outbox_held WHERE outbox_table = outbox AND state = waiting.state ORDER BY committed_at LIMIT 1) AS held
+  UNION ALL
+  SELECT 'topic_held', format(
+    'All events of %s for topic "%s" are held, because several have failed with %s. They follow when event %s is retried or discarded.',
+    outbox, topic, reason, event_id)
+  FROM public.outbox_held WHERE outbox_table = outbox AND state = 'parked' AND holds_topic
   LIMIT 1
 $function$;
 ALTER ROUTINE outbox_held_problem(regclass) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_held_problem(regclass) IS 'Private: part of outbox_status.';
+
+CREATE OR REPLACE FUNCTION public.outbox_pending_events(outbox regclass)
+ RETURNS TABLE(event_id uuid, place bigint, state text, reason text, aggregate_hash bigint, aggregate_type text, topic text)
+ LANGUAGE plpgsql
+ STABLE SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET jit TO 'off'
+AS $function$
+#variable_conflict use_column
+DECLARE
+  parked CONSTANT regclass := public.outbox_parked_table(outbox);
+BEGIN
+  PERFORM public.outbox_need_owned(outbox);
+  RETURN QUERY
+  SELECT event_id, place, CASE WHEN holds_topic THEN 'holds_topic' WHEN state LIKE 'topic%' THEN 'awaits_topic' ELSE state END,
+         CASE state WHEN 'parked' THEN reason ELSE state END, aggregate_hash,
+         column_texts[array_position(column_names, 'aggregate_type')], nullif(topic, '')
+  FROM public.outbox_held WHERE outbox_table = outbox ORDER BY slot_name, place;
+  IF parked IS NOT NULL THEN
+    -- Under CDC, an unpublished row may have been sent. After outbox_correct, the reason is that of another aggregate type.
+    RETURN QUERY EXECUTE format(
+      $sql$SELECT id, position, coalesce(parked.state, 'queued'),
+        CASE WHEN parked.aggregate_type <> event.aggregate_type THEN 'corrected' ELSE coalesce(parked.reason, 'queued') END,
+        hashtextextended(concat_ws(' ', event.aggregate_type, event.aggregate_id), 0), event.aggregate_type::text, NULL::text
+      FROM %1$s AS event LEFT JOIN %2$s AS parked ON parked.event_id = id AND parked.state = 'parked'
+      WHERE published_at IS NULL AND (parked.state IS NOT NULL OR $1 = 'polling' OR $1 = 'unknown' AND EXISTS (TABLE %2$s)) ORDER BY position$sql$,
+      outbox, parked)
+    USING (public.outbox_entry(outbox)).relay;
+  END IF;
+END
+$function$;
+ALTER ROUTINE outbox_pending_events(regclass) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_pending_events(regclass) IS 'Private: the held events of an outbox and those that the polling relay has yet to send, in order and without content.';
+GRANT EXECUTE ON ROUTINE outbox_pending_events(regclass) TO outbox_housekeeper;
 
 CREATE OR REPLACE FUNCTION public.outbox_resolve_held(outbox regclass, event_ids uuid[], discard boolean)
  RETURNS uuid[]
@@ -601,6 +695,32 @@ $function$;
 ALTER ROUTINE outbox_resolve_held(regclass,uuid[],boolean) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_resolve_held(regclass,uuid[],boolean) IS 'Private: part of outbox_release and outbox_discard.';
 GRANT EXECUTE ON ROUTINE outbox_resolve_held(regclass,uuid[],boolean) TO outbox_housekeeper;
+
+CREATE OR REPLACE FUNCTION public.outbox_resume_repaired(outbox regclass, event_ids uuid[], is_last boolean)
+ RETURNS void
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET jit TO 'off'
+AS $function$
+DECLARE
+  parked CONSTANT regclass := public.outbox_parked_table(outbox);
+BEGIN
+  -- Recovery would bring a discarded event back, or the original of a corrected one.
+  DELETE FROM public.outbox_copies WHERE outbox_table = outbox AND (event_id IN (SELECT unnest(event_ids))) IS TRUE;
+  -- The relays wait for the following locks, so only the last batch takes them.
+  IF is_last THEN
+    UPDATE public.outbox_held_slots SET operator_changes = operator_changes + 1;
+  END IF;
+  IF is_last AND parked IS NOT NULL THEN
+    -- This includes the events that the relay has parked since this transaction changed them.
+    EXECUTE format('LOCK TABLE %s IN SHARE ROW EXCLUSIVE MODE', parked);
+    EXECUTE format(
+      'DELETE FROM %s AS parked WHERE EXISTS (SELECT FROM %s WHERE id = parked.event_id AND xmin = pg_current_xact_id()::xid OFFSET 0)', parked, outbox);
+  END IF;
+END
+$function$;
+ALTER ROUTINE outbox_resume_repaired(regclass,uuid[],boolean) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_resume_repaired(regclass,uuid[],boolean) IS 'Private: part of outbox_correct_pending and outbox_discard_pending. Their batches share one transaction, without savepoints.';
 
 CREATE OR REPLACE FUNCTION public.outbox_spill_obstacle(slot text)
  RETURNS text

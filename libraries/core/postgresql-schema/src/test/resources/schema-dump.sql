@@ -5,7 +5,7 @@ WITH topics (rank, topic, pattern) AS (VALUES
   (2, 'adoption', 'adopt|forwarder|unsent|_held|template_(waiting|fingerprint|order)|backlog|forwarded|aliases|_queue_rows|drain_queue|map_|mapping|marker|merge_headers|event_id|column_type|properties|pause_writers|take_slot|takeover'),
   (3, 'replay', 'replay|unmarked'),
   (4, 'partitions', 'partition|slot_behind'),
-  (0, 'held', '^outbox_(spill|cdc_spill|held|cdc_held|cdc_hold|cdc_standby|resolve_held|correct)'),
+  (0, 'held', '^outbox_(spill|cdc_spill|held|cdc_held|cdc_hold|cdc_standby|resolve_held|correct|pending_events|discard_pending|resume_repaired)'),
   (5, 'polling', 'poll(ing|ed)|parked|notify|release|discard(ed)?$'),
   (6, 'recovery', 'recovery|repair|retirement|restore|resend|await_(slot|transactions)|forget_slots|read_(slot|integer|string)|note_undecodable|sequence_ahead'),
   (7, 'housekeeping', 'mark|cleanup|baseline|_position$|confirmed'),

@@ -133,6 +133,7 @@ class OutboxRulesTest {
     "1, ,              EVENTS_PARKED,  outbox_release",
     "0, topic_denied,  PUBLISH_ERRORS, Write on the topic",
     "0, topic_missing, PUBLISH_ERRORS, create the topic",
+    "0, topic_held,    PUBLISH_ERRORS, parked list --group",
     "0, held_stranded, NEEDS_REPAIR,   on.violation=park"
   })
   void should_not_blame_the_connector_or_the_slot_for_held_events(

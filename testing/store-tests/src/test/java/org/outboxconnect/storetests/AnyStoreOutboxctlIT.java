@@ -147,7 +147,7 @@ abstract class AnyStoreOutboxctlIT<S extends OperatedStore> {
           .containsPattern("later_events_waiting: +1")
           .containsPattern("payload_form: +base64\\spayload: +/+w==");
       run(2, "parked discard --yes", onCallUrl());
-      assertThat(run(0, "parked discard --yes " + waiting.id(), onCallUrl()).text)
+      assertThat(run(1, "parked retry --yes " + waiting.id(), onCallUrl()).text)
           .contains("is not parked", "Nothing to do");
       run(
           0,
@@ -166,6 +166,33 @@ abstract class AnyStoreOutboxctlIT<S extends OperatedStore> {
 
       run(0, "replay --yes --id " + discarded.id());
       assertThat(received.await(3).get("b")).containsExactly(waiting.id(), discarded.id());
+    }
+  }
+
+  @Test
+  void should_group_parked_events_and_resolve_waiting_ones() throws Exception {
+    String large = '"' + "x".repeat(6_000) + '"';
+    OutboxEvent unwanted = received.event("a");
+    OutboxEvent valid = received.event("a");
+    store.write(List.of(OutboxEvent.of(received.type, "a", "Changed", large)));
+    try (OutboxRelay relay =
+        TestStore.relay(store.url()).setting("payload.max.bytes", "5000").start()) {
+      Wait.require("a parked event", TestStore.PATIENCE, () -> status().parked() == 1);
+      store.write(List.of(unwanted, OutboxEvent.of(received.type, "a", "Changed", large), valid));
+      assertThat(run(0, "parked list --group", onCallUrl()).text)
+          .containsPattern("record-size .* 1 +3 ");
+      assertThat(run(1, "parked discard --yes --topic orders").text).contains("--aggregate-type");
+      boolean canCorrect = !store.url().matches("(mongodb|dynamodb|firestore).*");
+      run(canCorrect ? 0 : 1, "parked retry --yes --set event_type=Fixed " + valid.id());
+
+      run(0, "parked discard --yes " + unwanted.id(), onCallUrl());
+      assertThat(
+              run(0, "parked discard --yes --reason record-size --include-waiting --max-bytes 5000")
+                  .text)
+          .contains("1 parked and 1 waiting event");
+
+      awaitPublished();
+      assertThat(received.all()).containsExactly(valid.id());
     }
   }
 

@@ -46,7 +46,8 @@ public final class SchemaMigrator {
               "outbox_relay_topics",
               "outbox_held",
               "outbox_template_refusal",
-              "outbox_copies"),
+              "outbox_copies",
+              "outbox_pending_events"),
           SchemaScripts.INBOX,
           List.of(
               "inbox_consumer_not_blank",

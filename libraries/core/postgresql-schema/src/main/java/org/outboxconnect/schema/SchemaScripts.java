@@ -40,7 +40,8 @@ public enum SchemaScripts {
       "V18__explicit_topics.sql",
       "V19__held_events.sql",
       "V20__exact_calls.sql",
-      "V21__safety_copies.sql"),
+      "V21__safety_copies.sql",
+      "V22__repair_by_cause.sql"),
 
   /** Table {@code inbox}, its housekeeping and the tables of the consumer, for its database. */
   INBOX(

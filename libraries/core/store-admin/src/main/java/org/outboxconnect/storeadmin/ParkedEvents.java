@@ -54,6 +54,11 @@ public interface ParkedEvents {
   /** Gives these events up, if they are still parked. A stored one is marked as published. */
   void discard(List<String> ids);
 
+  /** These events together with those that wait. Empty if the installed schema cannot list them. */
+  default Optional<PendingEvents> pending() {
+    return Optional.empty();
+  }
+
   /** Why and since when an event is parked. */
   record Parked(
       String id, String outbox, String reason, int attempts, Instant firstAt, Instant lastAt) {}

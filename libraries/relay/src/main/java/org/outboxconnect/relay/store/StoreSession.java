@@ -47,7 +47,7 @@ public interface StoreSession extends AutoCloseable {
    * returned or excluded, until {@link #rescan}.
    *
    * @return empty if the query is outdated, because the store has reset its positions or may have
-   *     parked events itself
+   *     parked events itself, or an operator has resolved some
    */
   Optional<Batch> read(Query query) throws StoreException;
 

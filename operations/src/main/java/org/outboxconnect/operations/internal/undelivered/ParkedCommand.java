@@ -1,16 +1,14 @@
 package org.outboxconnect.operations.internal.undelivered;
 
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.contract.internal.Limits;
-import org.outboxconnect.operations.internal.cli.ChangeOptions;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Plan;
@@ -22,14 +20,17 @@ import org.outboxconnect.storeadmin.ParkedEvents;
 import org.outboxconnect.storeadmin.ParkedEvents.Content;
 import org.outboxconnect.storeadmin.ParkedEvents.Destination;
 import org.outboxconnect.storeadmin.ParkedEvents.Parked;
+import org.outboxconnect.storeadmin.PendingEvents;
+import org.outboxconnect.storeadmin.PendingEvents.Pending;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** The commands for events that a relay has parked. */
 @Command(
     name = "parked",
     description =
-        "List, show, retry or discard the events that a relay has parked. On PostgreSQL it needs the outbox's housekeeper role; show and corrections need its owner role.",
+        "List, show, retry or discard the events that a relay has parked. On PostgreSQL it needs the outbox's housekeeper role; show, corrections and --include-waiting need its owner role.",
     subcommands = {
       ParkedCommand.ListEvents.class,
       ParkedCommand.Show.class,
@@ -49,8 +50,21 @@ public final class ParkedCommand {
     @Mixin private OutboxOption outboxes = new OutboxOption();
     @Mixin private Listing listing = new Listing();
 
+    @Option(
+        names = "--group",
+        description =
+            "One row for each reason, topic and aggregate type, with the number of events that wait behind.")
+    private boolean isGrouped;
+
     @Override
     protected ExitCode run(Context context) {
+      if (isGrouped) {
+        List<Blockers.Group> groups =
+            outboxes.all(context.store()).stream()
+                .flatMap(each -> Blockers.groups(each.name(), ParkedChange.pendingOf(each)))
+                .toList();
+        return listing.print(context.output(), "groups", groups, "No events are parked.");
+      }
       List<Row> parked = of(context, outboxes).stream().flatMap(this::rows).toList();
       if (parked.stream().anyMatch(event -> event.reason().equals("invalid-id"))) {
         context
@@ -81,15 +95,19 @@ public final class ParkedCommand {
       @Nullable String topic,
       @Nullable String aggregateType) {
 
-    static Row of(Parked event, Destination destination) {
-      String type = destination.aggregateType();
-      String topic = destination.topic();
-      if (topic == null
+    static @Nullable String topicOf(@Nullable String recorded, @Nullable String type) {
+      if (recorded == null
           && type != null
           && type.startsWith(Envelope.TYPE_PREFIX)
           && type.length() < Limits.AGGREGATE_TYPE_LENGTH) { // or it may be cut off
-        topic = type.substring(Envelope.TYPE_PREFIX.length());
+        return type.substring(Envelope.TYPE_PREFIX.length());
       }
+      return recorded;
+    }
+
+    static Row of(Parked event, Destination destination) {
+      String type = destination.aggregateType();
+      String topic = topicOf(destination.topic(), type);
       return new Row(
           event.id(),
           event.outbox(),
@@ -128,64 +146,56 @@ public final class ParkedCommand {
     }
   }
 
-  /** Changes the selected events of each outbox. */
-  abstract static class Change extends Subcommand {
-    @Mixin Selection selection = new Selection();
-    @Mixin private OutboxOption outboxes = new OutboxOption();
-    @Mixin private ChangeOptions change = new ChangeOptions();
-
-    /** Plans what precedes the change. */
-    void prepare(Plan plan, ParkedEvents events, List<String> ids) {}
-
-    boolean apply(
-        Plan plan,
-        String verb,
-        BiConsumer<ParkedEvents, List<String>> action,
-        @Nullable String warning)
-        throws Exception {
-      List<String> wanted = selection.isAll() ? null : selection.ids();
-      List<String> found = new ArrayList<>();
-      for (ParkedEvents events : of(plan.context(), outboxes)) {
-        List<Parked> parked = events.list(wanted, Integer.MAX_VALUE);
-        List<String> ids = parked.stream().map(Parked::id).distinct().toList();
-        found.addAll(ids);
-        if (!ids.isEmpty()) {
-          prepare(plan, events, ids);
-          plan.step(
-              "%s %d parked event(s) of %s".formatted(verb, ids.size(), parked.get(0).outbox()),
-              () -> action.accept(events, ids));
-        }
-      }
-      selection.warnOfMissing(found, "parked", plan);
-      if (warning != null && !plan.isEmpty()) {
-        plan.warn(warning);
-      }
-      return change.apply(plan);
-    }
-  }
-
   @Command(
       name = "retry",
       description =
           "Let the relay try parked events again. Fix the cause first, or correct the event. It keeps its place before the later events of its aggregate.")
-  static final class Retry extends Change {
+  static final class Retry extends ParkedChange {
     private static final String MOVED =
-        "A corrected event follows those that were already sent with its new topic and key, even newer ones. Events that wait behind it are not corrected. [Hint: if order matters, stop the writers, and repeat this command until none is left]";
+        "A corrected event follows those that were already sent with its new topic and key, even newer ones. [Hint: if order matters, correct the events behind it too with --include-waiting, and deploy the fixed writer when none is left]";
 
     @Mixin private Corrections corrections = new Corrections();
 
     @Override
-    void prepare(Plan plan, ParkedEvents events, List<String> ids) {
+    boolean changesWaitingEvents() {
+      return !corrections.isEmpty();
+    }
+
+    @Override
+    void planParked(Plan plan, String outbox, ParkedEvents events, List<String> ids) {
       if (!corrections.isEmpty()) {
         ids.forEach(id -> corrected(events, id)); // refuses before anything has changed
         plan.step(
             "Correct %d parked event(s)".formatted(ids.size()),
             () -> ids.forEach(id -> events.correct(id, corrected(events, id))));
       }
+      plan.step(
+          "Release %d parked event(s) of %s".formatted(ids.size(), outbox),
+          () -> events.release(ids));
+    }
+
+    @Override
+    void planPending(Plan plan, String outbox, PendingEvents events, Predicate<Pending> selected) {
+      Counts counts = Counts.of(events, true, selected, this::corrected);
+      // Another polling relay can own the new ID, and would not begin with the first event.
+      if (corrections.has("aggregate_id") && counts.total() > 1) {
+        throw Corrections.refused(
+            "Waiting events with another aggregate ID could arrive out of order",
+            "correct one event at a time");
+      }
+      counts.plan(
+          plan, "Correct and release", outbox, () -> events.correct(selected, this::corrected));
+    }
+
+    private Map<String, String> corrected(Pending event) {
+      return corrected(event.id(), event.content());
     }
 
     private Map<String, String> corrected(ParkedEvents events, String id) {
-      Content content = events.content(id).orElse(new Content(null, null));
+      return corrected(id, events.content(id).orElse(new Content(null, null)));
+    }
+
+    private Map<String, String> corrected(String id, Content content) {
       return corrections.of(
           id, HeaderSet.formatOf(content.headers()), content.headers(), content.payload());
     }
@@ -197,28 +207,37 @@ public final class ParkedCommand {
       boolean moves =
           Stream.of("aggregate_type", "aggregate_id", "topic", "partition", "key")
               .anyMatch(corrections::has);
-      if (apply(plan, "Release", ParkedEvents::release, moves ? MOVED : null)) {
-        context.output().message("The relay retries them now, and parks those that fail again.");
-      }
-      return ExitCode.OK;
+      return apply(
+          plan,
+          moves ? MOVED : null,
+          "The relay retries them now, and parks those that fail again.");
     }
   }
 
   @Command(
       name = "discard",
       description =
-          "Discard parked events without sending them. A retained one is marked as published, and a transient one is deleted. Later events of their aggregates follow.")
-  static final class Discard extends Change {
+          "Discard parked or waiting events without sending them. A retained one is marked as published, and a transient one is deleted. Later events of their aggregates follow.")
+  static final class Discard extends ParkedChange {
+    @Override
+    void planParked(Plan plan, String outbox, ParkedEvents events, List<String> ids) {
+      plan.step(
+          "Discard %d parked event(s) of %s".formatted(ids.size(), outbox),
+          () -> events.discard(ids));
+    }
+
+    @Override
+    void planPending(Plan plan, String outbox, PendingEvents events, Predicate<Pending> selected) {
+      Counts.of(events, sameCause.isIncluded, selected, event -> {})
+          .plan(plan, "Discard", outbox, () -> events.discard(sameCause.isIncluded, selected));
+    }
+
     @Override
     protected ExitCode run(Context context) throws Exception {
-      if (apply(
+      return apply(
           new Plan(context),
-          "Discard",
-          ParkedEvents::discard,
-          "No consumer will receive these events, unless a replay selects them with --id. A transient event is gone for good.")) {
-        context.output().message("Discarded.");
-      }
-      return ExitCode.OK;
+          "No consumer will receive these events, unless a replay selects them with --id. A transient event is gone for good.",
+          "Discarded.");
     }
   }
 }

@@ -8,6 +8,8 @@ import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
 
@@ -137,7 +139,7 @@ class ParkedIT {
             .formatted(id));
 
     assertThat(owner().run("parked", "list").exits(0).out()).doesNotContain(id);
-    assertThat(owner().run("parked", "discard", id, "-y").err()).contains("is not parked");
+    assertThat(owner().run("parked", "discard", id, "-y").exits(1).err()).contains("is not parked");
     assertThat(memberOf("monitor").run("status").exits(1).out()).contains("behind");
     assertThat(owner().run("uninstall", "-y").exits(1).err())
         .contains("1 event(s) are undelivered");
@@ -167,5 +169,56 @@ class ParkedIT {
             db.texts(
                 "SELECT concat_ws(' ', event_type, payload, state) FROM outbox, outbox_parked"))
         .containsExactly("Fixed [1] released");
+  }
+
+  @Test
+  void should_resolve_queued_events_by_id_without_a_relay() throws Exception {
+    db.installSchema();
+    db.run("SELECT outbox_set_relay('cdc')");
+    String columns = "{aggregate_type, payload}";
+    String first = hold("queued", 1, columns, "'order', '1'");
+    String parked = hold("parked", 1, columns, "'order', '2'");
+    String middle = hold("queued", 1, columns, "'order', '3'");
+    hold("queued", 1, columns, "'order', '4'");
+    Ctl housekeeper = memberOf("housekeeper");
+
+    assertThat(housekeeper.run("parked", "retry", middle, "-y").exits(1).err())
+        .contains("waits for " + parked);
+    owner().run("parked", "retry", middle, "--set=payload=30", "-y").exits(0);
+    housekeeper.run("parked", "discard", first, "-y").exits(0);
+    assertThat(housekeeper.run("parked", "discard", first, "-y").exits(0).err())
+        .contains("is skipped");
+    housekeeper.run("parked", "discard", "--topic=other", "-y").exits(0);
+    housekeeper.run("parked", "discard", "--topic=orders", middle, "-y").exits(2);
+
+    assertThat(db.texts("SELECT state || ' ' || column_texts[2] FROM outbox_held ORDER BY place"))
+        .containsExactly("parked 2", "queued 30", "queued 4");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "parked, topic-key, 0, 2",
+    "parked, partition, 0, 3",
+    "topic_missing, topic_missing, 0, ''",
+    "parked, DataException, 1, 123"
+  })
+  void should_include_only_waiting_events_with_a_proven_fault(
+      String state, String reason, int code, String left) throws Exception {
+    db.installSchema();
+    String columns = "{aggregate_type, payload, headers}";
+    String record =
+        """
+        '__topic.orders', '{"key": %s, "topic": "orders", "value": "YWJj", "headers": [], "partition": %d, "timestamp": 1}',
+        '{"__connect.outbox.payload": "bytes"}'
+        """;
+    hold(state, 1, columns, record.formatted("null", 7));
+    hold("queued", 1, columns, record.formatted("\"aw==\"", 7));
+    hold("queued", 1, columns, record.formatted("null", 0));
+    db.run("UPDATE outbox_held SET reason = '%s'".formatted(reason));
+
+    owner().run("parked", "discard", "--reason", reason, "--include-waiting", "-y").exits(code);
+
+    assertThat(String.join("", db.texts("SELECT place FROM outbox_held ORDER BY place")))
+        .isEqualTo(left);
   }
 }

@@ -54,7 +54,7 @@ public record OutboxProblem(String code, String text) {
 
   /** Whether the relay works, and holds only the events of a topic that it cannot write to. */
   public boolean isAboutTopic() {
-    return code.equals("topic_denied") || code.equals("topic_missing");
+    return code.equals("topic_denied") || code.equals("topic_missing") || code.equals("topic_held");
   }
 
   /**
@@ -87,6 +87,8 @@ public record OutboxProblem(String code, String text) {
           "wait for the running connector to clear this; if it lasts, check the publication and update PostgreSQL (docs/compatibility.md)";
       case "held_stranded" ->
           "run OutboxCdcSource on the slot that the problem names, as with `outboxctl install --connect URL --set transforms.guard.on.violation=park`; if the outbox is polled, first switch it back to CDC (docs/operations/switching-relays.md)";
+      case "topic_held" ->
+          "find the cause with `outboxctl parked list --group`, then retry or discard its events (docs/operations/undeliverable-events.md#repair-by-cause)";
       case "topic_denied" ->
           "grant the connector's producer Write on the topic that the problem names; the connector needs no restart";
       case "topic_missing" ->

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.storeadmin.ParkedEvents;
+import org.outboxconnect.storeadmin.PendingEvents;
 
 /** The parked entries of an outbox that wait for an operator. */
 record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
@@ -107,14 +108,15 @@ record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
     }
   }
 
-  /** The mark comes first: without its entry, an unpublished event would be sent. */
   @Override
   public void discard(List<String> ids) {
+    discardItems(List.copyOf(admin.call(outbox -> select(outbox, ids)).values()));
+  }
+
+  /** The mark comes first: without its entry, an unpublished event would be sent. */
+  void discardItems(List<Item> items) {
     Instant now = Instant.now();
-    for (List<Item> chunk :
-        Items.chunks(
-            List.copyOf(admin.call(outbox -> select(outbox, ids)).values()),
-            SharedState.MAX_ENTRY_CHANGES)) {
+    for (List<Item> chunk : Items.chunks(items, SharedState.MAX_ENTRY_CHANGES)) {
       admin.call(
           outbox -> {
             outbox.mark(
@@ -123,5 +125,10 @@ record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
                 outbox, state -> chunk.forEach(item -> state.removeEntry(item.key())));
           });
     }
+  }
+
+  @Override
+  public Optional<PendingEvents> pending() {
+    return Optional.of(new DocumentPendingEvents(admin));
   }
 }

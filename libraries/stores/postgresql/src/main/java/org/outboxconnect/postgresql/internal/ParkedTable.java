@@ -12,10 +12,14 @@ import org.outboxconnect.relay.store.Parked;
 /** The rows of events that can't be published, which others read and release. */
 final class ParkedTable {
 
+  private static final String NONE = "0";
+
   private final Connection connection;
   private final String load;
   private final String save;
   private final String delete;
+  private final String resolved;
+  private String lastResolved = NONE;
 
   ParkedTable(Connection connection, OutboxTable table) {
     this.connection = connection;
@@ -32,10 +36,16 @@ final class ParkedTable {
     this.save =
         """
         INSERT INTO %s AS parked (event_id, aggregate_type, aggregate_id, reason, attempts, state)
-        VALUES (?::uuid, ?, ?, ?, ?, ?)
+        SELECT * FROM (VALUES (?::uuid, ?::text, ?::text, ?::text, ?::integer, ?::text)) AS given (id, type, key)
+        WHERE EXISTS (SELECT FROM %1$s WHERE event_id = given.id) OR NOT EXISTS ( -- unless it was repaired since it was read
+          SELECT FROM %2$s WHERE id = given.id
+          HAVING bool_and(published_at IS NOT NULL OR aggregate_type <> given.type OR aggregate_id <> given.key))
         ON CONFLICT (event_id) DO UPDATE
         SET reason = excluded.reason, attempts = excluded.attempts, state = excluded.state, last_at = now()
         """
+            .formatted(table.parked(), table.name());
+    this.resolved =
+        "SELECT coalesce(sum(hashtextextended(name, 0)), 0)::text FROM (SELECT unnest(?::text[]) EXCEPT SELECT aggregate_type || ' ' || aggregate_id FROM %s) AS resolved (name)"
             .formatted(table.parked());
     this.delete = "DELETE FROM %s WHERE event_id = ANY (?)".formatted(table.parked());
   }
@@ -74,5 +84,23 @@ final class ParkedTable {
         connection,
         delete,
         connection.createArrayOf("uuid", events.stream().map(Event::id).toArray()));
+  }
+
+  /**
+   * Whether an operator has removed the rows of some of these aggregates. It reports the same ones
+   * only once in a row, because the relay keeps holding an event that is in flight.
+   */
+  boolean hasNewlyResolved(Set<String> aggregates) throws SQLException {
+    String before = lastResolved;
+    lastResolved =
+        aggregates.isEmpty()
+            ? NONE
+            : Queries.query(
+                    connection,
+                    resolved,
+                    row -> row.getString(1),
+                    connection.createArrayOf("text", aggregates.toArray()))
+                .get(0);
+    return !lastResolved.equals(NONE) && !lastResolved.equals(before);
   }
 }

@@ -138,7 +138,16 @@ public final class PostgresSession implements StoreSession {
             // The query will see their events, and the driver would keep them all.
             connection.unwrap(PGConnection.class).getNotifications();
           }
-          return scan.read(query);
+          Optional<Batch> batch = scan.read(query);
+          // Events that were corrected to another aggregate no longer wait, and this read may have
+          // begun after the first of them.
+          if (batch.isPresent()
+              && !batch.get().rows().isEmpty()
+              && parked.hasNewlyResolved(query.waiting().keySet())) {
+            scan.rescan();
+            return Optional.empty();
+          }
+          return batch;
         });
   }
 

@@ -10,6 +10,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.storeadmin.ParkedEvents;
+import org.outboxconnect.storeadmin.PendingEvents;
 
 /** The parked events of an outbox in PostgreSQL: those of the polling relay, and held ones. */
 record PostgresParkedEvents(PostgresClient database, String outbox) implements ParkedEvents {
@@ -204,5 +205,15 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
                 "SELECT %s(?::uuid[], ?::regclass)".formatted(function),
                 ids.toArray(String[]::new),
                 outbox));
+  }
+
+  @Override
+  public Optional<PendingEvents> pending() {
+    return database.call(
+            () ->
+                database.holds(
+                    "SELECT has_function_privilege(to_regprocedure('outbox_pending_events(regclass)'), 'EXECUTE')"))
+        ? Optional.of(new PostgresPendingEvents(database, outbox))
+        : Optional.empty();
   }
 }

@@ -10,6 +10,7 @@ import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 import org.outboxconnect.storeadmin.ParkedEvents;
 import org.outboxconnect.storeadmin.ParkedEvents.Content;
+import org.outboxconnect.storeadmin.PendingEvents;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /** The rows of {@code <outbox>_parked} that wait for an operator. */
@@ -138,5 +139,10 @@ record SqlParkedEvents(SqlAdmin admin, Table outbox) implements ParkedEvents {
                 "DELETE FROM %s WHERE event_id = ? AND state = 'parked'".formatted(parked), id);
           });
     }
+  }
+
+  @Override
+  public Optional<PendingEvents> pending() {
+    return Optional.of(new SqlPendingEvents(admin, outbox));
   }
 }

@@ -1,0 +1,150 @@
+package org.outboxconnect.schema.internal.admin;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.ObjLongConsumer;
+import java.util.function.Predicate;
+import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.storeadmin.ParkedEvents;
+import org.outboxconnect.storeadmin.ParkedEvents.Content;
+import org.outboxconnect.storeadmin.PendingEvents;
+
+/**
+ * Reads pending events through a cursor, and changes them in batches of one transaction, so that a
+ * relay sees all changes at once.
+ */
+record PostgresPendingEvents(PostgresClient database, String outbox) implements PendingEvents {
+
+  private static final int BATCH_EVENTS = 10_000;
+  private static final int BATCH_CHARACTERS = 2_000_000;
+
+  /** Each can have a megabyte. */
+  private static final int FETCHED_CONTENTS = 32;
+
+  private static final String EVENTS =
+      "SELECT *, NULL, NULL FROM outbox_pending_events(?::regclass)";
+  private static final String WITH_CONTENT =
+      """
+      SELECT * FROM outbox_pending_events(?::regclass) AS pending LEFT JOIN LATERAL (
+        SELECT column_texts[array_position(column_names, 'headers')], column_texts[array_position(column_names, 'payload')]
+        FROM outbox_held WHERE event_id = pending.event_id AND (place = pending.place) IS TRUE
+        UNION ALL SELECT headers::text, payload::text FROM %s WHERE id = pending.event_id LIMIT 1) AS content ON true
+      """;
+  private static final String DISCARD =
+      "SELECT outbox_discard_pending(?::regclass, ?::uuid[], ?::bigint[], ?::boolean)";
+  private static final String CORRECT =
+      "SELECT outbox_correct_pending(?::regclass, ?::uuid[], ?::bigint[], ?::boolean, ?::text[], ?::text[], ?::text[], ?::jsonb[], ?::jsonb[])";
+
+  @Override
+  public void forEach(boolean withContent, Consumer<Pending> action) {
+    database.call(() -> read(withContent, (event, place) -> action.accept(event), () -> 0L));
+  }
+
+  @Override
+  public long discard(boolean withContent, Predicate<Pending> selected) {
+    Batch batch = new Batch(DISCARD, List.of(), selected, event -> Map.of());
+    return database.call(() -> read(withContent, batch::offer, () -> batch.send(true)));
+  }
+
+  @Override
+  public long correct(
+      Predicate<Pending> selected, Function<Pending, Map<String, String>> correction) {
+    Batch batch = new Batch(CORRECT, ParkedEvents.COLUMNS, selected, correction);
+    return database.call(() -> read(true, batch::offer, () -> batch.send(true)));
+  }
+
+  private long read(
+      boolean withContent, ObjLongConsumer<Pending> action, PostgresClient.Work<Long> beforeCommit)
+      throws SQLException {
+    Connection connection = database.connection();
+    connection.setAutoCommit(false);
+    try (PreparedStatement query =
+        Queries.prepare(
+            connection, withContent ? WITH_CONTENT.formatted(outbox) : EVENTS, outbox)) {
+      database.executeScript(
+          "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SET LOCAL enable_seqscan = off; SET LOCAL jit = off");
+      query.setFetchSize(withContent ? FETCHED_CONTENTS : BATCH_EVENTS);
+      ResultSet rows = query.executeQuery();
+      while (rows.next()) {
+        action.accept(eventOf(rows), rows.getLong(2));
+      }
+      long result = beforeCommit.run();
+      connection.commit();
+      return result;
+    } finally {
+      if (!connection.isClosed()) {
+        connection.rollback();
+        connection.setAutoCommit(true);
+      }
+    }
+  }
+
+  private static Pending eventOf(ResultSet row) throws SQLException {
+    return new Pending(
+        row.getString(1),
+        State.valueOf(row.getString(3).toUpperCase(Locale.ROOT)),
+        row.getString(4),
+        String.valueOf(row.getLong(5)),
+        row.getString(6),
+        row.getString(7),
+        new Content(row.getString(8), row.getString(9)));
+  }
+
+  private record Change(String id, long place, Map<String, String> texts) {}
+
+  private final class Batch {
+    private final String sql;
+    private final List<String> columns;
+    private final Predicate<Pending> selected;
+    private final Function<Pending, Map<String, String>> correction;
+    private final List<Change> changes = new ArrayList<>();
+    private long characters;
+    private long total;
+
+    Batch(
+        String sql,
+        List<String> columns,
+        Predicate<Pending> selected,
+        Function<Pending, Map<String, String>> correction) {
+      this.sql = sql;
+      this.columns = columns;
+      this.selected = selected;
+      this.correction = correction;
+    }
+
+    void offer(Pending event, long place) {
+      if (selected.test(event)) {
+        Map<String, String> texts = correction.apply(event);
+        changes.add(new Change(event.id(), place, texts));
+        characters += texts.values().stream().mapToLong(String::length).sum();
+      }
+      if (changes.size() >= BATCH_EVENTS || characters >= BATCH_CHARACTERS) {
+        database.call(() -> send(false));
+      }
+    }
+
+    long send(boolean isLast) throws SQLException {
+      List<Object> arguments = new ArrayList<>();
+      arguments.add(outbox);
+      arguments.add(changes.stream().map(Change::id).toArray(String[]::new));
+      arguments.add(changes.stream().mapToLong(Change::place).toArray());
+      arguments.add(isLast);
+      for (String name : columns) {
+        arguments.add(changes.stream().map(each -> each.texts.get(name)).toArray(String[]::new));
+      }
+      database.execute(sql, arguments.toArray());
+      total += changes.size();
+      changes.clear();
+      characters = 0;
+      return total;
+    }
+  }
+}

@@ -1,0 +1,67 @@
+package org.outboxconnect.operations.internal.undelivered;
+
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.operations.internal.cli.CommandException;
+import org.outboxconnect.operations.internal.cli.Plan;
+import org.outboxconnect.storeadmin.PendingEvents.Pending;
+import org.outboxconnect.storeadmin.PendingEvents.State;
+import picocli.CommandLine.Option;
+
+/** The mixin that selects parked events by the columns of {@code parked list --group}. */
+final class CauseFilter {
+
+  @Option(
+      names = "--reason",
+      paramLabel = "REASON",
+      description =
+          "Only events that are parked for this reason. topic_missing and topic_denied select those that wait for a topic.")
+  private @Nullable String reason;
+
+  @Option(
+      names = "--topic",
+      paramLabel = "TOPIC",
+      description = "Only events that are listed with this topic.")
+  private @Nullable String topic;
+
+  @Option(
+      names = "--aggregate-type",
+      paramLabel = "TYPE",
+      description = "Only events of this aggregate type.")
+  private @Nullable String aggregateType;
+
+  private boolean hasMatched;
+  private boolean hasUnknownTopic;
+
+  boolean isEmpty() {
+    return reason == null && topic == null && aggregateType == null;
+  }
+
+  boolean selects(Pending event) {
+    boolean isStopped = event.isParked() || event.state() == State.AWAITS_TOPIC;
+    boolean hasReason =
+        reason == null ? event.isParked() : isStopped && reason.equals(event.reason());
+    boolean matches = hasReason && hasDestination(event);
+    hasUnknownTopic |= hasReason && topic != null && topicOf(event) == null;
+    hasMatched |= matches;
+    return matches;
+  }
+
+  boolean hasDestination(Pending event) {
+    return (topic == null || topic.equals(topicOf(event)))
+        && (aggregateType == null || aggregateType.equals(event.aggregateType()));
+  }
+
+  /** Call it after {@link #selects} has seen all events. */
+  void reportUnknownTopics(Plan plan) {
+    String problem = "--topic skips parked events whose topic the relay has not recorded";
+    if (hasUnknownTopic && !hasMatched) {
+      throw CommandException.refused(problem, "use --aggregate-type");
+    } else if (hasUnknownTopic) {
+      plan.warn(problem + ".");
+    }
+  }
+
+  static @Nullable String topicOf(Pending event) {
+    return ParkedCommand.Row.topicOf(event.topic(), event.aggregateType());
+  }
+}

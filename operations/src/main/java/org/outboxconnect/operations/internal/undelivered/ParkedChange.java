@@ -1,0 +1,174 @@
+package org.outboxconnect.operations.internal.undelivered;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.operations.internal.cli.ChangeOptions;
+import org.outboxconnect.operations.internal.cli.CommandException;
+import org.outboxconnect.operations.internal.cli.ExitCode;
+import org.outboxconnect.operations.internal.cli.Plan;
+import org.outboxconnect.operations.internal.cli.Subcommand;
+import org.outboxconnect.operations.internal.server.OutboxOption;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.ParkedEvents;
+import org.outboxconnect.storeadmin.PendingEvents;
+import org.outboxconnect.storeadmin.PendingEvents.Pending;
+import org.outboxconnect.storeadmin.PendingEvents.State;
+import picocli.CommandLine.Mixin;
+
+/** Selects the events of {@code parked retry} and {@code parked discard} in each outbox. */
+abstract class ParkedChange extends Subcommand {
+  @Mixin Selection selection = new Selection();
+  @Mixin private CauseFilter filter = new CauseFilter();
+  @Mixin SameCause sameCause = new SameCause();
+  @Mixin private OutboxOption outboxes = new OutboxOption();
+  @Mixin private ChangeOptions change = new ChangeOptions();
+
+  private final Set<String> found = new HashSet<>();
+  private boolean staysBlocked;
+
+  boolean changesWaitingEvents() {
+    return true;
+  }
+
+  abstract void planParked(Plan plan, String outbox, ParkedEvents events, List<String> ids);
+
+  /** For a selection that can include waiting events. */
+  abstract void planPending(
+      Plan plan, String outbox, PendingEvents events, Predicate<Pending> selected);
+
+  static PendingEvents pendingOf(OutboxAdmin outbox) {
+    return outbox
+        .parked()
+        .pending()
+        .orElseThrow(
+            () ->
+                CommandException.refused(
+                    "The outbox schema is too old to list waiting events, or this login may not",
+                    "run outboxctl install, and use the outbox's housekeeper or owner role"));
+  }
+
+  ExitCode apply(Plan plan, @Nullable String warning, String done) throws Exception {
+    sameCause.check();
+    if (!selection.ids().isEmpty() && (!filter.isEmpty() || sameCause.isIncluded)) {
+      throw CommandException.usage(
+          "IDs cannot be combined with filters or --include-waiting",
+          "parked list --group shows the values of the filters");
+    }
+    List<String> named = !filter.isEmpty() || selection.isAll() ? null : selection.ids();
+    for (OutboxAdmin outbox : outboxes.all(plan.context().store())) {
+      if (sameCause.isIncluded && changesWaitingEvents()) {
+        PendingEvents events = pendingOf(outbox);
+        planPending(plan, outbox.name(), events, sameCause.widen(filter, events));
+      } else {
+        planListed(plan, outbox, named);
+      }
+    }
+    filter.reportUnknownTopics(plan);
+    selection.warnOfMissing(found, "parked", plan);
+    if (warning != null && !plan.isEmpty()) {
+      plan.warn(warning);
+    }
+    if (change.apply(plan)) {
+      plan.context().output().message(done);
+    }
+    return staysBlocked ? ExitCode.FINDINGS : ExitCode.OK;
+  }
+
+  private void planListed(Plan plan, OutboxAdmin outbox, @Nullable List<String> named) {
+    ParkedEvents events = outbox.parked();
+    Set<String> ids = new LinkedHashSet<>();
+    if (filter.isEmpty()) {
+      events.list(named, Integer.MAX_VALUE).forEach(event -> ids.add(event.id()));
+    } else {
+      Counts.of(pendingOf(outbox), false, filter::selects, event -> ids.add(event.id()));
+    }
+    found.addAll(ids);
+    boolean mayNameWaiting =
+        named != null && !found.containsAll(named) && events.pending().isPresent();
+    if (mayNameWaiting && ids.addAll(namedWaiting(plan, pendingOf(outbox), ids))) {
+      plan.warn("A waiting event that the relay is sending right now can still arrive unchanged.");
+      planPending(plan, outbox.name(), pendingOf(outbox), event -> ids.contains(event.id()));
+    } else if (!ids.isEmpty()) {
+      planParked(plan, outbox.name(), events, List.copyOf(ids));
+    }
+  }
+
+  /** Returns those that the command can change, and reports those that stay blocked. */
+  private List<String> namedWaiting(Plan plan, PendingEvents events, Set<String> parked) {
+    Set<String> named = Set.copyOf(selection.ids());
+    List<String> waiting = new ArrayList<>();
+    Blockers blockers = new Blockers();
+    events.forEach(
+        false,
+        event -> {
+          if (parked.contains(event.id())) {
+            return;
+          }
+          Pending blocker = blockers.next(event);
+          if (!named.contains(event.id())) {
+            return;
+          } else if (event.state() == State.SPILLED) {
+            blocked(
+                plan,
+                event,
+                "the relay has not read it since it was spilled. [Hint: start the connector]");
+          } else if (changesWaitingEvents()) {
+            waiting.add(event.id());
+          } else if (blocker != null) {
+            blocked(
+                plan,
+                event,
+                "it waits for %s. [Hint: retry or discard that event]".formatted(blocker.id()));
+          }
+        });
+    found.addAll(waiting);
+    return waiting;
+  }
+
+  private void blocked(Plan plan, Pending event, String why) {
+    staysBlocked = true;
+    found.add(event.id());
+    plan.warn("%s is not parked, and stays blocked: %s".formatted(event.id(), why));
+  }
+
+  /** The size of a selection. */
+  record Counts(long parked, long waiting) {
+
+    static Counts of(
+        PendingEvents events,
+        boolean withContent,
+        Predicate<Pending> selected,
+        Consumer<Pending> action) {
+      long[] counts = new long[2];
+      events.forEach(
+          withContent,
+          event -> {
+            if (selected.test(event)) {
+              action.accept(event);
+              counts[event.isParked() ? 0 : 1]++;
+            }
+          });
+      return new Counts(counts[0], counts[1]);
+    }
+
+    long total() {
+      return parked + waiting;
+    }
+
+    void plan(Plan plan, String verb, String outbox, LongSupplier change) {
+      if (total() > 0) {
+        plan.step(
+            "%s %d parked and %d waiting %s of %s"
+                .formatted(verb, parked, waiting, waiting == 1 ? "event" : "events", outbox),
+            () -> plan.context().output().message("Events changed: " + change.getAsLong()));
+      }
+    }
+  }
+}

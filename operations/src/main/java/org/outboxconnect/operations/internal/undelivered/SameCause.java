@@ -1,0 +1,176 @@
+package org.outboxconnect.operations.internal.undelivered;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Envelope;
+import org.outboxconnect.contract.internal.PayloadFormat;
+import org.outboxconnect.operations.internal.cli.CommandException;
+import org.outboxconnect.records.internal.header.Envelopes;
+import org.outboxconnect.records.internal.header.HeaderSet;
+import org.outboxconnect.storeadmin.PendingEvents;
+import org.outboxconnect.storeadmin.PendingEvents.Pending;
+import org.outboxconnect.storeadmin.PendingEvents.State;
+import picocli.CommandLine.Option;
+
+/**
+ * The mixin that proves that a waiting event would fail like a parked one: the two agree in
+ * everything that the violated rule reads.
+ */
+final class SameCause {
+
+  private static final byte RECORD_VERSION = 2;
+
+  @Option(
+      names = "--include-waiting",
+      description =
+          "Also the waiting events that provably have the same fault as a selected one. Valid events stay unchanged.")
+  boolean isIncluded;
+
+  @Option(
+      names = "--max-bytes",
+      paramLabel = "N",
+      description =
+          "For --include-waiting, the limit that the events exceed: payload.max.bytes for the reason record-size, and otherwise the topic's max.message.bytes.")
+  private @Nullable Integer maxBytes;
+
+  @Option(
+      names = "--compression",
+      paramLabel = "CODEC",
+      description =
+          "For --max-bytes after a refusal by Kafka, the relay's compression.type: none, gzip, snappy, lz4 or zstd.")
+  private @Nullable String compression;
+
+  void check() {
+    if (!isIncluded && (maxBytes != null || compression != null)) {
+      throw CommandException.usage(
+          "--max-bytes and --compression select waiting events", "add --include-waiting");
+    } else if (maxBytes != null && maxBytes < 1) {
+      throw CommandException.usage("--max-bytes is less than 1", "give a positive number");
+    } else if (compression != null && !compression.matches("none|gzip|snappy|lz4|zstd")) {
+      throw CommandException.usage(
+          "--compression is not a codec", "use none, gzip, snappy, lz4 or zstd");
+    }
+  }
+
+  /**
+   * Selects the events of the filter, and the waiting ones with their faults. It needs the content.
+   */
+  Predicate<Pending> widen(CauseFilter filter, PendingEvents events) {
+    Map<String, Set<List<?>>> faults = new HashMap<>();
+    events.forEach(
+        true,
+        event -> {
+          if (filter.selects(event)) {
+            faults
+                .computeIfAbsent(event.reason(), first -> new HashSet<>())
+                .add(inputs(event.reason(), event));
+          }
+        });
+    Predicate<Pending> hasFault =
+        event ->
+            faults.entrySet().stream()
+                .anyMatch(
+                    fault ->
+                        fault.getValue().contains(inputs(fault.getKey(), event))
+                            && !fits(fault.getKey(), event));
+    return event ->
+        event.state() == State.QUEUED
+            ? filter.hasDestination(event) && hasFault.test(event)
+            : filter.selects(event);
+  }
+
+  /** What the rule reads, apart from the size. */
+  private List<?> inputs(String reason, Pending event) {
+    Envelope envelope = envelopeOf(event);
+    Envelope.Original record = envelope == null ? null : envelope.original();
+    List<?> route =
+        Arrays.asList(
+            event.aggregateType(), event.topic(), envelope == null ? null : envelope.topic());
+    return switch (reason) {
+      case "aggregate-type",
+          "aggregate-type-not-listed",
+          "topic-name",
+          "topic-not-listed",
+          "topic_missing",
+          "topic_denied" ->
+          route;
+      case "topic-key" -> List.of(route, record != null && record.key() == null);
+      case "partition" -> Arrays.asList(route, record == null ? null : record.partition());
+      default -> {
+        requireLimit(reason);
+        yield route;
+      }
+    };
+  }
+
+  private void requireLimit(String reason) {
+    String problem =
+        "Cannot prove which waiting events would fail with %s, so nothing was changed"
+            .formatted(reason);
+    if (!isSizeRule(reason) && !isSizeRefusal(reason)) {
+      throw CommandException.refused(
+          problem, "choose another --reason, omit --include-waiting, or give their IDs");
+    } else if (isSizeRule(reason) && maxBytes == null) {
+      throw CommandException.refused(problem, "give the limit that they exceed as --max-bytes");
+    } else if (isSizeRefusal(reason) && (maxBytes == null || compression == null)) {
+      throw CommandException.refused(
+          problem,
+          "if they are too large, give the topic's max.message.bytes as --max-bytes, and the relay's compression.type as --compression");
+    }
+  }
+
+  private static boolean isSizeRule(String reason) {
+    return reason.equals("record-size") || reason.equals("topic-limit");
+  }
+
+  private static boolean isSizeRefusal(String reason) {
+    return reason.equals("RecordTooLargeException") || reason.equals("refused");
+  }
+
+  /**
+   * Whether its size clears the event. Only the value counts, so one near the limit is left to the
+   * relay.
+   */
+  private boolean fits(String reason, Pending event) {
+    if (maxBytes == null || !(isSizeRule(reason) || isSizeRefusal(reason))) {
+      return false;
+    }
+    Envelope envelope = envelopeOf(event);
+    PayloadFormat format =
+        envelope == null ? HeaderSet.formatOf(event.content().headers()) : envelope.format();
+    String stored = envelope == null ? event.content().payload() : envelope.value();
+    byte[] value = stored != null && format.isStoredAs(stored) ? format.decode(stored) : null;
+    return value == null
+        || value.length <= maxBytes
+        || (isSizeRefusal(reason) && compressedSize(value) <= maxBytes);
+  }
+
+  private int compressedSize(byte[] value) {
+    ByteBufferOutputStream buffer = new ByteBufferOutputStream(value.length);
+    try (OutputStream codec =
+        Compression.of(Objects.requireNonNull(compression))
+            .build()
+            .wrapForOutput(buffer, RECORD_VERSION)) {
+      codec.write(value);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return buffer.position();
+  }
+
+  private static @Nullable Envelope envelopeOf(Pending event) {
+    return Envelopes.read(HeaderSet.formatOf(event.content().headers()), event.content().payload());
+  }
+}
