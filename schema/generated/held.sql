@@ -115,6 +115,7 @@ CREATE OR REPLACE FUNCTION public.outbox_cdc_held_among(slot text, hashes bigint
  STABLE SECURITY DEFINER
  SET search_path TO 'pg_catalog', 'pg_temp'
  SET enable_seqscan TO 'off'
+ SET enable_sort TO 'off'
  SET jit TO 'off'
 AS $function$
   -- Only outbox_held_aggregate has this order. With equalities, statistics of one large aggregate make it scan the primary key.
@@ -186,7 +187,7 @@ BEGIN
   LOOP
     -- The triggers of any other table would run with this function's privileges.
     IF public.outbox_entry(sent.outbox_table) IS DISTINCT FROM NULL AND public.outbox_is_owned(sent.outbox_table) THEN
-      EXECUTE format('UPDATE %s SET published_at = now() WHERE id = ANY ($1) AND published_at IS NULL', sent.outbox_table) USING sent.ids;
+      EXECUTE format('UPDATE %s SET published_at = now() WHERE id = ANY ($1) AND num_nulls(published_at) = 1', sent.outbox_table) USING sent.ids;
     END IF;
   END LOOP;
 END
@@ -201,6 +202,7 @@ CREATE OR REPLACE FUNCTION public.outbox_cdc_held_page(slot text, after bigint, 
  STABLE SECURITY DEFINER
  SET search_path TO 'pg_catalog', 'pg_temp'
  SET enable_seqscan TO 'off'
+ SET enable_sort TO 'off'
  SET jit TO 'off'
 AS $function$
   WITH page AS MATERIALIZED (
@@ -212,13 +214,13 @@ AS $function$
       ORDER BY aggregate_hash, slot_name, place LIMIT 1) AS oldest -- as in outbox_cdc_held_among
     WHERE oldest.place <= after),
   sized AS (
-    SELECT page.*, is_free, sum(bytes) FILTER (WHERE is_free) OVER (ORDER BY place ROWS UNBOUNDED PRECEDING EXCLUDE CURRENT ROW) AS bytes_before
+    SELECT page.*, is_free, sum(bytes * is_free::integer) OVER (ORDER BY place ROWS UNBOUNDED PRECEDING) - bytes * is_free::integer AS bytes_before
     FROM page, LATERAL (SELECT state <> 'parked' AND aggregate_hash NOT IN (TABLE behind)) AS verdict (is_free))
   SELECT place, place = (SELECT max(place) FROM public.outbox_held WHERE slot_name = slot), aggregate_hash, topic, state,
          coalesce(home.nspname, 'public'), coalesce(class.relname, 'outbox'),
          CASE WHEN is_free THEN column_names END, CASE WHEN is_free THEN column_types END, CASE WHEN is_free THEN column_texts END
   FROM sized LEFT JOIN pg_class AS class ON class.oid = outbox_table LEFT JOIN pg_namespace AS home ON home.oid = class.relnamespace
-  WHERE coalesce(bytes_before, 0) < max_bytes
+  WHERE bytes_before < max_bytes
   ORDER BY place
 $function$;
 ALTER ROUTINE outbox_cdc_held_page(text,bigint,integer,bigint) OWNER TO outbox_owner;

@@ -167,6 +167,85 @@ AS $function$
   LIMIT 1
 $function$;
 
+-- Before the tables are analyzed, these three could read a whole aggregate, or every unpublished row, for each batch.
+
+CREATE OR REPLACE FUNCTION outbox_cdc_held_among(slot text, hashes bigint[]) RETURNS SETOF bigint
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET enable_sort = off
+SET jit = off
+AS $function$
+  -- Only outbox_held_aggregate has this order. With equalities, statistics of one large aggregate make it scan the primary key.
+  SELECT hash FROM unnest(hashes) AS hash,
+  LATERAL (
+    SELECT FROM outbox_home.outbox_held WHERE aggregate_hash BETWEEN hash AND hash AND slot_name || '' = slot
+    ORDER BY aggregate_hash DESC, slot_name DESC, place DESC LIMIT 1) AS found
+$function$;
+
+CREATE OR REPLACE FUNCTION outbox_cdc_held_page(slot text, after bigint, max_rows integer, max_bytes bigint)
+RETURNS TABLE (place bigint, is_last boolean, aggregate_hash bigint, topic text, state text, schema_name name, table_name name,
+               column_names text[], column_types text[], column_texts text[])
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET enable_sort = off
+SET jit = off
+AS $function$
+  WITH page AS MATERIALIZED (
+    SELECT * FROM outbox_home.outbox_held WHERE slot_name = slot AND place > after ORDER BY place LIMIT max_rows),
+  behind AS MATERIALIZED (
+    SELECT hash FROM (SELECT DISTINCT aggregate_hash FROM page) AS aggregates (hash),
+    LATERAL (
+      SELECT place FROM outbox_home.outbox_held WHERE aggregate_hash BETWEEN hash AND hash AND slot_name || '' = slot
+      ORDER BY aggregate_hash, slot_name, place LIMIT 1) AS oldest -- as in outbox_cdc_held_among
+    WHERE oldest.place <= after),
+  sized AS (
+    SELECT page.*, is_free, sum(bytes * is_free::integer) OVER (ORDER BY place ROWS UNBOUNDED PRECEDING) - bytes * is_free::integer AS bytes_before
+    FROM page, LATERAL (SELECT state <> 'parked' AND aggregate_hash NOT IN (TABLE behind)) AS verdict (is_free))
+  SELECT place, place = (SELECT max(place) FROM outbox_home.outbox_held WHERE slot_name = slot), aggregate_hash, topic, state,
+         coalesce(home.nspname, 'public'), coalesce(class.relname, 'outbox'),
+         CASE WHEN is_free THEN column_names END, CASE WHEN is_free THEN column_types END, CASE WHEN is_free THEN column_texts END
+  FROM sized LEFT JOIN pg_class AS class ON class.oid = outbox_table LEFT JOIN pg_namespace AS home ON home.oid = class.relnamespace
+  WHERE bytes_before < max_bytes
+  ORDER BY place
+$function$;
+
+CREATE OR REPLACE FUNCTION outbox_cdc_held_outcomes(slot text, places bigint[], outcomes text[], topics text[], reasons text[]) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  sent record;
+BEGIN
+  UPDATE outbox_home.outbox_held AS held
+  SET state = CASE outcome WHEN 'refused' THEN 'parked' ELSE outcome END, topic = given.topic, reason = given.reason,
+      attempts = attempts + (outcome IN ('parked', 'refused'))::integer, last_at = now(), is_refused = outcome = 'refused',
+      first_at = CASE WHEN attempts = 0 THEN now() ELSE first_at END,
+      holds_topic = CASE outcome WHEN 'refused' THEN EXISTS (
+        SELECT FROM outbox_home.outbox_held AS other
+        WHERE other.slot_name = slot AND other.state = 'parked' AND other.is_refused AND other.topic = given.topic
+          AND other.last_at > now() - interval '10 minutes') ELSE false END
+  FROM unnest(places, outcomes, topics, reasons) AS given (place, outcome, topic, reason)
+  WHERE outcome <> 'delivered' AND (held.slot_name, held.place) = (slot, given.place);
+
+  FOR sent IN
+    WITH deleted AS (
+      DELETE FROM outbox_home.outbox_held
+      WHERE slot_name = slot AND place = ANY (ARRAY(SELECT place FROM unnest(places, outcomes) AS given (place, outcome) WHERE outcome = 'delivered'))
+      RETURNING outbox_table, event_id)
+    SELECT outbox_table, array_agg(event_id) AS ids FROM deleted GROUP BY outbox_table
+  LOOP
+    -- The triggers of any other table would run with this function's privileges.
+    IF outbox_home.outbox_entry(sent.outbox_table) IS DISTINCT FROM NULL AND outbox_home.outbox_is_owned(sent.outbox_table) THEN
+      EXECUTE format('UPDATE %s SET published_at = now() WHERE id = ANY ($1) AND num_nulls(published_at) = 1', sent.outbox_table) USING sent.ids;
+    END IF;
+  END LOOP;
+END
+$function$;
+
 $definitions$, 'outbox_home.', pg_catalog.quote_ident(current_schema()) || '.');
 END
 $block$;
