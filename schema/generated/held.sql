@@ -535,7 +535,7 @@ $function$;
 ALTER ROUTINE outbox_correct(uuid,jsonb,regclass) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_correct(uuid,jsonb,regclass) IS 'Replaces columns of a parked event with the members of a JSON object. The event stays parked until outbox_release. It needs the owner role.';
 
-CREATE OR REPLACE FUNCTION public.outbox_correct_pending(outbox regclass, event_ids uuid[], places bigint[], is_last boolean, new_types text[], new_ids text[], new_event_types text[], new_payloads jsonb[], new_headers jsonb[])
+CREATE OR REPLACE FUNCTION public.outbox_correct_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean, new_types text[], new_ids text[], new_event_types text[], new_payloads jsonb[], new_headers jsonb[])
  RETURNS void
  LANGUAGE plpgsql
  SET search_path TO 'pg_catalog', 'pg_temp'
@@ -551,9 +551,9 @@ BEGIN
     SELECT coalesce(CASE name WHEN 'aggregate_type' THEN aggregate_type WHEN 'aggregate_id' THEN aggregate_id WHEN 'event_type' THEN event_type
                               WHEN 'payload' THEN payload::text WHEN 'headers' THEN headers::text END, value)
     FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
-  FROM unnest(event_ids, places, new_types, new_ids, new_event_types, new_payloads, new_headers)
-    AS given (id, place, aggregate_type, aggregate_id, event_type, payload, headers)
-  WHERE held.event_id = given.id AND (held.place = given.place AND outbox_table = outbox AND state <> 'spilled') IS TRUE;
+  FROM unnest(event_ids, lsns, new_types, new_ids, new_event_types, new_payloads, new_headers)
+    AS given (id, lsn, aggregate_type, aggregate_id, event_type, payload, headers)
+  WHERE held.event_id = given.id AND (coalesce(held.lsn - '0/0', 0) = given.lsn AND outbox_table = outbox AND state <> 'spilled') IS TRUE;
   EXECUTE format(
     'UPDATE %s AS event SET
        aggregate_type = coalesce(given.aggregate_type, event.aggregate_type), aggregate_id = coalesce(given.aggregate_id, event.aggregate_id),
@@ -567,7 +567,7 @@ $function$;
 ALTER ROUTINE outbox_correct_pending(regclass,uuid[],bigint[],boolean,text[],text[],text[],jsonb[],jsonb[]) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_correct_pending(regclass,uuid[],bigint[],boolean,text[],text[],text[],jsonb[],jsonb[]) IS 'Private: corrects and releases a batch of outbox_pending_events. NULL keeps a column.';
 
-CREATE OR REPLACE FUNCTION public.outbox_discard_pending(outbox regclass, event_ids uuid[], places bigint[], is_last boolean)
+CREATE OR REPLACE FUNCTION public.outbox_discard_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean)
  RETURNS void
  LANGUAGE plpgsql
  SECURITY DEFINER
@@ -575,15 +575,21 @@ CREATE OR REPLACE FUNCTION public.outbox_discard_pending(outbox regclass, event_
  SET enable_seqscan TO 'off'
  SET jit TO 'off'
 AS $function$
+DECLARE
+  held_ids uuid[];
 BEGIN
   PERFORM public.outbox_need_owned(outbox);
-  DELETE FROM public.outbox_held
-  WHERE event_id = ANY (event_ids) AND ((event_id, place) IN (SELECT * FROM unnest(event_ids, places)) AND outbox_table = outbox AND state <> 'spilled') IS TRUE;
+  WITH deleted AS (
+    DELETE FROM public.outbox_held
+    WHERE event_id = ANY (event_ids)
+      AND ((event_id, coalesce(lsn - '0/0', 0)::bigint) IN (SELECT * FROM unnest(event_ids, lsns)) AND outbox_table = outbox AND state <> 'spilled') IS TRUE
+    RETURNING event_id)
+  SELECT ARRAY(TABLE deleted) INTO held_ids;
   EXECUTE format(
     'WITH marked AS (UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND num_nulls(published_at) = 1 RETURNING id)
      INSERT INTO %s SELECT $2, id FROM marked ON CONFLICT DO NOTHING', outbox, $name$public.outbox_discarded$name$)
   USING event_ids, outbox;
-  PERFORM public.outbox_resume_repaired(outbox, event_ids, is_last);
+  PERFORM public.outbox_resume_repaired(outbox, held_ids, is_last);
 END
 $function$;
 ALTER ROUTINE outbox_discard_pending(regclass,uuid[],bigint[],boolean) OWNER TO outbox_owner;
@@ -631,7 +637,7 @@ ALTER ROUTINE outbox_held_problem(regclass) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_held_problem(regclass) IS 'Private: part of outbox_status.';
 
 CREATE OR REPLACE FUNCTION public.outbox_pending_events(outbox regclass)
- RETURNS TABLE(event_id uuid, place bigint, state text, reason text, aggregate_hash bigint, aggregate_type text, topic text)
+ RETURNS TABLE(event_id uuid, lsn bigint, state text, reason text, aggregate_hash bigint, aggregate_type text, topic text)
  LANGUAGE plpgsql
  STABLE SECURITY DEFINER
  SET search_path TO 'pg_catalog', 'pg_temp'
@@ -642,15 +648,16 @@ DECLARE
   parked CONSTANT regclass := public.outbox_parked_table(outbox);
 BEGIN
   PERFORM public.outbox_need_owned(outbox);
+  -- ID and LSN identify a held event, because its place changes when the slot repeats it.
   RETURN QUERY
-  SELECT event_id, place, CASE WHEN holds_topic THEN 'holds_topic' WHEN state LIKE 'topic%' THEN 'awaits_topic' ELSE state END,
+  SELECT event_id, coalesce(lsn - '0/0', 0)::bigint, CASE WHEN holds_topic THEN 'holds_topic' WHEN state LIKE 'topic%' THEN 'awaits_topic' ELSE state END,
          CASE state WHEN 'parked' THEN reason ELSE state END, aggregate_hash,
          column_texts[array_position(column_names, 'aggregate_type')], nullif(topic, '')
   FROM public.outbox_held WHERE outbox_table = outbox ORDER BY slot_name, place;
   IF parked IS NOT NULL THEN
     -- Under CDC, an unpublished row may have been sent. After outbox_correct, the reason is that of another aggregate type.
     RETURN QUERY EXECUTE format(
-      $sql$SELECT id, position, coalesce(parked.state, 'queued'),
+      $sql$SELECT id, -1::bigint, coalesce(parked.state, 'queued'),
         CASE WHEN parked.aggregate_type <> event.aggregate_type THEN 'corrected' ELSE coalesce(parked.reason, 'queued') END,
         hashtextextended(concat_ws(' ', event.aggregate_type, event.aggregate_id), 0), event.aggregate_type::text, NULL::text
       FROM %1$s AS event LEFT JOIN %2$s AS parked ON parked.event_id = id AND parked.state = 'parked'

@@ -37,6 +37,10 @@ abstract class ParkedChange extends Subcommand {
     return true;
   }
 
+  boolean changesAggregates() {
+    return false;
+  }
+
   abstract void planParked(Plan plan, String outbox, ParkedEvents events, List<String> ids);
 
   /** For a selection that can include waiting events. */
@@ -51,7 +55,7 @@ abstract class ParkedChange extends Subcommand {
             () ->
                 CommandException.refused(
                     "The outbox schema is too old to list waiting events, or this login may not",
-                    "run outboxctl install, and use the outbox's housekeeper or owner role"));
+                    "run outboxctl install, and use the outbox's owner role"));
   }
 
   ExitCode apply(Plan plan, @Nullable String warning, String done) throws Exception {
@@ -65,7 +69,11 @@ abstract class ParkedChange extends Subcommand {
     for (OutboxAdmin outbox : outboxes.all(plan.context().store())) {
       if (sameCause.isIncluded && changesWaitingEvents()) {
         PendingEvents events = pendingOf(outbox);
-        planPending(plan, outbox.name(), events, sameCause.widen(filter, events));
+        planPending(
+            plan,
+            outbox.name(),
+            events,
+            sameCause.widen(filter, events, this instanceof ParkedCommand.Discard));
       } else {
         planListed(plan, outbox, named);
       }
@@ -119,6 +127,12 @@ abstract class ParkedChange extends Subcommand {
                 plan,
                 event,
                 "the relay has not read it since it was spilled. [Hint: start the connector]");
+          } else if (changesAggregates() && event.topic() == null && blocker != null) {
+            blocked(
+                plan,
+                event,
+                "the polling relay would not notice its new aggregate while %s is parked. [Hint: name that event too, or resolve it first]"
+                    .formatted(blocker.id()));
           } else if (changesWaitingEvents()) {
             waiting.add(event.id());
           } else if (blocker != null) {

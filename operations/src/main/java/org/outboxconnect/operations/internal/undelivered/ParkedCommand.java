@@ -162,6 +162,11 @@ public final class ParkedCommand {
     }
 
     @Override
+    boolean changesAggregates() {
+      return corrections.has("aggregate_type") || corrections.has("aggregate_id");
+    }
+
+    @Override
     void planParked(Plan plan, String outbox, ParkedEvents events, List<String> ids) {
       if (!corrections.isEmpty()) {
         ids.forEach(id -> corrected(events, id)); // refuses before anything has changed

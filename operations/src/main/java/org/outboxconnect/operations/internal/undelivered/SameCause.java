@@ -66,18 +66,32 @@ final class SameCause {
 
   /**
    * Selects the events of the filter, and the waiting ones with their faults. It needs the content.
+   *
+   * @param isDiscard leaves a polled event that nothing blocks to the relay, whose settings may
+   *     accept it by now
    */
-  Predicate<Pending> widen(CauseFilter filter, PendingEvents events) {
+  Predicate<Pending> widen(CauseFilter filter, PendingEvents events, boolean isDiscard) {
+    Set<String> blocked = new HashSet<>();
     Map<String, Set<List<?>>> faults = new HashMap<>();
     events.forEach(
         true,
         event -> {
           if (filter.selects(event)) {
+            if (isDiscard && event.topic() == null) {
+              blocked.add(event.aggregate());
+            }
             faults
                 .computeIfAbsent(event.reason(), first -> new HashSet<>())
                 .add(inputs(event.reason(), event));
           }
         });
+    if (maxBytes != null && faults.values().stream().mapToInt(Set::size).sum() > 1) {
+      throw CommandException.refused(
+          "The selected events have several reasons or destinations, whose limits can differ, so nothing was changed",
+          "select one line of parked list --group with --reason, --aggregate-type and --topic");
+    }
+    Predicate<Pending> mayChange =
+        event -> !isDiscard || event.topic() != null || blocked.contains(event.aggregate());
     Predicate<Pending> hasFault =
         event ->
             faults.entrySet().stream()
@@ -87,7 +101,7 @@ final class SameCause {
                             && !fits(fault.getKey(), event));
     return event ->
         event.state() == State.QUEUED
-            ? filter.hasDestination(event) && hasFault.test(event)
+            ? filter.hasDestination(event) && mayChange.test(event) && hasFault.test(event)
             : filter.selects(event);
   }
 

@@ -186,6 +186,62 @@ class RepairByCauseIT {
     }
   }
 
+  @Test
+  void should_select_a_polled_event_by_its_current_reason_and_keep_those_that_nothing_blocks()
+      throws Exception {
+    start(Relay.POLLING);
+    shop.run("SELECT outbox_append('ordr', 'a', 'Placed', '1'::jsonb)");
+    shop.await("SELECT parked_events = 1 FROM outbox_status");
+    ctl("parked retry -y --all --set aggregate_type=oder").exits(0);
+    shop.await("SELECT state = 'parked' AND aggregate_type = 'oder' FROM outbox_parked");
+    shop.run("SELECT outbox_append('other', 'a', 'Placed', '1'::jsonb)");
+    shop.await("SELECT parked_events = 2 FROM outbox_status");
+    shop.rest().stop(shop.name());
+    shop.await(
+        "SELECT count(*) = 0 FROM pg_locks JOIN pg_database ON oid = database WHERE locktype = 'advisory' AND datname = current_database()");
+    shop.run(
+        "SELECT outbox_append('oder', id, 'Placed', '2'::jsonb) FROM unnest('{a,b}'::text[]) AS id");
+    String waiting =
+        shop.texts("SELECT id FROM outbox WHERE aggregate_id = 'a' AND payload = '2'").get(0);
+
+    ctl("parked retry -y --set aggregate_type=order " + waiting).exits(1);
+    String discard = "parked discard -y --include-waiting --reason aggregate-type-not-listed";
+    assertThat(ctl(discard + " --max-bytes 1").exits(1).err()).contains("several");
+    ctl(discard).exits(0);
+
+    assertThat(shop.texts("SELECT aggregate_id FROM outbox WHERE published_at IS NULL"))
+        .containsExactly("b");
+  }
+
+  @Test
+  void should_discard_held_events_that_a_restarted_relay_moves_meanwhile() throws Exception {
+    start(Relay.CDC);
+    // The command is to detect the deadlock, after it has formed.
+    shop.run(
+        "ALTER DATABASE \"%s\" SET deadlock_timeout = '3s'"
+            .formatted(shop.texts("SELECT current_database()").get(0)),
+        "SELECT outbox_write('ordr', 'a', 'Placed', to_jsonb(n)) FROM generate_series(1, 2) AS n");
+    shop.await("SELECT count(*) = 2 FROM outbox_held");
+    FutureTask<Ctl.Result> discard =
+        new FutureTask<>(() -> ctl("parked discard -y --all --include-waiting"));
+    try (Connection relay = shop.dataSource().getConnection();
+        Statement statement = relay.createStatement()) {
+      relay.setAutoCommit(false);
+      statement.execute(
+          "SET deadlock_timeout = '1min'; UPDATE outbox_held_slots SET last_place = last_place + 2");
+      new Thread(discard).start();
+      shop.await(
+          "SELECT count(*) > 0 FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE '%discard_pending%'");
+      statement.execute("UPDATE outbox_held SET place = place + 2");
+      shop.await(
+          "SELECT count(*) > 0 FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE '%discard_pending%'");
+      relay.commit();
+    }
+
+    discard.get().exits(0);
+    assertThat(shop.texts("SELECT event_id FROM outbox_held")).isEmpty();
+  }
+
   @ParameterizedTest
   @EnumSource
   void should_discard_what_is_too_large_with_gzip_and_deliver_a_larger_event_that_fits(Relay relay)

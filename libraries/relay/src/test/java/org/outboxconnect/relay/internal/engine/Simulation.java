@@ -281,7 +281,8 @@ final class Simulation implements Ticker {
     } else if (oversized.contains(event)) {
       count("refusal");
       return random.nextInt(3) == 0
-          ? Refusal.inChain("DataException", Refusal.Consequence.values()[random.nextInt(4)])
+          ? Refusal.inChain(
+              "DataException", List.of(Refusal.Consequence.values()).get(random.nextInt(4)))
           : Refusal.of(new RecordTooLargeException());
     }
     assertThat(

@@ -41,7 +41,8 @@ final class ParkedTable {
           SELECT FROM %2$s WHERE id = given.id
           HAVING bool_and(published_at IS NOT NULL OR aggregate_type <> given.type OR aggregate_id <> given.key))
         ON CONFLICT (event_id) DO UPDATE
-        SET reason = excluded.reason, attempts = excluded.attempts, state = excluded.state, last_at = now()
+        SET aggregate_type = excluded.aggregate_type,
+          reason = excluded.reason, attempts = excluded.attempts, state = excluded.state, last_at = now()
         """
             .formatted(table.parked(), table.name());
     this.resolved =

@@ -12,6 +12,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.outboxconnect.contract.internal.Causes;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.storeadmin.ParkedEvents;
 import org.outboxconnect.storeadmin.ParkedEvents.Content;
@@ -23,6 +25,7 @@ import org.outboxconnect.storeadmin.PendingEvents;
  */
 record PostgresPendingEvents(PostgresClient database, String outbox) implements PendingEvents {
 
+  private static final int MAX_ATTEMPTS = 5;
   private static final int BATCH_EVENTS = 10_000;
   private static final int BATCH_CHARACTERS = 2_000_000;
 
@@ -35,7 +38,7 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
       """
       SELECT * FROM outbox_pending_events(?::regclass) AS pending LEFT JOIN LATERAL (
         SELECT column_texts[array_position(column_names, 'headers')], column_texts[array_position(column_names, 'payload')]
-        FROM outbox_held WHERE event_id = pending.event_id AND (place = pending.place) IS TRUE
+        FROM outbox_held WHERE event_id = pending.event_id AND (coalesce(lsn - '0/0', 0) = pending.lsn) IS TRUE
         UNION ALL SELECT headers::text, payload::text FROM %s WHERE id = pending.event_id LIMIT 1) AS content ON true
       """;
   private static final String DISCARD =
@@ -45,20 +48,37 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
 
   @Override
   public void forEach(boolean withContent, Consumer<Pending> action) {
-    database.call(() -> read(withContent, (event, place) -> action.accept(event), () -> 0L));
+    database.call(() -> read(withContent, (event, lsn) -> action.accept(event), () -> 0L));
   }
 
   @Override
   public long discard(boolean withContent, Predicate<Pending> selected) {
-    Batch batch = new Batch(DISCARD, List.of(), selected, event -> Map.of());
-    return database.call(() -> read(withContent, batch::offer, () -> batch.send(true)));
+    return database.call(
+        () ->
+            change(withContent, () -> new Batch(DISCARD, List.of(), selected, event -> Map.of())));
   }
 
   @Override
   public long correct(
       Predicate<Pending> selected, Function<Pending, Map<String, String>> correction) {
-    Batch batch = new Batch(CORRECT, ParkedEvents.COLUMNS, selected, correction);
-    return database.call(() -> read(true, batch::offer, () -> batch.send(true)));
+    return database.call(
+        () -> change(true, () -> new Batch(CORRECT, ParkedEvents.COLUMNS, selected, correction)));
+  }
+
+  /** A restarted CDC relay locks held events in the opposite order, until it has moved them all. */
+  private long change(boolean withContent, Supplier<Batch> batches) throws SQLException {
+    for (int attempt = 1; ; attempt++) {
+      Batch batch = batches.get();
+      try {
+        return read(withContent, batch::offer, () -> batch.send(true));
+      } catch (SQLException | RuntimeException e) {
+        boolean isDeadlock =
+            Causes.of(e, SQLException.class).anyMatch(cause -> "40P01".equals(cause.getSQLState()));
+        if (!isDeadlock || attempt == MAX_ATTEMPTS) {
+          throw e;
+        }
+      }
+    }
   }
 
   private long read(
@@ -98,7 +118,7 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
         new Content(row.getString(8), row.getString(9)));
   }
 
-  private record Change(String id, long place, Map<String, String> texts) {}
+  private record Change(String id, long lsn, Map<String, String> texts) {}
 
   private final class Batch {
     private final String sql;
@@ -120,10 +140,10 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
       this.correction = correction;
     }
 
-    void offer(Pending event, long place) {
+    void offer(Pending event, long lsn) {
       if (selected.test(event)) {
         Map<String, String> texts = correction.apply(event);
-        changes.add(new Change(event.id(), place, texts));
+        changes.add(new Change(event.id(), lsn, texts));
         characters += texts.values().stream().mapToLong(String::length).sum();
       }
       if (changes.size() >= BATCH_EVENTS || characters >= BATCH_CHARACTERS) {
@@ -135,7 +155,7 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
       List<Object> arguments = new ArrayList<>();
       arguments.add(outbox);
       arguments.add(changes.stream().map(Change::id).toArray(String[]::new));
-      arguments.add(changes.stream().mapToLong(Change::place).toArray());
+      arguments.add(changes.stream().mapToLong(Change::lsn).toArray());
       arguments.add(isLast);
       for (String name : columns) {
         arguments.add(changes.stream().map(each -> each.texts.get(name)).toArray(String[]::new));

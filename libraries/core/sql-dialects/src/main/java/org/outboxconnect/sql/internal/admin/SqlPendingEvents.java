@@ -69,9 +69,14 @@ record SqlPendingEvents(SqlAdmin admin, Table outbox) implements PendingEvents {
     return sum(true, event -> selected.test(event) ? replace(event, correction.apply(event)) : 0);
   }
 
+  /** Parked events come last, because the relay then sends those that have waited for them. */
   private long sum(boolean withContent, ToLongFunction<Pending> change) {
     AtomicLong changed = new AtomicLong();
-    forEach(withContent, event -> changed.addAndGet(change.applyAsLong(event)));
+    for (boolean isParked : List.of(false, true)) {
+      forEach(
+          withContent,
+          event -> changed.addAndGet(event.isParked() == isParked ? change.applyAsLong(event) : 0));
+    }
     return changed.get();
   }
 
