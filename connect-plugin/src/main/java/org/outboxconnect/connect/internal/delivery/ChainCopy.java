@@ -100,7 +100,8 @@ final class ChainCopy implements AutoCloseable {
       SourceRecord failed, @Nullable SourceRecord delivered, boolean isSameTopic) {
     // In this order, so that the end of an outage cannot look like the event's fault.
     boolean othersFail = delivered != null && failureOf(delivered).isPresent();
-    Throwable error = failureOf(failed).orElse(null);
+    // Twice, because a plugin can hide a broken connection behind an exception of its own.
+    Throwable error = failureOf(failed).flatMap(first -> failureOf(failed)).orElse(null);
     if (error == null) {
       return Diagnosis.UNKNOWN;
     } else if (othersFail || (isOutage(error) && !isSameTopic)) {

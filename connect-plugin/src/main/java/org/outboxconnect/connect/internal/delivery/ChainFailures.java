@@ -30,6 +30,9 @@ public final class ChainFailures {
   /** So many skipped events in a row suspend a topic, which could otherwise fill the engine. */
   private static final int MAX_IN_A_ROW = 100;
 
+  /** So few can be a brief fault of a service, so they get all their attempts. */
+  private static final int FEW_IN_A_ROW = 10;
+
   private static final int PROBES_PER_EVENT = 3;
   private static final int MAX_REMEMBERED = 10_000;
   private static final int SUSPECT_EVENT_SECONDS = 5;
@@ -90,7 +93,7 @@ public final class ChainFailures {
     }
     return switch (scope) {
       case OUTAGE -> duringOutage(inspector.eventId(record), isFirstInRow);
-      case EVENT -> Consequence.PARK;
+      case EVENT -> inARow.size() > FEW_IN_A_ROW ? Consequence.PARK : Consequence.COUNT_ATTEMPT;
       case UNKNOWN -> othersPass ? Consequence.COUNT_ATTEMPT : Consequence.RETRY;
     };
   }
@@ -145,7 +148,7 @@ public final class ChainFailures {
       String cause =
           diagnosis.describe(
                   suspects.isHeartbeat(record) ? "a heartbeat" : inspector.describe(record))
-              + " The connector retries, and parks an event only if others pass. The worker's log has the exception.";
+              + "  An event is retried, and parked only if others pass. The worker's log has the exception.";
       LOG.warn("{} Restarting the task in {} seconds", cause, verdict.backoffSeconds());
       reports.error(cause);
     }

@@ -130,7 +130,7 @@ final class StatusReport {
         note(
             name,
             "The last publish error was: " + error,
-            "check the brokers and topics: run `outboxctl doctor`, which needs --bootstrap-server for that");
+            "if it names an event, see `outboxctl parked show ID`; otherwise check the brokers and topics: run `outboxctl doctor`, which needs --bootstrap-server for that");
       }
     }
   }

@@ -1,5 +1,7 @@
 package org.outboxconnect.operations.internal.undelivered;
 
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Plan;
@@ -29,6 +31,7 @@ final class CauseFilter {
       description = "Only events of this aggregate type.")
   private @Nullable String aggregateType;
 
+  private final Set<String> reasons = new TreeSet<>();
   private boolean hasMatched;
   private boolean hasUnknownTopic;
 
@@ -43,6 +46,9 @@ final class CauseFilter {
     boolean matches = hasReason && hasDestination(event);
     hasUnknownTopic |= hasReason && topic != null && topicOf(event) == null;
     hasMatched |= matches;
+    if (isStopped) {
+      reasons.add(event.reason());
+    }
     return matches;
   }
 
@@ -58,6 +64,10 @@ final class CauseFilter {
       throw CommandException.refused(problem, "use --aggregate-type");
     } else if (hasUnknownTopic) {
       plan.warn(problem + ".");
+    } else if (!hasMatched && !reasons.isEmpty()) {
+      plan.warn(
+          "No event matches the filters, although some have the reasons %s. [Hint: see parked list --group]"
+              .formatted(reasons));
     }
   }
 

@@ -74,6 +74,7 @@ abstract class ParkedChange extends Subcommand {
             outbox.name(),
             events,
             sameCause.widen(filter, events, this instanceof ParkedCommand.Discard));
+        sameCause.verifyLimit(plan);
       } else {
         planListed(plan, outbox, named);
       }

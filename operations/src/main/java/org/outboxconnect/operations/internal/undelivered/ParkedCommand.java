@@ -1,6 +1,7 @@
 package org.outboxconnect.operations.internal.undelivered;
 
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -128,6 +129,9 @@ public final class ParkedCommand {
     @Override
     protected ExitCode run(Context context) {
       List<String> id = List.of(one.id());
+      if (of(context, outboxes).stream().allMatch(each -> each.list(id, 1).isEmpty())) {
+        return showWaiting(context);
+      }
       ParkedEvents events =
           one.first(
               of(context, outboxes).stream().filter(each -> !each.list(id, 1).isEmpty()).toList(),
@@ -144,6 +148,36 @@ public final class ParkedCommand {
           Value.stored(HeaderSet.formatOf(content.headers()), content.payload()));
       return ExitCode.OK;
     }
+
+    private record Waiting(String id, @Nullable String aggregateType, @Nullable String topic) {}
+
+    private ExitCode showWaiting(Context context) {
+      List<Pending> found = new ArrayList<>();
+      for (ParkedEvents each : of(context, outboxes)) {
+        each.pending()
+            .ifPresent(
+                events ->
+                    events.forEach(
+                        one.withPayload(),
+                        event -> {
+                          if (event.id().equals(one.id())) {
+                            found.add(event);
+                          }
+                        }));
+      }
+      Pending event = one.first(found, "parked");
+      Content content = event.content();
+      context
+          .output()
+          .details(
+              "waiting",
+              new Waiting(event.id(), event.aggregateType(), CauseFilter.topicOf(event)));
+      one.print(
+          context.output(),
+          content.headers(),
+          Value.stored(HeaderSet.formatOf(content.headers()), content.payload()));
+      return ExitCode.OK;
+    }
   }
 
   @Command(
@@ -152,7 +186,7 @@ public final class ParkedCommand {
           "Let the relay try parked events again. Fix the cause first, or correct the event. It keeps its place before the later events of its aggregate.")
   static final class Retry extends ParkedChange {
     private static final String MOVED =
-        "A corrected event follows those that were already sent with its new topic and key, even newer ones. [Hint: if order matters, correct the events behind it too with --include-waiting, and deploy the fixed writer when none is left]";
+        "A corrected event follows those that were already sent with its new topic and key, even newer ones. [Hint: if order matters, correct the events behind it too, as --include-waiting does, and deploy the fixed writer when none is left]";
 
     @Mixin private Corrections corrections = new Corrections();
 
@@ -215,7 +249,7 @@ public final class ParkedCommand {
       return apply(
           plan,
           moves ? MOVED : null,
-          "The relay retries them now, and parks those that fail again.");
+          "The relay retries them in their turn, and parks those that fail again.");
     }
   }
 

@@ -10,13 +10,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ExecutionException;
 import java.util.function.Predicate;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.operations.internal.cli.CommandException;
+import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.records.internal.header.HeaderSet;
 import org.outboxconnect.storeadmin.PendingEvents;
@@ -52,6 +55,8 @@ final class SameCause {
           "For --max-bytes after a refusal by Kafka, the relay's compression.type: none, gzip, snappy, lz4 or zstd.")
   private @Nullable String compression;
 
+  private @Nullable String limitingTopic;
+
   void check() {
     if (!isIncluded && (maxBytes != null || compression != null)) {
       throw CommandException.usage(
@@ -77,6 +82,9 @@ final class SameCause {
         true,
         event -> {
           if (filter.selects(event)) {
+            if (!event.reason().equals("record-size")) {
+              limitingTopic = CauseFilter.topicOf(event);
+            }
             if (isDiscard && event.topic() == null) {
               blocked.add(event.aggregate());
             }
@@ -85,7 +93,10 @@ final class SameCause {
                 .add(inputs(event.reason(), event));
           }
         });
-    if (maxBytes != null && faults.values().stream().mapToInt(Set::size).sum() > 1) {
+    // The other reasons are names for the same limit, which is the topic's.
+    boolean mixesLimits = faults.containsKey("record-size") && faults.size() > 1;
+    if (maxBytes != null
+        && (mixesLimits || faults.values().stream().flatMap(Set::stream).distinct().count() > 1)) {
       throw CommandException.refused(
           "The selected events have several reasons or destinations, whose limits can differ, so nothing was changed",
           "select one line of parked list --group with --reason, --aggregate-type and --topic");
@@ -103,6 +114,29 @@ final class SameCause {
         event.state() == State.QUEUED
             ? filter.hasDestination(event) && mayChange.test(event) && hasFault.test(event)
             : filter.selects(event);
+  }
+
+  /** Call it after {@link #widen}. A limit that is too low would select valid events. */
+  void verifyLimit(Plan plan) throws ExecutionException, InterruptedException {
+    if (maxBytes == null) {
+      return;
+    } else if (limitingTopic == null || !plan.context().hasKafka()) {
+      plan.warn(
+          "--max-bytes cannot be verified. Waiting events above %d bytes are included, even if the real limit is higher."
+              .formatted(maxBytes));
+      return;
+    }
+    ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, limitingTopic);
+    var settings = plan.context().kafka().admin().describeConfigs(List.of(topic)).all().get();
+    int limit =
+        Integer.parseInt(
+            Objects.requireNonNull(settings.get(topic)).get("max.message.bytes").value());
+    if (maxBytes < limit) {
+      throw CommandException.refused(
+          "Topic [%s] accepts %d bytes, so --max-bytes would select valid events, and nothing was changed"
+              .formatted(topic.name(), limit),
+          "give that limit");
+    }
   }
 
   /** What the rule reads, apart from the size. */

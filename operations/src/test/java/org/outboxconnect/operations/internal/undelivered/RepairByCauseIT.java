@@ -204,6 +204,9 @@ class RepairByCauseIT {
     String waiting =
         shop.texts("SELECT id FROM outbox WHERE aggregate_id = 'a' AND payload = '2'").get(0);
 
+    assertThat(ctl("parked show " + waiting).exits(0).out()).contains("oder");
+    assertThat(ctl("parked retry -y --reason typo").exits(0).text())
+        .contains("aggregate-type-not-listed");
     ctl("parked retry -y --set aggregate_type=order " + waiting).exits(1);
     String discard = "parked discard -y --include-waiting --reason aggregate-type-not-listed";
     assertThat(ctl(discard + " --max-bytes 1").exits(1).err()).contains("several");
@@ -266,6 +269,8 @@ class RepairByCauseIT {
     }
     String discard = "parked discard -y --include-waiting --reason " + relay.tooLarge;
     assertThat(ctl(discard).exits(1).err()).contains("--max-bytes");
+    assertThat(ctl(discard + " --dry-run --max-bytes 10 --compression gzip").text())
+        .contains(relay == Relay.CDC ? "accepts 10000 bytes" : "cannot be verified");
 
     assertThat(ctl(discard + " --max-bytes 10000 --compression gzip").exits(0).out())
         .contains("Events changed: 200");

@@ -235,6 +235,17 @@ class ChainFailuresIT {
     }
 
     @Test
+    void should_retry_a_polled_event_that_fails_only_briefly() throws Exception {
+      pipeline.create(withSmt(POLLING).with("park.attempts", "2"));
+      write(type, "'a'", 1, 1, "valid");
+      assertThat(delivered(type, 1)).containsExactly(1);
+      write(type, "'a'", 2, 2, "flaky");
+
+      parking.await("publish_errors > 0 FROM outbox_registry");
+      assertThat(delivered(type, 2)).containsExactly(1, 2);
+    }
+
+    @Test
     void should_suspend_a_polled_topic_instead_of_parking_all_its_events() throws Exception {
       pipeline.create(withSmt(POLLING));
       write(other, "'a'", 1, 1, "valid");

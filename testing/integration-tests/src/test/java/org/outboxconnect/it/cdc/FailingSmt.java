@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
@@ -17,6 +18,8 @@ import org.apache.kafka.connect.transforms.Transformation;
 
 /** A user's SMT that fails for some words, and for every event while the file "outage" exists. */
 public final class FailingSmt<R extends ConnectRecord<R>> implements Transformation<R> {
+
+  private static final AtomicInteger FLAKY_CALLS = new AtomicInteger();
 
   private Path outage;
 
@@ -32,7 +35,8 @@ public final class FailingSmt<R extends ConnectRecord<R>> implements Transformat
     } else if (Files.exists(outage) || value.contains("slow")) {
       hangWhileOutageIsFolder();
       throw new RetriableException("outage");
-    } else if (value.contains("rejected")) {
+    } else if (value.contains("rejected")
+        || (value.contains("flaky") && FLAKY_CALLS.incrementAndGet() <= 3)) {
       throw new NumberFormatException(value);
     } else if (value.contains("fatal")) {
       throw new NoClassDefFoundError();
