@@ -109,13 +109,16 @@ final class RelayChecks {
     String subject = Relay.subject(connector);
     state(connector);
     Set<String> reported = new HashSet<>();
+    RecordFormat format = new RecordFormat(context, report, relay);
     for (Finding finding : ConnectorCheck.check(Relay.json(connector))) {
       // With the outboxes known, validation replaces the checker's guess about a filter.
       boolean isGuess =
           finding.rule().equals("outbox-filtered")
               && finding.severity() == Severity.WARNING
               && !relay.outboxes().isEmpty();
-      if (!NOT_ABOUT_DELIVERY.contains(finding.rule()) && !isGuess) {
+      if (format.covers(finding)) {
+        format.add(finding);
+      } else if (!NOT_ABOUT_DELIVERY.contains(finding.rule()) && !isGuess) {
         report.add(subject, finding);
         reported.add(finding.severity() == Severity.REFUSED ? finding.key() : "");
       }

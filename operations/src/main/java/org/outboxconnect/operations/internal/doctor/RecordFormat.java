@@ -1,0 +1,54 @@
+package org.outboxconnect.operations.internal.doctor;
+
+import java.sql.SQLException;
+import org.outboxconnect.operations.config.Finding;
+import org.outboxconnect.operations.internal.cli.Context;
+import org.outboxconnect.operations.internal.server.Outbox;
+
+/** Findings whose fix changes the records. The consumers of an adopted table depend on those. */
+record RecordFormat(Context context, Report report, Relay relay) {
+
+  private static final String ADOPTED =
+      "SELECT true FROM outbox_adoptions WHERE outbox_table = to_regclass(?)";
+  private static final String ADVICE =
+      "Connector [%s] relays an adopted table, and %s. [Hint: keep the setting if the previous relay had it, because a change alters what consumers receive; otherwise %s]";
+  private static final String CAUTION =
+      "%s. That can change what consumers receive; if they depend on the current format, pass --ignore %s instead";
+
+  boolean covers(Finding finding) {
+    return switch (finding.rule()) {
+      case "payload-expansion", "payload-quoted", "key-converter", "headers-quoted" -> true;
+      case "converter-of-worker" -> true;
+      // These two converters are reported only for Struct{…} text, which is always a mistake.
+      case "value-converter" ->
+          !relay
+              .connector()
+              .model()
+              .setting(finding.key(), "")
+              .matches(".*(String|Outbox)(Converter)?");
+      default -> false;
+    };
+  }
+
+  void add(Finding found) throws SQLException {
+    if (hasAdoption()) {
+      report.advise(
+          found.rule(), ADVICE.formatted(relay.connector(), found.message(), found.hint()));
+    } else {
+      String fix = CAUTION.formatted(found.hint(), found.rule());
+      report.add(
+          Relay.subject(relay.connector()),
+          new Finding(found.rule(), found.severity(), found.key(), found.message(), fix));
+    }
+  }
+
+  private boolean hasAdoption() throws SQLException {
+    for (Outbox state : relay.outboxes()) {
+      if (context.database().holds("SELECT to_regclass('outbox_adoptions') IS NOT NULL")
+          && context.database().holds(ADOPTED, state.table())) {
+        return true;
+      }
+    }
+    return false;
+  }
+}
