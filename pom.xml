@@ -140,6 +140,7 @@
     <micronaut-data.version>4.14.3</micronaut-data.version>
     <hikaricp.version>6.3.3</hikaricp.version>
     <jooq.version>3.19.39</jooq.version>
+    <spring-modulith.version>1.4.13</spring-modulith.version>
     <db-scheduler.version>16.7.1</db-scheduler.version>
     <quarkus.version>3.33.2</quarkus.version>
     <!-- Only to check our Kubernetes resources: it knows v1, and newer ones need JDK 21. -->
