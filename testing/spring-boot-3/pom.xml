@@ -47,6 +47,20 @@
 
   <dependencies>
     <dependency>
+      <!-- Only for the build order: a test runs its jar. -->
+      <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-operations</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-spring-boot-starter</artifactId>
       <scope>test</scope>

@@ -35,6 +35,13 @@ import org.outboxconnect.client.internal.ProducerPlugins;
  * kafka-clients} 3.9 or later.
  */
 public final class OutboxProducer<K, V> implements Producer<K, V> {
+  /**
+   * The setting that keeps a record's own header {@code eventId} if it is true. If it is false, the
+   * header is replaced without a warning. Keeping it needs a relay of 0.6.0 or later.
+   */
+  public static final String KEEP_EVENT_ID_CONFIG = "outbox.keep.event.id";
+
+  private final OwnEventIds ownIds;
   private final ProducerPlugins<K, V> plugins;
   private final CurrentTransaction transaction;
   private final AtomicBoolean isClosed = new AtomicBoolean();
@@ -56,6 +63,7 @@ public final class OutboxProducer<K, V> implements Producer<K, V> {
       @Nullable Serializer<V> values,
       CurrentTransaction transaction) {
     this.transaction = requireNonNull(transaction, "transaction");
+    this.ownIds = new OwnEventIds(settings);
     this.plugins = new ProducerPlugins<>(settings, keys, values);
   }
 
@@ -92,7 +100,8 @@ public final class OutboxProducer<K, V> implements Producer<K, V> {
     long timestamp = record.timestamp() == null ? System.currentTimeMillis() : record.timestamp();
     Exception error = null;
     try {
-      transaction.append(ProducedEvent.of(record, key, value, timestamp, transaction));
+      transaction.append(
+          ProducedEvent.of(record, key, value, timestamp, transaction, ownIds.keptId(record)));
     } catch (SQLException | RuntimeException e) {
       preventCommit(e);
       error = failure(e);

@@ -23,10 +23,14 @@ final class ProducedEvent {
       byte @Nullable [] key,
       byte @Nullable [] value,
       long timestamp,
-      CurrentTransaction transaction)
+      CurrentTransaction transaction,
+      @Nullable String keptId)
       throws SQLException {
     String encodedKey = key == null ? null : Base64.getEncoder().encodeToString(key);
     OutboxEvent.Builder event = OutboxEvent.builder();
+    if (keptId != null) {
+      event.header(Envelope.OWN_EVENT_ID, keptId);
+    }
     if (record.timestamp() == null) {
       event.header(Envelope.SENT_AT, Long.toString(timestamp));
     }
@@ -37,7 +41,10 @@ final class ProducedEvent {
         .eventType(EVENT_TYPE)
         .original(
             new Envelope.Original(
-                record.partition(), timestamp, encodedKey, toJson(record.headers())),
+                record.partition(),
+                timestamp,
+                encodedKey,
+                toJson(record.headers(), keptId != null)),
             value)
         .build();
   }
@@ -45,8 +52,8 @@ final class ProducedEvent {
   /**
    * Omits the identity of a record that is forwarded, or consumers would skip it as a duplicate.
    */
-  private static String toJson(Headers headers) {
-    Header formerId = headers.lastHeader(HeaderNames.EVENT_ID);
+  private static String toJson(Headers headers, boolean keepsId) {
+    Header formerId = keepsId ? null : headers.lastHeader(HeaderNames.EVENT_ID);
     StringBuilder json = new StringBuilder("[");
     for (Header header : headers) {
       String name = header.key();

@@ -33,4 +33,9 @@ public @interface Idempotent {
    * group. After a change, records that were applied look new.
    */
   String consumer() default "";
+
+  /**
+   * False exempts this method from {@code outbox.strict}: what is unsafe about it is only logged.
+   */
+  boolean strict() default true;
 }

@@ -45,7 +45,8 @@ public final class Analysis {
    * What a routine or call does for its callers.
    *
    * @param publishes the messages that are not reported yet
-   * @param notices the sends in exception handlers that would share a caller's transaction
+   * @param notices the sends in exception handlers, and the callbacks of sends, that would share a
+   *     caller's transaction
    */
   private record Effects(Set<Effect> kinds, Set<Publish> publishes, Set<Place> notices) {
     Effects() {
@@ -123,6 +124,9 @@ public final class Analysis {
     if (call.branch().isInHandler()
         && !isSeparate
         && (effects.kinds.contains(Effect.SENDS) || !effects.publishes.isEmpty())) {
+      effects.notices.add(place);
+    } else if (Apis.isCallback(call)
+        && caller.calls.stream().anyMatch(other -> Apis.publishes(other, caller.language))) {
       effects.notices.add(place);
     }
     return effects;

@@ -262,4 +262,9 @@ final class Apis {
     }
     return text.matches("(?s).*@\\S*Async\\b.*") ? Scope.ASYNC : outer;
   }
+
+  /** Whether it gives a future a callback that runs at once if the future is complete. */
+  static boolean isCallback(Call call) {
+    return call.name().matches("whenComplete|then(Accept|Apply|Run|Compose)");
+  }
 }

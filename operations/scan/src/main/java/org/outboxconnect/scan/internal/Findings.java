@@ -155,8 +155,24 @@ final class Findings {
   private String caution(Site site, @Nullable Routine transaction) {
     Routine around =
         transaction != null ? transaction : transactions.methodToAnnotate(site.place().routine());
+    return noticeCaution(around)
+        + notices.apply(around).stream()
+            .filter(place -> Apis.isCallback(place.call()))
+            .findFirst()
+            .map(
+                " Caution: the callback in %s then runs inside the transaction, before its commit. Make its changes directly in that transaction, or in a @TransactionalEventListener, and never with REQUIRES_NEW."
+                    ::formatted)
+            .orElse("");
+  }
+
+  private String noticeCaution(Routine around) {
     List<String> places =
-        notices.apply(around).stream().map(Place::toString).distinct().limit(3).toList();
+        notices.apply(around).stream()
+            .filter(place -> !Apis.isCallback(place.call()))
+            .map(Place::toString)
+            .distinct()
+            .limit(3)
+            .toList();
     return places.isEmpty()
         ? ""
         : " Caution: a rollback then discards the failure notice of %s, and even a caught exception can force one. Send the notice in a transaction of its own%s."

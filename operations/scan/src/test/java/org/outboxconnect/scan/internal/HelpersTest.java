@@ -160,4 +160,31 @@ class HelpersTest extends MarkedSources {
             advice -> assertThat(advice).doesNotContain("notice"),
             advice -> assertThat(advice).contains("notice of reserve (saga.py:6)"));
   }
+
+  @Test
+  void should_warn_that_the_callback_of_a_send_will_run_in_the_transaction() throws Exception {
+    var found =
+        assertMarkedLinesAreFound(
+            Map.of(
+                "Orders.java",
+                """
+    import org.springframework.transaction.annotation.Transactional;
+
+    class Orders {
+      OrderRepository repository;
+      KafkaTemplate<String, String> kafka;
+
+      @Transactional
+      public void place(Order order) {
+        repository.save(order);
+        kafka.send("orders", "placed") // publish-in-transaction
+            .whenComplete((sent, error) -> marks.sent(order));
+      }
+    }
+    """));
+
+    assertThat(found.get(0).replacement())
+        .contains("callback in Orders.place")
+        .doesNotContain("failure notice");
+  }
 }

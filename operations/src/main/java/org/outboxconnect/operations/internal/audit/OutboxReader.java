@@ -32,7 +32,7 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
   private static final String SOURCE =
       """
       SELECT concat_ws(' AND ',
-        format(' FROM %s WHERE NOT jsonb_exists(headers, ''__outbox.eventId'')', ?::text),
+        format(' FROM %s WHERE NOT jsonb_exists_any(headers, ''{__outbox.eventId,__outbox.ownEventId}'')', ?::text),
         format('mod(hashtext(aggregate_id) & 2147483647, %s) = %s', ?::integer, ?::integer),
         'aggregate_type = ' || quote_literal(?::text),
         'created_at >= ' || quote_literal(?::text), 'created_at < ' || quote_literal(?::text))

@@ -54,6 +54,12 @@ public final class InstallCommand extends Subcommand {
   private List<String> writers = new ArrayList<>();
 
   @Option(
+      names = "--housekeeper",
+      paramLabel = "ROLE",
+      description = "An existing role that may clean up, and retry or discard parked events.")
+  private List<String> housekeepers = new ArrayList<>();
+
+  @Option(
       names = "--inserter",
       paramLabel = "ROLE",
       order = 40,
@@ -185,6 +191,7 @@ public final class InstallCommand extends Subcommand {
             || adoption.isRequested()
             || copyAfter != null
             || !writers.isEmpty()
+            || !housekeepers.isEmpty()
             || !inserters.isEmpty())) {
       throw CommandException.usage(
           "--inbox-only installs no outbox", "use --inbox to install both");
@@ -198,7 +205,9 @@ public final class InstallCommand extends Subcommand {
           "The database name of --url is too long", "use the 63 bytes that PostgreSQL has kept");
     }
     for (String role :
-        Stream.of(writers, inserters, inbox.consumers).flatMap(List::stream).toList()) {
+        Stream.of(writers, inserters, housekeepers, inbox.consumers)
+            .flatMap(List::stream)
+            .toList()) {
       if (!database.holds("SELECT true FROM pg_roles WHERE rolname = ?", role)) {
         throw CommandException.usage("Role [%s] does not exist".formatted(role), "create it first");
       }
@@ -226,6 +235,9 @@ public final class InstallCommand extends Subcommand {
     if (!writers.isEmpty()) {
       requireAdmin(context, roles, "writer");
     }
+    if (!housekeepers.isEmpty()) {
+      requireAdmin(context, roles, "housekeeper");
+    }
     if (!inserters.isEmpty()) {
       requireAdmin(context, roles, "inserter");
     }
@@ -237,6 +249,7 @@ public final class InstallCommand extends Subcommand {
       setup.planCopies(copyAfter);
     }
     planGrants(plan, writers, "write", roles.name("writer"));
+    planGrants(plan, housekeepers, "clean up", roles.name("housekeeper"));
     planGrants(plan, inserters, "insert", roles.name("inserter"));
     Deployment deployment =
         context.hasConnect() && !printSql ? new Deployment(context, options, target) : null;

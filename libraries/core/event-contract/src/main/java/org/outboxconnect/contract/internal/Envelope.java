@@ -34,6 +34,9 @@ public record Envelope(
    */
   public static final String SENT_AT = "__outbox.sentAt";
 
+  /** The member of {@code headers} with the application's own header {@code eventId}. */
+  public static final String OWN_EVENT_ID = "__outbox.ownEventId";
+
   private static final int MAX_TEXT_KEY_BYTES = 255;
   private static final int MAX_HEX_KEY_BYTES = 32;
 

@@ -1,6 +1,7 @@
 package org.outboxconnect.spring.internal;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
@@ -12,12 +13,15 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param topics The topics that KafkaTemplate and StreamBridge send through the outbox. In a name,
  *     .* stands for any characters.
  * @param outsideTransaction What a send to a listed topic does outside a writable transaction.
+ * @param keepEventId Whether a record keeps a header eventId that the application has set. By
+ *     default it is replaced, with a warning.
  */
 @ConfigurationProperties("outbox.kafka")
 public record KafkaSendProperties(
     @DefaultValue("true") boolean enabled,
     @DefaultValue List<String> topics,
-    @DefaultValue("warn") OutsideTransaction outsideTransaction) {
+    @DefaultValue("warn") OutsideTransaction outsideTransaction,
+    @Nullable Boolean keepEventId) {
   /** For a send that is still a dual write. */
   public enum OutsideTransaction {
     /** Store the record in a transaction of its own, and log the call site once. */

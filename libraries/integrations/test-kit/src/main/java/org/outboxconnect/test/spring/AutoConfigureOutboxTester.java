@@ -24,6 +24,7 @@ import org.springframework.test.context.TestPropertySource;
       "outbox.listener.auto-startup=false",
       "outbox.housekeeping.enabled=false",
       "outbox.kafka.enabled=true",
-      "outbox.relay.enabled=false"
+      "outbox.relay.enabled=false",
+      "outbox.relay.embedded="
     })
 public @interface AutoConfigureOutboxTester {}

@@ -3,6 +3,7 @@ package org.outboxconnect.test.spring;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.spring.internal.publish.EventForwarder;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.annotation.Bean;
@@ -19,8 +20,8 @@ final class InMemoryOutboxBeans {
 
   /** A slice lacks the starter's listener, which writes the events of {@code publishEvent}. */
   @Bean
-  ApplicationListener<ApplicationEvent> inMemoryOutboxForwarder(BeanFactory beans) {
-    return beans.containsBean("outboxEventForwarder")
+  ApplicationListener<ApplicationEvent> inMemoryOutboxForwarder(ListableBeanFactory beans) {
+    return beans.getBeanNamesForType(EventForwarder.class, false, false).length > 0
         ? event -> {}
         : new EventForwarder(beans, new OutboxProperties());
   }

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.MessageContext;
 import org.outboxconnect.client.consumer.MessageHandler;
+import org.outboxconnect.spring.internal.BeanNames;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.test.util.ReflectionTestUtils;
 
@@ -25,7 +26,7 @@ final class Listeners {
   private Listeners() {}
 
   static List<Consumer> of(BeanFactory beans) {
-    Object registry = beans.getBean("inboxConsumerRegistry");
+    Object registry = beans.getBean(BeanNames.of("inboxConsumerRegistry", beans));
     List<?> subscriptions = (List<?>) call(registry, "subscriptions");
     return subscriptions.stream().map(each -> consumer(registry, each)).toList();
   }

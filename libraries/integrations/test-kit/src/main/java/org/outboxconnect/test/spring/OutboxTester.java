@@ -14,6 +14,7 @@ import org.outboxconnect.client.PayloadStore;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.MessageContext;
 import org.outboxconnect.client.consumer.TransactionRunner;
+import org.outboxconnect.spring.internal.BeanNames;
 import org.outboxconnect.spring.internal.EventClass;
 import org.outboxconnect.spring.internal.IdempotentConsumers;
 import org.outboxconnect.spring.internal.JsonCodec;
@@ -161,7 +162,7 @@ public final class OutboxTester {
     Inbox inbox = schema == null ? named : named.inSchema(schema);
     var unused =
         beans
-            .getBean("inboxTransactionRunner", TransactionRunner.class)
+            .getBean(BeanNames.of("inboxTransactionRunner", beans), TransactionRunner.class)
             .run(
                 transaction ->
                     inbox.apply(

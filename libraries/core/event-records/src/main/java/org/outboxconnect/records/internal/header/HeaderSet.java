@@ -187,7 +187,9 @@ public final class HeaderSet {
   private void addMember(String member, @Nullable String text) {
     switch (member) {
       case ADOPTED_ID -> adoptedId = text;
-      case ORIGINAL_ID -> originalId = text;
+      case ORIGINAL_ID -> originalId = originalId == null ? text : originalId;
+      case Envelope.OWN_EVENT_ID -> originalId = text; // also in the copy of a replay
+
       case ORIGINAL_TIME -> originalTime = text;
       case Envelope.SENT_AT -> {}
       case CloudEvents.CONTENT_TYPE -> {

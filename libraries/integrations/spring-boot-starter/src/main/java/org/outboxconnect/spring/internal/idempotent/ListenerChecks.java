@@ -18,6 +18,7 @@ import org.springframework.util.ReflectionUtils;
 /** Reports unsafe listeners, or refuses them under {@code outbox.strict}. Thread-safe. */
 final class ListenerChecks {
   private final ListableBeanFactory beans;
+  private final Set<String> exempt = new CopyOnWriteArraySet<>();
   private final Set<String> reported = new CopyOnWriteArraySet<>();
 
   ListenerChecks(ListableBeanFactory beans) {
@@ -34,10 +35,17 @@ final class ListenerChecks {
                 ? SharedNames.of(each, binding, all, beans.getBean(ConsumerStates.class))
                 : List.of();
         Stream.concat(UnsafeSettings.of(each, binding, beans).stream(), shared.stream())
-            .forEach(problem -> problems.add(binding.method() + " " + problem));
+            .map(problem -> binding.method() + " " + problem)
+            .forEach(binding.method().annotation.strict() ? problems::add : this::logExempt);
       }
     }
     report(problems);
+  }
+
+  private void logExempt(String problem) {
+    if (exempt.add(problem)) {
+      LogFactory.getLog(ListenerChecks.class).warn("Exempt listener: " + problem);
+    }
   }
 
   /** A child context inherits no post-processor, so nothing there reads the annotation. */

@@ -87,7 +87,7 @@ final class UnsafeSettings {
     }
     if (movesOffsets(binding.method(), properties)) {
       problems.add(
-          "can seek or commit by itself, but a record that it reads again is skipped. [Hint: remove the Consumer parameter, ConsumerSeekAware or the initial offset; retry with an exception or nack, and pause through the container]");
+          "can seek or commit by itself, but a record that it reads again is skipped. [Hint: remove the Consumer parameter, ConsumerSeekAware or the initial offset; retry with an exception or nack, and pause through the container. If it never seeks or commits, use @Idempotent(strict = false)]");
     }
     return problems;
   }

@@ -11,11 +11,13 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.OutboxMode;
+import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.sql.SqlMigrator;
 import org.springframework.beans.factory.InitializingBean;
+import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Finds the installation and applies its missing migrations when the bean is created. */
 public final class Migrations implements InitializingBean {
@@ -33,10 +35,16 @@ public final class Migrations implements InitializingBean {
   /** A service that only sends needs no inbox. Listeners check theirs when they start. */
   private final boolean isInboxOptional;
 
+  private final boolean runsRelay;
   private volatile boolean isOtherDatabase;
   private volatile boolean hasChangedOutbox;
 
-  public Migrations(DataSource dataSource, OutboxProperties properties, boolean isInboxOptional) {
+  public Migrations(
+      DataSource dataSource,
+      OutboxProperties properties,
+      boolean isInboxOptional,
+      boolean runsRelay) {
+    this.runsRelay = runsRelay;
     this.isInboxOptional = isInboxOptional;
     this.dataSource = dataSource;
     this.properties = properties;
@@ -144,8 +152,31 @@ public final class Migrations implements InitializingBean {
     }
   }
 
+  /** Installs what the role may not, and grants it all that the starter uses. */
+  private String installCommand(
+      DataSource database, SchemaScripts scripts, @Nullable String schema) {
+    Map<String, Object> session =
+        new JdbcTemplate(database)
+            .queryForMap(
+                "SELECT current_user::text AS role, coalesce(?, current_schema(), 'public') AS home",
+                schema);
+    StringBuilder command = new StringBuilder("outboxctl install --url ADMIN_URL --schema %2$s");
+    if (scripts == SchemaScripts.INBOX) {
+      command.append(" --inbox-only --consumer %1$s");
+    } else {
+      command.append(" --writer %1$s --housekeeper %1$s");
+      command.append(runsRelay ? " --relay polling --db-user %1$s" : " --connect CONNECT_URL");
+      command.append(properties.getMigrations().isInbox() ? " --inbox --consumer %1$s" : "");
+    }
+    return command
+        .toString()
+        .formatted(
+            TerminalText.shellWord(String.valueOf(session.get("role"))),
+            TerminalText.shellWord(String.valueOf(session.get("home"))));
+  }
+
   /** Returns whether anything was applied. */
-  private static boolean migrate(
+  private boolean migrate(
       DataSource database, SchemaScripts scripts, @Nullable String schema, String schemaProperty) {
     String name = scripts.name().toLowerCase(Locale.ROOT);
     try {
@@ -160,6 +191,11 @@ public final class Migrations implements InitializingBean {
         LOG.warn(
             "The role may not upgrade the outbox, which works without that. [Hint: run outboxctl install]");
         return false;
+      } else if ("42501".equals(e.getSQLState()) && !isOtherDatabase) {
+        throw new IllegalStateException(
+            "Cannot migrate the %s. %s [Hint: with an administrator's URL of this database, run `%s`; or set outbox.migrations.%s=false]"
+                .formatted(name, e.getMessage(), installCommand(database, scripts, schema), name),
+            e);
       } else if ("55P03"
           .equals(e.getSQLState())) { // a lock timeout, whose message has its own hint
         throw new IllegalStateException(

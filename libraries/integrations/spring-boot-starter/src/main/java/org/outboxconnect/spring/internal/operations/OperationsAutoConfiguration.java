@@ -14,6 +14,7 @@ import org.outboxconnect.spring.internal.StatementHook;
 import org.outboxconnect.spring.internal.migrations.Migrations;
 import org.outboxconnect.spring.internal.operations.HousekeepingScheduler.Job;
 import org.outboxconnect.spring.internal.relay.ManagedRelay;
+import org.outboxconnect.spring.internal.relay.RelayProperties;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -28,7 +29,6 @@ import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitializat
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 
@@ -50,7 +50,8 @@ public final class OperationsAutoConfiguration {
   @DependsOnDatabaseInitialization
   Migrations outboxMigrations(
       DataSource dataSource, OutboxProperties properties, Environment environment) {
-    return new Migrations(dataSource, properties, listsTopics(environment));
+    return new Migrations(
+        dataSource, properties, listsTopics(environment), RelayProperties.isEmbedded(environment));
   }
 
   /** The embedded relay needs no DBA, and checks its own privileges. */
@@ -83,9 +84,11 @@ public final class OperationsAutoConfiguration {
 
   @Bean
   @ConditionalOnProperty(name = "outbox.housekeeping.enabled", matchIfMissing = true)
-  @DependsOn("outboxMigrations")
   HousekeepingScheduler outboxHousekeeping(
-      DataSource dataSource, OutboxProperties properties, ObjectProvider<HousekeepingTask> others) {
+      DataSource dataSource,
+      OutboxProperties properties,
+      ObjectProvider<HousekeepingTask> others,
+      Migrations unusedButAppliedFirst) {
     Duration interval = properties.getHousekeeping().getInterval();
     List<Job> jobs = new ArrayList<>();
     others.forEach(task -> jobs.add(new Job(interval, task)));

@@ -1,10 +1,13 @@
 package org.outboxconnect.spring.internal.producer;
 
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.CurrentTransaction;
+import org.outboxconnect.client.OutboxProducer;
 import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.contract.internal.InvalidInputException;
 import org.springframework.boot.context.properties.bind.Bindable;
@@ -18,12 +21,16 @@ import org.springframework.context.ApplicationContext;
 final class OutboxTopics {
   private final ApplicationContext context;
   private final ExplicitTopics listed;
+  private final Map<String, Object> producerSettings = new HashMap<>();
   private final Set<String> retryTopics = ConcurrentHashMap.newKeySet();
   private volatile @Nullable CurrentTransaction transaction;
 
   OutboxTopics(ApplicationContext context) {
     this.context = context;
     Binder binder = Binder.get(context.getEnvironment());
+    binder
+        .bind("outbox.kafka.keep-event-id", Boolean.class)
+        .ifBound(keeps -> producerSettings.put(OutboxProducer.KEEP_EVENT_ID_CONFIG, keeps));
     this.listed =
         new ExplicitTopics(
             binder.bind("outbox.kafka.enabled", Boolean.class).orElse(true)
@@ -31,6 +38,13 @@ final class OutboxTopics {
                     .bind("outbox.kafka.topics", Bindable.listOf(String.class))
                     .orElse(List.of())
                 : List.of());
+  }
+
+  /** Adds the settings that only {@code OutboxProducer} has, unless the factory has them. */
+  Map<String, Object> complete(Map<String, Object> settings) {
+    Map<String, Object> all = new HashMap<>(producerSettings);
+    all.putAll(settings);
+    return all;
   }
 
   boolean isEmpty() {

@@ -43,7 +43,8 @@ record ProducerChecks(ProducerHooks hooks, ConfigurableApplicationContext contex
     List<Connection> binders = Binders.of(context);
     hooks.choose(binders);
     requireUsableFactory(binders);
-    if (!context.getEnvironment().containsProperty("outbox.relay.enabled")) {
+    if (!context.getEnvironment().containsProperty("outbox.relay.enabled")
+        && !context.getEnvironment().containsProperty("outbox.relay.embedded")) {
       LOG.warn(
           "outbox.kafka.topics is set, but this application runs no relay, so its records wait for one. [Hint: set outbox.relay.enabled=true; if a connector or another process relays them, set it to false]");
     }

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.InvalidInputException;
 import org.outboxconnect.spring.internal.KafkaClientSettings;
 import org.outboxconnect.spring.internal.relay.RelayConnection;
+import org.outboxconnect.spring.internal.relay.RelayProperties;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContext;
 import org.springframework.util.function.SingletonSupplier;
@@ -85,7 +86,7 @@ final class ReplacedProducer implements RelayConnection {
   /** Only the embedded relay can follow the producer. */
   private void reportOtherCluster(Connection producer, Connection configured) {
     String conflict = "The producer is %s, which differs from %s".formatted(producer, configured);
-    if (!context.getEnvironment().getProperty("outbox.relay.enabled", Boolean.class, false)) {
+    if (!RelayProperties.isEmbedded(context.getEnvironment())) {
       throw new InvalidInputException(conflict, HINT);
     }
     LOG.warn(

@@ -80,7 +80,7 @@ record Routing<K, V>(ProducerFactory<K, V> factory, ProducerHooks hooks)
           hooks.admit(factory, settings);
           outbox =
               new OutboxProducer<>(
-                  settings,
+                  hooks.topics().complete(settings),
                   verified(factory.getKeySerializer(), settings.get("key.serializer")),
                   verified(factory.getValueSerializer(), settings.get("value.serializer")),
                   hooks.topics().transaction());

@@ -6,6 +6,7 @@ import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.mongodb.MongoOutbox;
 import org.outboxconnect.spring.Outbox;
 import org.outboxconnect.spring.internal.OutboxProperties;
+import org.outboxconnect.spring.internal.relay.RelayProperties;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -38,7 +39,7 @@ public final class MongoPublishAutoConfiguration {
       OutboxProperties properties,
       Environment environment,
       BeanFactory beans) {
-    if (environment.getProperty("outbox.relay.enabled", Boolean.class, false)
+    if (RelayProperties.isEmbedded(environment)
         && !environment.getProperty("outbox.relay.url", "").startsWith("mongodb")) {
       throw new IllegalStateException(
           "outbox.relay.enabled is true, but outbox.relay.url does not name the MongoDB database of the outbox. [Hint: set it to the application's MongoDB URI, including the database]");

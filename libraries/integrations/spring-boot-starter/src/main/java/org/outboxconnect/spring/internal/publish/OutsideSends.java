@@ -3,9 +3,9 @@ package org.outboxconnect.spring.internal.publish;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.outboxconnect.client.internal.CallSites;
 import org.outboxconnect.spring.internal.KafkaSendProperties.OutsideTransaction;
 import org.outboxconnect.spring.internal.Requests;
 import org.springframework.transaction.IllegalTransactionStateException;
@@ -15,11 +15,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class OutsideSends {
   private static final Log LOG = LogFactory.getLog(OutsideSends.class);
   private static final int MAX_CALL_SITES = 1_000;
-
-  private static final Pattern FRAMEWORK =
-      Pattern.compile(
-          "(javax?|jdk|sun|com\\.sun|jakarta|kotlin|brave|reactor|io\\.(micrometer|opentelemetry)|org\\.(apache|hibernate|springframework(?!\\.samples)"
-              + "|outboxconnect\\.(client|spring\\.internal)))\\..*|.*\\$(\\$|Proxy).*");
 
   private final OutsideTransaction policy;
   private final Consumer<String> counter;
@@ -66,14 +61,18 @@ final class OutsideSends {
     }
   }
 
+  /** Call it before a transaction that has sent is suspended. */
+  void reportSuspendingCallback() {
+    String site = InlineCallbacks.current().orElse(null);
+    if (site != null && logged.size() < MAX_CALL_SITES && logged.add("callback " + site)) {
+      LOG.warn(
+          "The callback %s suspends the transaction that has sent a record. A send to the outbox completes at once, so its callback runs before that commit: it cannot see the transaction's changes, and waits indefinitely for a row that it has locked. This callback is logged once. [Hint: make its change in the sender's transaction, or in a @TransactionalEventListener]"
+              .formatted(site));
+    }
+  }
+
   private static String callSite(String topic) {
-    return StackWalker.getInstance()
-        .walk(
-            frames ->
-                frames
-                    .filter(frame -> !FRAMEWORK.matcher(frame.getClassName()).matches())
-                    .findFirst())
-        .map(Object::toString)
+    return CallSites.current()
         .orElse("Spring, for a reply, a dead letter or an asynchronous send to " + topic + ",");
   }
 
@@ -84,6 +83,10 @@ final class OutsideSends {
     if (Requests.isSending()) {
       situation = "as a request, whose reply cannot wait for a commit";
       hint = "remove the topic of a ReplyingKafkaTemplate from outbox.kafka.topics";
+    } else if (TransactionTracker.all().limit(1).anyMatch(Tracked::hasRolledBack)) {
+      situation = "after its transaction has rolled back";
+      hint =
+          "that suits a failure notice; to declare it, send in a method with @Transactional(propagation = REQUIRES_NEW)";
     } else if (TransactionTracker.hasJustEnded()) {
       situation = "after its transaction has ended";
       hint =

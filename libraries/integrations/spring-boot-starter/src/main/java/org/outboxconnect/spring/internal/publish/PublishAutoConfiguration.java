@@ -14,6 +14,7 @@ import org.outboxconnect.spring.Outbox;
 import org.outboxconnect.spring.ReactiveOutbox;
 import org.outboxconnect.spring.internal.JsonCodec;
 import org.outboxconnect.spring.internal.KafkaSendProperties;
+import org.outboxconnect.spring.internal.MeterNames;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.spring.internal.PayloadStoreProperties;
 import org.outboxconnect.spring.internal.UnknownProperties;
@@ -178,7 +179,10 @@ public final class PublishAutoConfiguration {
               .ifPresent(
                   meters ->
                       meters
-                          .counter("outbox.kafka.outside.transaction", "topic", topic)
+                          .counter(
+                              MeterNames.of("outbox.kafka.outside.transaction", meters),
+                              "topic",
+                              topic)
                           .increment());
     }
 
@@ -190,7 +194,12 @@ public final class PublishAutoConfiguration {
               .ifPresent(
                   meters ->
                       meters
-                          .counter("outbox.events.committed", "aggregate", aggregate, "type", type)
+                          .counter(
+                              MeterNames.of("outbox.events.committed", meters),
+                              "aggregate",
+                              aggregate,
+                              "type",
+                              type)
                           .increment());
     }
   }

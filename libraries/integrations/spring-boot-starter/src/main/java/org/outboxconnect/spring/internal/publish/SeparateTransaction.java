@@ -4,10 +4,14 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
+import org.apache.commons.logging.LogFactory;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.internal.CallSites;
 import org.outboxconnect.spring.internal.DataSources;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadata;
@@ -23,7 +27,11 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * already holds, because threads that each wait for a second one can exhaust the pool.
  */
 final class SeparateTransaction {
+  private static final String HINT =
+      "A transaction that waits for a send on another thread keeps its own connection meanwhile. [Hint: send in a writable transaction, which needs no second connection, or make the pool larger than the number of threads that do this]";
+
   private final ObjectProvider<DataSourcePoolMetadataProvider> pools;
+  private final AtomicBoolean hasWarned = new AtomicBoolean();
 
   /** The connections of the threads that wait here for another one. */
   private final AtomicInteger heldByWaiters = new AtomicInteger();
@@ -58,11 +66,12 @@ final class SeparateTransaction {
         throw new SQLTransientConnectionException(
             "all " + size + " connections belong to threads that wait for a second one", "08001");
       }
+      warnIfExhausted(source);
       return source.getConnection();
     } catch (SQLTransientConnectionException e) {
       throw new SQLTransientConnectionException(
-          "Cannot store the record in a transaction of its own: %s. [Hint: send in a writable transaction, which needs no second connection, or make the pool larger than the number of threads that do this]"
-              .formatted(e.getMessage()),
+          "Cannot store the record in a transaction of its own: %s. %s"
+              .formatted(e.getMessage(), HINT),
           e.getSQLState(),
           e);
     } finally {
@@ -70,14 +79,28 @@ final class SeparateTransaction {
     }
   }
 
+  /** The error comes only after the pool's timeout, when the caller may have given up. */
+  private void warnIfExhausted(DataSource source) {
+    if (!hasWarned.get()
+        && poolOf(source).map(DataSourcePoolMetadata::getUsage).orElse(0f) >= 1
+        && !hasWarned.getAndSet(true)) {
+      LogFactory.getLog(SeparateTransaction.class)
+          .warn(
+              "The send of %s needs a connection of its own, but the whole pool is in use. This is logged once. %s"
+                  .formatted(CallSites.current().orElse("Spring"), HINT));
+    }
+  }
+
   /** Not positive if it is unknown or unlimited. */
   private int poolSize(DataSource source) {
+    return poolOf(source).map(DataSourcePoolMetadata::getMax).orElse(0);
+  }
+
+  private Optional<DataSourcePoolMetadata> poolOf(DataSource source) {
     return pools.stream()
         .map(provider -> provider.getDataSourcePoolMetadata(source))
         .filter(Objects::nonNull)
-        .findFirst()
-        .map(DataSourcePoolMetadata::getMax)
-        .orElse(0);
+        .findFirst();
   }
 
   /** Behind a router or a lazy proxy, it is unknown which pool they are from, if any. */

@@ -50,6 +50,7 @@ record SpringTransaction(Supplier<Outbox> outbox, OutsideSends outside)
     }
     if (own != null) {
       own.topics.add(topic);
+      own.onSuspend = outside::reportSuspendingCallback;
     }
   }
 

@@ -37,6 +37,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   final Set<String> topics = new HashSet<>();
 
   @Nullable Runnable wakeUp; // runs once after the commit
+  Runnable onSuspend = () -> {};
 
   /** If so, only the database can still prevent the commit. */
   boolean isPastLastCheck;
@@ -99,6 +100,10 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   /** Hibernate runs callbacks of its own after it has committed, and before Spring says so. */
   boolean isOpen() {
     return outcome == null && (hibernate == null || hibernate.isOpen());
+  }
+
+  boolean hasRolledBack() {
+    return outcome != null && outcome == STATUS_ROLLED_BACK;
   }
 
   /** Whether its connection is known to have nothing left to commit. */
@@ -206,6 +211,13 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   @Override
   public int getOrder() {
     return HIGHEST_PRECEDENCE;
+  }
+
+  @Override
+  public void suspend() {
+    if (isOpen()) {
+      onSuspend.run();
+    }
   }
 
   @Override

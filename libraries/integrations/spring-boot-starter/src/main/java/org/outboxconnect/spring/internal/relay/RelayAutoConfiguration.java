@@ -73,7 +73,7 @@ public final class RelayAutoConfiguration {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
       Environment properties = context.getEnvironment();
-      return "true".equalsIgnoreCase(properties.getProperty("outbox.relay.enabled"))
+      return RelayProperties.isEmbedded(properties)
           && properties.getProperty("outbox.kafka.enabled", Boolean.class, true);
     }
   }

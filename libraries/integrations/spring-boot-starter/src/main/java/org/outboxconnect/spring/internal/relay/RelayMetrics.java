@@ -8,12 +8,11 @@ import java.time.Duration;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.relay.RelayHealth;
 import org.outboxconnect.relay.RelayListener;
+import org.outboxconnect.spring.internal.MeterNames;
 import org.springframework.beans.factory.BeanFactory;
 
 /** The relay's meters. Only an application with Micrometer loads this class. */
 final class RelayMetrics implements RelayListener {
-
-  private static final String BUCKETS = "outbox.relay.buckets";
 
   private final Counter sent;
   private final Counter published;
@@ -23,14 +22,15 @@ final class RelayMetrics implements RelayListener {
   private final Timer polls;
 
   private RelayMetrics(MeterRegistry registry, ManagedRelay relay) {
-    sent = registry.counter("outbox.relay.events.sent");
-    published = registry.counter("outbox.relay.events.published");
-    refused = registry.counter("outbox.relay.events.refused");
-    parked = registry.counter("outbox.relay.events.parked");
-    sessions = registry.counter("outbox.relay.sessions.opened");
-    polls = registry.timer("outbox.relay.polls");
-    if (registry.find(BUCKETS).gauge() == null) { // a tenant's relay, or a restart, has it already
-      Gauge.builder(BUCKETS, relay, each -> each.health().map(RelayHealth::buckets).orElse(0))
+    sent = registry.counter(MeterNames.of("outbox.relay.events.sent", registry));
+    published = registry.counter(MeterNames.of("outbox.relay.events.published", registry));
+    refused = registry.counter(MeterNames.of("outbox.relay.events.refused", registry));
+    parked = registry.counter(MeterNames.of("outbox.relay.events.parked", registry));
+    sessions = registry.counter(MeterNames.of("outbox.relay.sessions.opened", registry));
+    polls = registry.timer(MeterNames.of("outbox.relay.polls", registry));
+    String buckets = MeterNames.of("outbox.relay.buckets", registry);
+    if (registry.find(buckets).gauge() == null) { // a tenant's relay, or a restart, has it already
+      Gauge.builder(buckets, relay, each -> each.health().map(RelayHealth::buckets).orElse(0))
           .register(registry);
     }
   }

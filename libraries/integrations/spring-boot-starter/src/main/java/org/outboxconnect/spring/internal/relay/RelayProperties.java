@@ -5,11 +5,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.core.env.Environment;
 
 /**
  * The {@code outbox.relay.*} properties.
  *
  * @param enabled Whether this application polls the outbox and publishes its events.
+ * @param embedded Overrides outbox.relay.enabled, for an application that reads that property for a
+ *     relay of its own.
  * @param url The relay's own database URL, for MongoDB, for R2DBC, or to bypass a transaction
  *     pooler. By default it uses the DataSource.
  * @param username The user for that URL. The default is spring.datasource.username.
@@ -27,6 +30,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 @ConfigurationProperties("outbox.relay")
 public record RelayProperties(
     @DefaultValue("false") boolean enabled,
+    @Nullable Boolean embedded,
     @Nullable String url,
     @Nullable String username,
     @Nullable String password,
@@ -35,6 +39,13 @@ public record RelayProperties(
     @DefaultValue("10s") Duration drainTimeout,
     @DefaultValue Map<String, String> kafka,
     @DefaultValue Map<String, String> properties) {
+
+  /** Whether the properties switch the starter's relay on. */
+  public static boolean isEmbedded(Environment environment) {
+    String own = environment.getProperty("outbox.relay.embedded", "");
+    return Boolean.parseBoolean(
+        own.isEmpty() ? environment.getProperty("outbox.relay.enabled") : own);
+  }
 
   /** Omits the values, which may contain passwords. */
   @Override

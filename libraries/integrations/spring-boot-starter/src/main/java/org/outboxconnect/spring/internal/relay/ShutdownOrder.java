@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.outboxconnect.spring.internal.BeanNames;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
@@ -66,7 +67,7 @@ public final class ShutdownOrder implements ApplicationListener<ContextClosedEve
               Stream.of(senders), Stream.concat(namesOf(EXECUTOR), withDestroyCallbacks(beans)))
           .sorted(
               Comparator.<String>comparingInt(created::indexOf).reversed()) // Spring's own order
-          .forEach(name -> beans.registerDependentBean(NAME, name));
+          .forEach(name -> beans.registerDependentBean(BeanNames.of(NAME, beans), name));
     }
     List<String> needed = List.of();
     for (List<String> layer : LAYERS) {

@@ -1,0 +1,64 @@
+package org.outboxconnect.client;
+
+import java.lang.System.Logger.Level;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.header.Header;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.internal.CallSites;
+import org.outboxconnect.contract.internal.HeaderNames;
+import org.outboxconnect.contract.internal.Utf8;
+
+/** Decides about a header {@code eventId} that a producer's record already has. Thread-safe. */
+final class OwnEventIds {
+
+  private static final int MAX_LOGGED = 1_000;
+
+  /** Null if the application has not chosen. */
+  private final @Nullable Boolean keeps;
+
+  private final Set<String> loggedTopics = ConcurrentHashMap.newKeySet();
+
+  OwnEventIds(Map<String, ?> settings) {
+    String key = OutboxProducer.KEEP_EVENT_ID_CONFIG;
+    this.keeps = (Boolean) ConfigDef.parseType(key, settings.get(key), ConfigDef.Type.BOOLEAN);
+  }
+
+  /** Null if the record gets a new one. */
+  @Nullable String keptId(ProducerRecord<?, ?> record) {
+    Header own = record.headers().lastHeader(HeaderNames.EVENT_ID);
+    if (own == null || own.value() == null || own.value().length == 0) {
+      return null;
+    } else if (keeps == null) {
+      warnOfReplacement(record.topic());
+      return null;
+    }
+    return keeps ? textOf(own) : null;
+  }
+
+  private void warnOfReplacement(String topic) {
+    if (loggedTopics.size() < MAX_LOGGED && loggedTopics.add(topic)) {
+      System.getLogger(OutboxProducer.class.getName())
+          .log(
+              Level.WARNING,
+              "%s sends to topic [%s] with a header eventId, which the outbox replaces, so consumers cannot recognize an event that is sent twice. This is logged once for each topic. [Hint: set outbox.kafka.keep-event-id=true, or without Spring %s=true; choose false if the header is copied from a consumed record]"
+                  .formatted(
+                      CallSites.current().orElse("A framework"),
+                      topic,
+                      OutboxProducer.KEEP_EVENT_ID_CONFIG));
+    }
+  }
+
+  private static String textOf(Header header) {
+    String text = Utf8.decode(header.value());
+    if (text == null || text.indexOf('\0') >= 0) {
+      throw new InvalidEventException(
+          "Cannot keep a header eventId that is not text in UTF-8. [Hint: send it as text, or rename it]",
+          null);
+    }
+    return text;
+  }
+}

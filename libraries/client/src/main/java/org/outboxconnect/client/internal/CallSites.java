@@ -1,0 +1,28 @@
+package org.outboxconnect.client.internal;
+
+import java.lang.StackWalker.StackFrame;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** Finds the application's code in the current stack, for messages. */
+public final class CallSites {
+
+  private static final Pattern FRAMEWORK =
+      Pattern.compile(
+          "(javax?|jdk|sun|com\\.sun|jakarta|kotlin|brave|reactor|io\\.(micrometer|opentelemetry)|org\\.(apache|hibernate|springframework(?!\\.samples)"
+              + "|outboxconnect\\.(client|spring\\.internal)))\\..*|.*\\$(\\$|Proxy).*");
+
+  private CallSites() {}
+
+  /** The innermost frame of the application. */
+  public static Optional<String> current() {
+    return StackWalker.getInstance()
+        .walk(frames -> frames.filter(CallSites::isApplication).findFirst())
+        .map(Object::toString);
+  }
+
+  /** False for a framework, a proxy and our own code. */
+  public static boolean isApplication(StackFrame frame) {
+    return !FRAMEWORK.matcher(frame.getClassName()).matches();
+  }
+}

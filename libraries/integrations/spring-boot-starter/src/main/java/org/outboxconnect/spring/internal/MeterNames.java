@@ -1,0 +1,26 @@
+package org.outboxconnect.spring.internal;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.WeakHashMap;
+
+/** Leaves a meter's name to an application that has registered it first. Thread-safe. */
+public final class MeterNames {
+
+  private static final Map<MeterRegistry, Map<String, String>> CHOSEN = new WeakHashMap<>();
+
+  private MeterNames() {}
+
+  /** The usual name if it was free at the first call, and otherwise one below outbox.connect. */
+  public static synchronized String of(String usual, MeterRegistry registry) {
+    return CHOSEN
+        .computeIfAbsent(registry, first -> new HashMap<>())
+        .computeIfAbsent(
+            usual,
+            name ->
+                registry.find(name).meters().isEmpty()
+                    ? name
+                    : name.replaceFirst("^outbox", "outbox.connect"));
+  }
+}
