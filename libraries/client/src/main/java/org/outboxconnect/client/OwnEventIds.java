@@ -9,6 +9,7 @@ import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.internal.CallSites;
+import org.outboxconnect.client.internal.RecordIds;
 import org.outboxconnect.contract.internal.HeaderNames;
 import org.outboxconnect.contract.internal.Utf8;
 
@@ -35,12 +36,18 @@ final class OwnEventIds {
     } else if (keeps == null) {
       warnOfReplacement(record.topic());
       return null;
+    } else if (keeps && RecordIds.uuid(own) == null && isFirstFor(record.topic())) {
+      System.getLogger(OutboxProducer.class.getName())
+          .log(
+              Level.WARNING,
+              "The kept header eventId for topic [%s] is not a UUID, so an InboxConsumer or @InboxEventListener does not use it by default. This is logged once. [Hint: let those identify by topic-event-id-or-position; @Idempotent needs no change]"
+                  .formatted(record.topic()));
     }
     return keeps ? textOf(own) : null;
   }
 
   private void warnOfReplacement(String topic) {
-    if (loggedTopics.size() < MAX_LOGGED && loggedTopics.add(topic)) {
+    if (isFirstFor(topic)) {
       System.getLogger(OutboxProducer.class.getName())
           .log(
               Level.WARNING,
@@ -50,6 +57,10 @@ final class OwnEventIds {
                       topic,
                       OutboxProducer.KEEP_EVENT_ID_CONFIG));
     }
+  }
+
+  private boolean isFirstFor(String topic) {
+    return loggedTopics.size() < MAX_LOGGED && loggedTopics.add(topic);
   }
 
   private static String textOf(Header header) {

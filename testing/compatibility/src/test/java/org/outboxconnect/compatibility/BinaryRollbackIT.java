@@ -66,8 +66,7 @@ class BinaryRollbackIT {
             .with(QUARANTINE, "quarantine"),
         "cannot carry");
     database.execute("SELECT outbox_release()");
-    ConnectorFile textOnly = released("outbox-polling.json");
-    create(textOnly);
+    ConnectorFile textOnly = create(released("outbox-polling.json"));
     await()
         .atMost(UpgradeIT.TIMEOUT)
         .until(

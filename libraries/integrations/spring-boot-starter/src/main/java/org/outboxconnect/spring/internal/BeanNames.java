@@ -7,6 +7,7 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.BeanDefinitionRegistryPostProcessor;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
@@ -19,9 +20,18 @@ import org.springframework.util.StringUtils;
 /**
  * Gives a bean of the starter another name if the application has taken its usual one, as one with
  * its own outbox may have. A {@code @Bean} method has a fixed name, so the application's definition
- * has a temporary one until ours are registered. This class comes first by its name.
+ * has a temporary one until ours are registered.
  */
-@AutoConfiguration
+@AutoConfiguration(
+    beforeName = {
+      "org.outboxconnect.spring.internal.idempotent.IdempotentAutoConfiguration",
+      "org.outboxconnect.spring.internal.inbox.InboxAutoConfiguration",
+      "org.outboxconnect.spring.internal.operations.OperationsAutoConfiguration",
+      "org.outboxconnect.spring.internal.producer.ProducerAutoConfiguration",
+      "org.outboxconnect.spring.internal.publish.MongoPublishAutoConfiguration",
+      "org.outboxconnect.spring.internal.publish.PublishAutoConfiguration",
+      "org.outboxconnect.spring.internal.relay.RelayAutoConfiguration"
+    })
 @Import(BeanNames.Vacate.class)
 public final class BeanNames {
 
@@ -58,6 +68,10 @@ public final class BeanNames {
 
     @Override
     public void registerBeanDefinitions(AnnotationMetadata unused, BeanDefinitionRegistry beans) {
+      if (beans instanceof DefaultListableBeanFactory factory
+          && factory.isAllowBeanDefinitionOverriding()) {
+        return; // the application may rely on one bean for each name
+      }
       for (String name : USUAL) {
         if (beans.containsBeanDefinition(name)) {
           rename(beans, name, TEMPORARY + name);
@@ -108,5 +122,13 @@ public final class BeanNames {
     BeanDefinition definition = beans.getBeanDefinition(from);
     beans.removeBeanDefinition(from);
     beans.registerBeanDefinition(to, definition);
+    // Conditions have to see the types of its own @Bean methods meanwhile.
+    Stream.of(beans.getBeanDefinitionNames())
+        .map(beans::getBeanDefinition)
+        .filter(made -> from.equals(made.getFactoryBeanName()))
+        .forEach(made -> made.setFactoryBeanName(to));
+    if (beans instanceof DefaultListableBeanFactory factory) {
+      factory.clearMetadataCache();
+    }
   }
 }

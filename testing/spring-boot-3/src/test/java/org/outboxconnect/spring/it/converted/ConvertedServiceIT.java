@@ -37,6 +37,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
 import org.springframework.core.env.Environment;
@@ -151,6 +152,7 @@ class ConvertedServiceIT {
       assertThat(eventIds(2)).hasSize(2).allMatch(id -> id.equals("größe-1") == isKept);
       assertThat(log.getAll().matches("(?s).*ConvertedServiceIT.send\\S* sends [^\\n]* replaces.*"))
           .isNotEqualTo(isKept);
+      assertThat(log.getAll().contains("is not a UUID")).isEqualTo(hasStarter && isKept);
     }
   }
 
@@ -187,7 +189,7 @@ class ConvertedServiceIT {
     }
 
     properties.put("outbox.relay.enabled", false);
-    properties.put("outbox.relay.embedded", true);
+    properties.put("outbox.relay.embedded", "on");
     try (var app = Servers.start(WithOwnOutbox.class, properties)) {
       inTransaction(app, () -> send(app, null));
 
@@ -196,6 +198,23 @@ class ConvertedServiceIT {
       assertThat(app.getBean(MeterRegistry.class).getMeters())
           .extracting(meter -> meter.getId().getName())
           .contains("outbox.connect.relay.events.published", "outbox.relay.events.sent");
+    }
+  }
+
+  @Configuration(value = "outboxRelay", proxyBeanMethods = false)
+  static class OwnRelay {
+    @Bean
+    TransactionTemplate ownTransactions(PlatformTransactionManager manager) {
+      return new TransactionTemplate(manager);
+    }
+  }
+
+  @Test
+  void should_let_conditions_see_the_beans_of_a_configuration_with_our_name() {
+    try (var app = Servers.start(OwnRelay.class, properties)) {
+      assertThat(app.getBeanNamesForType(TransactionTemplate.class))
+          .containsExactly("ownTransactions");
+      assertThat(app.containsBean("outboxConnectRelay")).isTrue();
     }
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -117,9 +118,9 @@ class RecipesIT {
       if (text == null) {
         return null;
       }
-      return new SpelExpressionParser()
-          .parseExpression(text, ParserContext.TEMPLATE_EXPRESSION)
-          .getValue(event, String.class);
+      var parsed =
+          new SpelExpressionParser().parseExpression(text, ParserContext.TEMPLATE_EXPRESSION);
+      return Objects.toString(parsed.getValue(event), null);
     }
     // sample: end
   }

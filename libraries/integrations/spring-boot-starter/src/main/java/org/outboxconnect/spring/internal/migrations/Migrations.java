@@ -160,19 +160,17 @@ public final class Migrations implements InitializingBean {
             .queryForMap(
                 "SELECT current_user::text AS role, coalesce(?, current_schema(), 'public') AS home",
                 schema);
-    StringBuilder command = new StringBuilder("outboxctl install --url ADMIN_URL --schema %2$s");
+    String role = TerminalText.shellWord(String.valueOf(session.get("role")));
+    String command =
+        "outboxctl install --url ADMIN_URL --schema "
+            + TerminalText.shellWord(String.valueOf(session.get("home")));
     if (scripts == SchemaScripts.INBOX) {
-      command.append(" --inbox-only --consumer %1$s");
-    } else {
-      command.append(" --writer %1$s --housekeeper %1$s");
-      command.append(runsRelay ? " --relay polling --db-user %1$s" : " --connect CONNECT_URL");
-      command.append(properties.getMigrations().isInbox() ? " --inbox --consumer %1$s" : "");
+      return command + " --inbox-only --consumer " + role;
     }
     return command
-        .toString()
-        .formatted(
-            TerminalText.shellWord(String.valueOf(session.get("role"))),
-            TerminalText.shellWord(String.valueOf(session.get("home"))));
+        + " --writer %1$s --housekeeper %1$s".formatted(role)
+        + (runsRelay ? " --relay polling --db-user " + role : " --connect CONNECT_URL")
+        + (properties.getMigrations().isInbox() ? " --inbox --consumer " + role : "");
   }
 
   /** Returns whether anything was applied. */

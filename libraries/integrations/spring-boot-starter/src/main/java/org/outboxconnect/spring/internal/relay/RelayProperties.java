@@ -42,9 +42,10 @@ public record RelayProperties(
 
   /** Whether the properties switch the starter's relay on. */
   public static boolean isEmbedded(Environment environment) {
-    String own = environment.getProperty("outbox.relay.embedded", "");
-    return Boolean.parseBoolean(
-        own.isEmpty() ? environment.getProperty("outbox.relay.enabled") : own);
+    Boolean own = environment.getProperty("outbox.relay.embedded", Boolean.class);
+    return own == null
+        ? Boolean.parseBoolean(environment.getProperty("outbox.relay.enabled"))
+        : own;
   }
 
   /** Omits the values, which may contain passwords. */
