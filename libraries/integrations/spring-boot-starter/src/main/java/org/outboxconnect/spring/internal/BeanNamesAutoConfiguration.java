@@ -1,0 +1,126 @@
+package org.outboxconnect.spring.internal;
+
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.BeanDefinitionRegistryPostProcessor;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
+import org.springframework.core.PriorityOrdered;
+import org.springframework.core.type.AnnotationMetadata;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Gives a bean of the starter another name if the application has taken its usual one, as one with
+ * its own outbox may have. A {@code @Bean} method has a fixed name, so the application's definition
+ * has a temporary one until ours are registered.
+ */
+@AutoConfiguration(
+    beforeName = {
+      "org.outboxconnect.spring.internal.idempotent.IdempotentAutoConfiguration",
+      "org.outboxconnect.spring.internal.inbox.InboxAutoConfiguration",
+      "org.outboxconnect.spring.internal.operations.OperationsAutoConfiguration",
+      "org.outboxconnect.spring.internal.producer.ProducerAutoConfiguration",
+      "org.outboxconnect.spring.internal.publish.MongoPublishAutoConfiguration",
+      "org.outboxconnect.spring.internal.publish.PublishAutoConfiguration",
+      "org.outboxconnect.spring.internal.relay.RelayAutoConfiguration"
+    })
+@Import(BeanNamesAutoConfiguration.Vacate.class)
+public final class BeanNamesAutoConfiguration {
+
+  private static final String TEMPORARY = "outboxConnect.application.";
+  private static final String HEALTH = "outboxHealthIndicator";
+
+  private static final List<String> USUAL =
+      List.of(
+          """
+          inboxConsumerRegistry inboxContainerFactory inboxEventListeners inboxMetrics inboxPruning
+          inboxTracing inboxTransactionRunner mongoOutbox outbox outboxClientFactoryCustomizer
+          outboxCurrentTransaction outboxEventForwarder outboxHealthIndicator outboxHookCheck
+          outboxHousekeeping outboxIdempotentCheck outboxIdempotentListeners outboxJsonCodec
+          outboxMigrations outboxProducerChecks outboxProducerHooks outboxRelay outboxRelayConnection
+          outboxRelayReminder outboxRelayTopics outboxShutdownOrder outboxTransactionTracker
+          outboxUnknownProperties outboxWriter reactiveOutbox"""
+              .split("\\s+", -1));
+
+  @Bean
+  static Restore outboxConnectBeanNames() {
+    return new Restore();
+  }
+
+  static final class Vacate implements ImportBeanDefinitionRegistrar {
+
+    @Override
+    public void registerBeanDefinitions(AnnotationMetadata unused, BeanDefinitionRegistry beans) {
+      if (beans instanceof DefaultListableBeanFactory factory
+          && factory.isAllowBeanDefinitionOverriding()) {
+        return; // the application may rely on one bean for each name
+      }
+      for (String name : USUAL) {
+        if (beans.containsBeanDefinition(name)) {
+          rename(beans, name, TEMPORARY + name);
+        }
+      }
+    }
+  }
+
+  static final class Restore implements BeanDefinitionRegistryPostProcessor, PriorityOrdered {
+
+    @Override
+    public void postProcessBeanDefinitionRegistry(BeanDefinitionRegistry beans) {
+      if (beans instanceof BeanFactory factory && hasOtherHealthNamedOutbox(factory)) {
+        renameOurs(beans, HEALTH);
+      }
+      for (String name : USUAL) {
+        if (beans.containsBeanDefinition(TEMPORARY + name)) {
+          renameOurs(beans, name);
+          rename(beans, TEMPORARY + name, name);
+        }
+      }
+    }
+
+    /** Boot derives the same name from each of these. */
+    private static boolean hasOtherHealthNamedOutbox(BeanFactory beans) {
+      return Stream.of("outboxHealthContributor", TEMPORARY + "outbox")
+          .filter(beans::containsBean)
+          .flatMap(name -> Stream.ofNullable(beans.getType(name, false)))
+          .flatMap(type -> ClassUtils.getAllInterfacesForClassAsSet(type).stream())
+          .anyMatch(type -> type.getSimpleName().matches(".*Health(Indicator|Contributor)"));
+    }
+
+    private static void renameOurs(BeanDefinitionRegistry beans, String name) {
+      if (beans.containsBeanDefinition(name)) {
+        rename(beans, name, BeanNames.alternative(name));
+        LogFactory.getLog(BeanNames.class)
+            .info(
+                "The starter's bean [%s] is named [%s] here"
+                    .formatted(name, BeanNames.alternative(name)));
+      }
+    }
+
+    @Override
+    public int getOrder() {
+      return HIGHEST_PRECEDENCE;
+    }
+  }
+
+  private static void rename(BeanDefinitionRegistry beans, String from, String to) {
+    BeanDefinition definition = beans.getBeanDefinition(from);
+    beans.removeBeanDefinition(from);
+    beans.registerBeanDefinition(to, definition);
+    // Conditions have to see the types of its own @Bean methods meanwhile.
+    Stream.of(beans.getBeanDefinitionNames())
+        .map(beans::getBeanDefinition)
+        .filter(made -> from.equals(made.getFactoryBeanName()))
+        .forEach(made -> made.setFactoryBeanName(to));
+    if (beans instanceof DefaultListableBeanFactory factory) {
+      factory.clearMetadataCache();
+    }
+  }
+}
