@@ -14,7 +14,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
-import javax.net.ssl.SSLException;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.connect.errors.RetriableException;
@@ -51,7 +50,6 @@ final class ChainCopy implements AutoCloseable {
           UnknownHostException.class,
           InterruptedIOException.class,
           HttpTimeoutException.class,
-          SSLException.class,
           TimeoutException.class,
           RetriableException.class,
           org.apache.kafka.common.errors.RetriableException.class,

@@ -1,5 +1,6 @@
 package org.outboxconnect.operations.internal.undelivered;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -12,9 +13,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Predicate;
-import org.apache.kafka.common.compress.Compression;
+import java.util.zip.GZIPOutputStream;
 import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.contract.internal.PayloadFormat;
@@ -33,8 +33,6 @@ import picocli.CommandLine.Option;
  */
 final class SameCause {
 
-  private static final byte RECORD_VERSION = 2;
-
   @Option(
       names = "--include-waiting",
       description =
@@ -52,7 +50,7 @@ final class SameCause {
       names = "--compression",
       paramLabel = "CODEC",
       description =
-          "For --max-bytes after a refusal by Kafka, the relay's compression.type: none, gzip, snappy, lz4 or zstd.")
+          "For --max-bytes after a refusal by Kafka, the relay's compression.type: none or gzip.")
   private @Nullable String compression;
 
   private @Nullable String limitingTopic;
@@ -63,9 +61,10 @@ final class SameCause {
           "--max-bytes and --compression select waiting events", "add --include-waiting");
     } else if (maxBytes != null && maxBytes < 1) {
       throw CommandException.usage("--max-bytes is less than 1", "give a positive number");
-    } else if (compression != null && !compression.matches("none|gzip|snappy|lz4|zstd")) {
+    } else if (compression != null && !compression.matches("none|gzip")) {
       throw CommandException.usage(
-          "--compression is not a codec", "use none, gzip, snappy, lz4 or zstd");
+          "--compression can measure only none and gzip",
+          "with another codec, give the IDs of the events");
     }
   }
 
@@ -206,16 +205,16 @@ final class SameCause {
   }
 
   private int compressedSize(byte[] value) {
-    ByteBufferOutputStream buffer = new ByteBufferOutputStream(value.length);
-    try (OutputStream codec =
-        Compression.of(Objects.requireNonNull(compression))
-            .build()
-            .wrapForOutput(buffer, RECORD_VERSION)) {
+    if ("none".equals(compression)) {
+      return value.length;
+    }
+    ByteArrayOutputStream buffer = new ByteArrayOutputStream();
+    try (OutputStream codec = new GZIPOutputStream(buffer)) {
       codec.write(value);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return buffer.position();
+    return buffer.size();
   }
 
   private static @Nullable Envelope envelopeOf(Pending event) {
