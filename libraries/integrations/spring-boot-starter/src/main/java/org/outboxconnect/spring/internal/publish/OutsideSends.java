@@ -66,7 +66,7 @@ final class OutsideSends {
     String site = InlineCallbacks.current().orElse(null);
     if (site != null && logged.size() < MAX_CALL_SITES && logged.add("callback " + site)) {
       LOG.warn(
-          "The callback %s suspends the transaction that has sent a record. A send to the outbox completes at once, so its callback runs before that commit: it cannot see the transaction's changes, and waits indefinitely for a row that it has locked. This callback is logged once. [Hint: make its change in the sender's transaction, or in a @TransactionalEventListener]"
+          "The callback %s suspends the transaction that has sent a record. A send to the outbox completes at once, so its callback runs before that commit: it cannot see the transaction's changes, and waits indefinitely for a row that it has locked. If it marks the event as sent, a rollback or a crash then loses that event. This callback is logged once. [Hint: make its change in the sender's transaction, or in a @TransactionalEventListener]"
               .formatted(site));
     }
   }
