@@ -55,6 +55,17 @@ class MarkBaselineIT {
   }
 
   @Test
+  void should_keep_no_baseline_when_the_publication_is_dropped_after_its_check() throws Exception {
+    SchemaScripts.ADMIN.apply(database.admin());
+    assertThat(database.texts("SELECT baseline FROM outbox_marks")).hasSize(1);
+
+    database.run(
+        "DROP PUBLICATION outbox", "SELECT outbox_start_marks('outbox', 'outbox', 'outbox', 1)");
+
+    assertThat(database.texts("SELECT baseline FROM outbox_marks")).isEmpty();
+  }
+
+  @Test
   void should_start_at_the_first_call_when_the_slot_is_older_than_these_functions()
       throws Exception {
     SchemaScripts.ADMIN.apply(database.admin());
