@@ -100,6 +100,7 @@ public final class AuditCommand extends Subcommand {
     Outbox outbox = outboxOption.one(context.database());
     Routing routing = Routing.of(context, outbox, topicPattern);
     context.output().message(routing.describe());
+    context.output().message("Records that keep the application's own eventId are not compared.");
     if (!routing.sendsPlainPayload()) {
       context.output().warning("Payloads are not compared, because value.converter changes them.");
     }

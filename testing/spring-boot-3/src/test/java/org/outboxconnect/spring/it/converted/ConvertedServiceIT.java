@@ -119,6 +119,25 @@ class ConvertedServiceIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  void should_name_the_send_when_its_callback_has_failed_the_transaction(
+      boolean hasJoined, CapturedOutput log) {
+    try (var app = Servers.start(Plain.class, properties)) {
+      Runnable sql = () -> app.getBean(JdbcTemplate.class).execute("SELECT 1 / 0");
+      Runnable failure = hasJoined ? () -> inTransaction(app, sql) : sql;
+      assertThatThrownBy(() -> inTransaction(app, () -> send(app, null).thenRun(failure).join()))
+          .hasStackTraceContaining("by zero");
+      assertThat(log).as("the sender has seen that exception").doesNotContain("has sent in");
+
+      assertThatThrownBy(() -> inTransaction(app, () -> send(app, null).thenRun(failure)))
+          .isInstanceOf(RuntimeException.class);
+
+      assertThat(log)
+          .containsPattern("ConvertedServiceIT.send.* in a transaction that cannot commit");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
   void should_name_the_cause_when_all_connections_wait_for_sends_on_other_threads(
       boolean hasStarter, CapturedOutput log) {
     properties.put(Servers.HAS_STARTER, hasStarter);

@@ -6,11 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.outboxconnect.spring.it.Servers;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
@@ -20,16 +24,19 @@ import org.springframework.expression.spel.standard.SpelExpressionParser;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.support.KafkaHeaders;
+import org.springframework.kafka.support.SendResult;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.messaging.support.MessageBuilder;
 import org.springframework.modulith.events.EventExternalizationConfiguration;
 import org.springframework.modulith.events.Externalized;
 import org.springframework.modulith.events.RoutingTarget;
+import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** The manual's recipes for replacing a poller, and for Spring Modulith. */
 @Tag("extended")
+@ExtendWith(OutputCaptureExtension.class)
 @SuppressWarnings({"removal", "FutureReturnValueIgnored"})
 class RecipesIT {
 
@@ -49,16 +56,23 @@ class RecipesIT {
 
     // sample: end
 
-    @Transactional
-    public void pollOldTable() {
-      for (Map<String, Object> row : jdbc.queryForList("DELETE FROM public.outbox RETURNING *")) {
-        kafka.send("placed-orders", (String) row.get("key"), (String) row.get("body")).join();
-      }
+    // sample: old
+    @Transactional(propagation = Propagation.REQUIRES_NEW) // call it from another bean
+    public CompletableFuture<SendResult<String, String>> sendOldRow(String key, String json) {
+      return kafka.send("placed-orders", key, json);
+    }
+
+    // sample: end
+
+    @Transactional(propagation = Propagation.REQUIRES_NEW)
+    public void markOldRow() {
+      jdbc.execute("DELETE FROM public.outbox");
     }
   }
 
   @Test
-  void should_deliver_old_and_new_events_unchanged_when_the_old_poller_still_runs() {
+  void should_deliver_old_and_new_events_unchanged_when_the_old_poller_still_runs(
+      CapturedOutput log) {
     new JdbcTemplate(database.dataSource())
         .execute(
             """
@@ -70,13 +84,29 @@ class RecipesIT {
     try (ConfigurableApplicationContext app = start(Orders.class, "placed-orders")) {
       Orders orders = app.getBean(Orders.class);
       rollBack(app, () -> orders.place("2", "{}"));
-      rollBack(app, orders::pollOldTable);
+
       orders.place("1", "{\"new\":1}");
-      orders.pollOldTable();
+      JdbcTemplate jdbc = app.getBean(JdbcTemplate.class);
+      String old = jdbc.queryForObject("SELECT body FROM public.outbox", String.class);
+      rollBack(app, () -> orders.sendOldRow("1", old).thenRun(orders::markOldRow).join());
+
+      assertThat(jdbc.queryForList("SELECT * FROM public.outbox")).isEmpty();
+      assertThat(log).doesNotContain("marked them as sent", "suspends");
 
       assertThat(read("placed-orders", 2))
           .as("the new event overtakes the old row")
           .containsExactly("1 {\"new\":1}", "1 {\"old\":1,  \"a\":2}");
+
+      rollBack(
+          app,
+          () -> {
+            orders.place("3", "{}");
+            orders.markOldRow();
+          });
+
+      assertThat(log)
+          .as("without the recipe")
+          .containsPattern("Orders.place.* marked them as sent");
     }
   }
 

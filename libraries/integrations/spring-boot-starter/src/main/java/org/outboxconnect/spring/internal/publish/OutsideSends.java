@@ -53,25 +53,19 @@ final class OutsideSends {
 
   /** A suspended transaction has records for the topic, and commits later. */
   void reportOvertaking(String topic) {
-    String site = callSite(topic);
-    if (logged.size() < MAX_CALL_SITES && logged.add("overtaking " + site)) {
-      LOG.warn(
-          "%s sends to topic [%s] while a suspended transaction has uncommitted records for it, so this record can arrive before those. This call site is logged once. [Hint: if their order matters, send them in one transaction]"
-              .formatted(site, topic));
+    warnOnce(
+        "%s sends to topic [%s] while a suspended transaction has uncommitted records for it, so this record can arrive before those. This is logged once. [Hint: if their order matters, send them in one transaction]"
+            .formatted(callSite(topic), topic));
+  }
+
+  /** Logs a message, which names its call site, unless it is logged already. */
+  void warnOnce(String message) {
+    if (logged.size() < MAX_CALL_SITES && logged.add(message)) {
+      LOG.warn(message);
     }
   }
 
-  /** Call it before a transaction that has sent is suspended. */
-  void reportSuspendingCallback() {
-    String site = InlineCallbacks.current().orElse(null);
-    if (site != null && logged.size() < MAX_CALL_SITES && logged.add("callback " + site)) {
-      LOG.warn(
-          "The callback %s suspends the transaction that has sent a record. A send to the outbox completes at once, so its callback runs before that commit: it cannot see the transaction's changes, and waits indefinitely for a row that it has locked. If it marks the event as sent, a rollback or a crash then loses that event. This callback is logged once. [Hint: make its change in the sender's transaction, or in a @TransactionalEventListener]"
-              .formatted(site));
-    }
-  }
-
-  private static String callSite(String topic) {
+  static String callSite(String topic) {
     return CallSites.current()
         .orElse("Spring, for a reply, a dead letter or an asynchronous send to " + topic + ",");
   }

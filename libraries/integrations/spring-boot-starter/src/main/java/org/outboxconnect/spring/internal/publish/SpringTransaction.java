@@ -50,7 +50,7 @@ record SpringTransaction(Supplier<Outbox> outbox, OutsideSends outside)
     }
     if (own != null) {
       own.topics.add(topic);
-      own.onSuspend = outside::reportSuspendingCallback;
+      own.warnings = own.warnings == null ? new SendWarnings(outside, topic) : own.warnings;
     }
   }
 

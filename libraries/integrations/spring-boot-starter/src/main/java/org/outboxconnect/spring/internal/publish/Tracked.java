@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.UUID;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.AbortedTransactionException;
 import org.outboxconnect.spring.internal.DataSources;
 import org.outboxconnect.spring.internal.StatementHook;
 import org.springframework.core.PriorityOrdered;
@@ -20,6 +21,7 @@ import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.UnexpectedRollbackException;
+import org.springframework.transaction.support.AbstractTransactionStatus;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -37,7 +39,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   final Set<String> topics = new HashSet<>();
 
   @Nullable Runnable wakeUp; // runs once after the commit
-  Runnable onSuspend = () -> {};
+  @Nullable SendWarnings warnings; // null until it sends a record
 
   /** If so, only the database can still prevent the commit. */
   boolean isPastLastCheck;
@@ -56,6 +58,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   private @Nullable UnexpectedRollbackException refusal;
   private @Nullable UUID id;
   private boolean lacksEvent;
+  private boolean hasFailed; // in a statement or a participant
   private boolean flushing;
   private boolean isCompleting;
   private @Nullable Integer outcome; // null until Spring reports one
@@ -193,6 +196,9 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
       // Spring would assume that it is rolled back, and its cleanup would commit it.
       refusal = e;
       throw new IllegalStateException(e.getMessage());
+    } catch (AbortedTransactionException aborted) {
+      hasFailed = true;
+      throw aborted;
     }
   }
 
@@ -215,8 +221,8 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
 
   @Override
   public void suspend() {
-    if (isOpen()) {
-      onSuspend.run();
+    if (isOpen() && warnings != null) {
+      warnings.beforeSuspension();
     }
   }
 
@@ -245,6 +251,9 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   @Override
   public void beforeCompletion() {
     isCompleting = true;
+    if (warnings != null && execution instanceof AbstractTransactionStatus status) {
+      hasFailed = status.isGlobalRollbackOnly() && !status.isLocalRollbackOnly();
+    }
   }
 
   @Override
@@ -267,6 +276,9 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   @Override
   public void afterCompletion(int status) {
     outcome = status;
+    if (warnings != null && hasRolledBack()) {
+      warnings.afterRollback(hasFailed && !lacksEvent);
+    }
     if (hibernate != null) {
       hibernate.detach();
     } else if (lacksEvent && status != STATUS_COMMITTED) {

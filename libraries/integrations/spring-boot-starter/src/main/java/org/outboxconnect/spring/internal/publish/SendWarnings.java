@@ -1,0 +1,69 @@
+package org.outboxconnect.spring.internal.publish;
+
+import java.lang.StackWalker.StackFrame;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.outboxconnect.client.internal.CallSites;
+
+/** Warns where one transaction's code assumes that a completed send is already in Kafka. */
+final class SendWarnings {
+
+  private final OutsideSends log;
+  private final String firstSend;
+  private boolean wasSuspended;
+
+  SendWarnings(OutsideSends log, String topic) {
+    this.log = log;
+    this.firstSend = OutsideSends.callSite(topic);
+  }
+
+  void beforeSuspension() {
+    wasSuspended = true;
+    String warning =
+        "The callback %s suspends the transaction that has sent a record. A send to the outbox completes at once, so its callback runs before that commit: it cannot see the transaction's changes, and waits indefinitely for a row that it has locked. If it marks the event as sent, a rollback or a crash then loses that event. This callback is logged once. [Hint: make its change in the sender's transaction, or in a @TransactionalEventListener]";
+    inlineCallback().map(warning::formatted).ifPresent(log::warnOnce);
+  }
+
+  /** An owner that commits a failed transaction has not seen the exception. */
+  void afterRollback(boolean hasFailed) {
+    if (hasFailed && StackWalker.getInstance().walk(all -> all.anyMatch(SendWarnings::commits))) {
+      log.warnOnce(
+          "%s has sent in a transaction that cannot commit, because of an exception that was caught. The callback of a send runs in that transaction, and its future hides such an exception. This call site is logged once. [Hint: move a callback's work to a @TransactionalEventListener]"
+              .formatted(firstSend));
+    }
+    if (wasSuspended) {
+      log.warnOnce(
+          "%s has sent in a transaction that then ran separate work and rolled back, so its records are discarded. If that work has marked them as sent, they are lost. This call site is logged once. [Hint: reset such marks, and send as in docs/guides/replacing-a-poller.md]"
+              .formatted(firstSend));
+    }
+  }
+
+  /** The innermost one in the current stack. A method reference is named by its caller. */
+  private static Optional<String> inlineCallback() {
+    List<StackFrame> frames = StackWalker.getInstance().walk(all -> all.toList());
+    List<StackFrame> callers = frames.stream().dropWhile(frame -> !runsCallback(frame)).toList();
+    // Otherwise the whole transaction runs in that callback.
+    if (callers.stream().noneMatch(SendWarnings::isOfTransaction)) {
+      return Optional.empty();
+    }
+    return frames.subList(0, frames.size() - callers.size()).stream()
+        .filter(CallSites::isApplication)
+        .reduce((inner, outer) -> outer)
+        .or(() -> callers.stream().filter(CallSites::isApplication).findFirst())
+        .map(Object::toString);
+  }
+
+  private static boolean runsCallback(StackFrame frame) {
+    return frame.getClassName().equals(CompletableFuture.class.getName())
+        || frame.getClassName().equals("org.outboxconnect.client.OutboxProducer");
+  }
+
+  private static boolean commits(StackFrame frame) {
+    return isOfTransaction(frame) && frame.getMethodName().equals("commit");
+  }
+
+  private static boolean isOfTransaction(StackFrame frame) {
+    return frame.getClassName().startsWith("org.springframework.transaction.");
+  }
+}
