@@ -153,6 +153,9 @@ final class BenchCommand implements Callable<Integer> {
           "pipeline: only drain_vs_tuned_debezium, and the drain, slot lag and heap with a million held events and without.")
   private boolean held;
 
+  @Option(names = "--live", description = "pipeline: only the two live ratios against Debezium.")
+  private boolean live;
+
   @Option(
       names = "--drain",
       split = ",",
@@ -160,7 +163,7 @@ final class BenchCommand implements Callable<Integer> {
       description =
           "pipeline, for tuning: only drain these sides, --pairs times after a warm-up, and"
               + " print CPU time per event by thread group. Sides: ours, direct, debezium, bare,"
-              + " exactly_once, wal_message.")
+              + " exactly_once, wal_message, direct_message, plain_path.")
   private List<Contender> drains = new ArrayList<>();
 
   @Option(
@@ -259,6 +262,10 @@ final class BenchCommand implements Callable<Integer> {
       throw new ParameterException(
           spec.commandLine(), "--update-docs needs a complete run: leave out --quick and --events");
     }
+    if (live && (!name.equals("pipeline") || updateDocs || held)) {
+      throw new ParameterException(
+          spec.commandLine(), "--live needs pipeline without --update-docs and --held");
+    }
     if (held && (!name.equals("pipeline") || updateDocs)) {
       throw new ParameterException(
           spec.commandLine(), "--held needs pipeline without --update-docs");
@@ -279,7 +286,12 @@ final class BenchCommand implements Callable<Integer> {
             .formatted(name, events, System.getProperty("outbox.state", "unknown"));
     Path file =
         root.resolve("testing/benchmarks/target/results")
-            .resolve(name + (held ? "-held" : "") + (quick ? "-quick" : "") + ".txt");
+            .resolve(
+                name
+                    + (held ? "-held" : "")
+                    + (live ? "-live" : "")
+                    + (quick ? "-quick" : "")
+                    + ".txt");
     if (quick) {
       Files.deleteIfExists(file); // a quick run always runs
     }
@@ -302,7 +314,14 @@ final class BenchCommand implements Callable<Integer> {
       case "outboxctl" -> new OutboxctlBenchmark(root, events, progress);
       case "spill" -> new SpillBenchmark(root, events, progress);
       case "smt" -> new SmtBenchmark(root, events, quick ? 3 : ITERATIONS, progress);
-      default -> new PipelineBenchmark(root, events, quick, held, progress);
+      default -> new PipelineBenchmark(root, events, quick, scope(), progress);
     };
+  }
+
+  private PipelineBenchmark.Scope scope() {
+    if (held) {
+      return PipelineBenchmark.Scope.HELD;
+    }
+    return live ? PipelineBenchmark.Scope.LIVE : PipelineBenchmark.Scope.ALL;
   }
 }

@@ -9,7 +9,11 @@ public enum Contender {
   DEBEZIUM,
   BARE,
   EXACTLY_ONCE,
-  WAL_MESSAGE;
+  WAL_MESSAGE,
+  DIRECT_MESSAGE,
+  PLAIN_PATH,
+  /** Tuned for latency, so its drain is not reported. */
+  LIVE_DEBEZIUM;
 
   /** The name of one of its figures, for example {@code bare_p50_ms}. */
   String key(String figure) {

@@ -72,10 +72,14 @@ final class Contenders implements AutoCloseable {
     CpuByGroup cpu = new CpuByGroup(stack(contender), relay.pid());
     relay.drain(backlog, clock.andThen(cpu));
     Drain drain = new Drain(clock.eventsPerSecond(), cpu.microsPerEvent());
-    if (contender == Contender.WAL_MESSAGE) {
+    if (contender == Contender.WAL_MESSAGE || contender == Contender.DIRECT_MESSAGE) {
       requireNoRows(contender, backlog);
     }
     return drain;
+  }
+
+  DatabaseCpu startDatabaseClock(Contender contender) throws IOException {
+    return new DatabaseCpu(stack(contender).postgres().pid());
   }
 
   /** Drains with and without held events, in a run of its own. */
@@ -101,11 +105,16 @@ final class Contenders implements AutoCloseable {
 
   private RelaySide side(Contender contender) {
     return switch (contender) {
-      case OURS, BARE -> ours(contender, OutboxMode.TRANSIENT, "outbox-cdc.json");
+      case OURS, BARE, PLAIN_PATH -> ours(contender, OutboxMode.TRANSIENT, "outbox-cdc.json");
       case DIRECT -> ours(contender, OutboxMode.TRANSIENT, "outbox-cdc-direct.json");
       case EXACTLY_ONCE -> ours(contender, OutboxMode.TRANSIENT, "outbox-cdc-exactly-once.json");
-      case WAL_MESSAGE -> ours(contender, OutboxMode.WAL_MESSAGE, "outbox-cdc-wal-message.json");
-      case DEBEZIUM -> new StockSide(root.resolve("testing/benchmarks/debezium-tuned.json"));
+      case WAL_MESSAGE, DIRECT_MESSAGE ->
+          ours(contender, OutboxMode.WAL_MESSAGE, "outbox-cdc-wal-message.json");
+      case DEBEZIUM, LIVE_DEBEZIUM ->
+          new StockSide(
+              contender.label(),
+              root.resolve("testing/benchmarks/debezium-tuned.json"),
+              file -> with(file, ownSettings(contender)));
     };
   }
 
@@ -114,10 +123,19 @@ final class Contenders implements AutoCloseable {
         contender.label(),
         mode,
         root.resolve("connector-configs").resolve(file),
-        this::withSettings);
+        packaged -> with(with(packaged, ownSettings(contender)), settings));
   }
 
-  private ConnectorFile withSettings(ConnectorFile packaged) {
+  private static Map<String, String> ownSettings(Contender contender) {
+    return switch (contender) {
+      case DIRECT_MESSAGE -> Map.of("reader", "direct");
+      case PLAIN_PATH -> Map.of("fast.path.enabled", "false");
+      case LIVE_DEBEZIUM -> Map.of("poll.interval.ms", "1", "producer.override.linger.ms", "0");
+      default -> Map.of();
+    };
+  }
+
+  private static ConnectorFile with(ConnectorFile packaged, Map<String, String> settings) {
     ConnectorFile changed = packaged;
     for (Map.Entry<String, String> setting : settings.entrySet()) {
       changed = changed.with(setting.getKey(), setting.getValue());

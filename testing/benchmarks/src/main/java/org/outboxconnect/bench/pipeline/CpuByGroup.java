@@ -120,7 +120,7 @@ final class CpuByGroup implements LongConsumer {
   }
 
   /** Returns an empty text for a thread that has ended. */
-  private static String read(Path file) {
+  static String read(Path file) {
     try {
       return Files.readString(file);
     } catch (IOException ended) {

@@ -34,7 +34,16 @@ public final class PipelineBenchmark implements Benchmark {
   private final int backlog;
   private final int busyPerSecond;
   private final int seconds;
-  private final boolean heldOnly;
+  private final Scope scope;
+
+  /** What a run measures. */
+  public enum Scope {
+    ALL,
+    /** The drains against Debezium and with held events. */
+    HELD,
+    /** Latency and the database's CPU time against Debezium. */
+    LIVE
+  }
 
   /**
    * Prepares the benchmark. The servers start with the first run.
@@ -42,12 +51,11 @@ public final class PipelineBenchmark implements Benchmark {
    * @param root root folder of the repository, with the plugin archive built
    * @param backlog events to drain in each run
    * @param quick lowers the rate, so that a busy machine can keep it
-   * @param heldOnly measures only the drains against Debezium and with held events
    * @param progress gets a line per step
    */
   public PipelineBenchmark(
-      Path root, int backlog, boolean quick, boolean heldOnly, PrintStream progress) {
-    this.heldOnly = heldOnly;
+      Path root, int backlog, boolean quick, Scope scope, PrintStream progress) {
+    this.scope = scope;
     this.busyPerSecond = quick ? BUSY_PER_SECOND / 20 : BUSY_PER_SECOND;
     this.contenders = new Contenders(root, Map.of(), progress);
     this.seconds = quick ? 3 : SECONDS;
@@ -56,28 +64,50 @@ public final class PipelineBenchmark implements Benchmark {
 
   @Override
   public List<Line> report() {
-    return heldOnly ? PipelineLines.heldOnly() : PipelineLines.all();
+    return switch (scope) {
+      case ALL -> PipelineLines.all();
+      case HELD -> PipelineLines.heldOnly();
+      case LIVE -> PipelineLines.live();
+    };
   }
 
   @Override
   public Map<String, Double> run(Side side, int round) throws Exception {
     Map<String, Double> values = new LinkedHashMap<>();
-    List<Contender> all = PipelineLines.contenders(side);
-    for (Contender contender : heldOnly ? all.subList(0, 1) : all) {
+    for (Contender contender : contendersOf(side)) {
       values.putAll(contenders.measure(contender, relay -> measure(contender, relay, round)));
     }
-    if (side == Side.OURS) {
+    boolean holdsEvents = scope == Scope.HELD || (scope == Scope.ALL && isLongRound(round));
+    if (side == Side.OURS && holdsEvents) {
       values.putAll(contenders.drainWithHeld(backlog));
     }
     return values;
   }
 
+  private List<Contender> contendersOf(Side side) {
+    return switch (scope) {
+      case ALL -> PipelineLines.contenders(side);
+      case HELD -> List.of(side == Side.OURS ? Contender.OURS : Contender.DEBEZIUM);
+      case LIVE -> List.of(side == Side.OURS ? Contender.OURS : Contender.LIVE_DEBEZIUM);
+    };
+  }
+
+  private static boolean isLongRound(int round) {
+    return round >= 1 && round <= LARGE_BACKLOG_ROUNDS;
+  }
+
   private Map<String, Double> measure(Contender contender, RunningRelay relay, int round)
       throws Exception {
     Map<String, Double> values = new LinkedHashMap<>();
-    if (!heldOnly
+    if (scope == Scope.LIVE || contender == Contender.LIVE_DEBEZIUM) {
+      busyRate(contender, relay, round, values);
+      return values;
+    } else if (scope == Scope.ALL
         && List.of(Contender.OURS, Contender.DIRECT, Contender.BARE).contains(contender)) {
-      steadyRates(contender, relay, round, values);
+      busyRate(contender, relay, round, values);
+      if (round > 0) {
+        quietRate(contender, relay, values);
+      }
     }
     for (int i = 0; round == 0 && i < warmUpBacklogs(contender); i++) {
       relay.drainThroughput(backlog); // as in the counted rounds, each restarts the connector
@@ -87,12 +117,12 @@ public final class PipelineBenchmark implements Benchmark {
     drain
         .cpuMicros()
         .forEach((group, micros) -> values.put(PipelineLines.cpuKey(contender, group), micros));
-    if (!heldOnly && contender == Contender.OURS) {
+    if (scope == Scope.ALL && contender == Contender.OURS) {
       int singleEvents = Math.max(2, backlog / SINGLE_EVENT_DIVISOR);
       values.put(
           contender.key(PipelineLines.SINGLE_EVENT_DRAIN),
           relay.singleEventDrainThroughput(singleEvents));
-      if (round >= 1 && round <= LARGE_BACKLOG_ROUNDS) {
+      if (isLongRound(round)) {
         values.put(
             contender.key(PipelineLines.LARGE_DRAIN),
             relay.drainThroughput(backlog * LARGE_BACKLOG_FACTOR));
@@ -103,10 +133,10 @@ public final class PipelineBenchmark implements Benchmark {
 
   /** Worker and broker each compile until they have relayed about 1.5 million events. */
   private static int warmUpBacklogs(Contender contender) {
-    return contender == Contender.EXACTLY_ONCE ? 9 : 3; // the others share their servers
+    return contender == Contender.EXACTLY_ONCE ? 9 : 1; // the others share their servers
   }
 
-  private void steadyRates(
+  private void busyRate(
       Contender contender, RunningRelay relay, int round, Map<String, Double> values)
       throws Exception {
     relay.warmUp(
@@ -114,9 +144,15 @@ public final class PipelineBenchmark implements Benchmark {
     if (round == 0) {
       return;
     }
+    DatabaseCpu cpu = contenders.startDatabaseClock(contender);
     Latency busy = relay.latency(seconds * busyPerSecond, busyPerSecond);
+    values.put(contender.key(PipelineLines.DATABASE_CPU), cpu.micros() / (seconds * busyPerSecond));
     values.put(contender.key(PipelineLines.P50), busy.percentileMillis(50));
     values.put(contender.key(PipelineLines.P99), busy.percentileMillis(99));
+  }
+
+  private void quietRate(Contender contender, RunningRelay relay, Map<String, Double> values)
+      throws Exception {
     Latency quiet = relay.latency(seconds * QUIET_PER_SECOND, QUIET_PER_SECOND);
     values.put(contender.key(PipelineLines.QUIET_P50), quiet.percentileMillis(50));
     if (contender == Contender.OURS) {

@@ -3,11 +3,15 @@ package org.outboxconnect.bench.pipeline;
 import static org.outboxconnect.bench.pipeline.Contender.BARE;
 import static org.outboxconnect.bench.pipeline.Contender.DEBEZIUM;
 import static org.outboxconnect.bench.pipeline.Contender.DIRECT;
+import static org.outboxconnect.bench.pipeline.Contender.DIRECT_MESSAGE;
 import static org.outboxconnect.bench.pipeline.Contender.EXACTLY_ONCE;
+import static org.outboxconnect.bench.pipeline.Contender.LIVE_DEBEZIUM;
 import static org.outboxconnect.bench.pipeline.Contender.OURS;
+import static org.outboxconnect.bench.pipeline.Contender.PLAIN_PATH;
 import static org.outboxconnect.bench.pipeline.Contender.WAL_MESSAGE;
 
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import org.outboxconnect.bench.pairing.Figure;
 import org.outboxconnect.bench.pairing.Line;
@@ -23,6 +27,7 @@ final class PipelineLines {
   static final String LARGE_DRAIN = "large_drain";
   static final String P50 = "p50_ms";
   static final String P99 = "p99_ms";
+  static final String DATABASE_CPU = "database_cpu_us";
   static final String QUIET_P50 = "quiet_p50_ms";
   static final String IDLE_CPU = "default_idle_cpu_percent";
 
@@ -33,8 +38,8 @@ final class PipelineLines {
   /** The relays of one side of a pair, in the order in which they run. */
   static List<Contender> contenders(Side side) {
     return side == Side.OURS
-        ? List.of(OURS, DIRECT, EXACTLY_ONCE, WAL_MESSAGE)
-        : List.of(DEBEZIUM, BARE);
+        ? List.of(OURS, PLAIN_PATH, DIRECT, EXACTLY_ONCE, WAL_MESSAGE, DIRECT_MESSAGE)
+        : List.of(LIVE_DEBEZIUM, DEBEZIUM, BARE);
   }
 
   static String cpuKey(Contender contender, String group) {
@@ -43,7 +48,8 @@ final class PipelineLines {
 
   static List<Line> all() {
     List<Line> lines = new ArrayList<>(comparisons());
-    for (Contender contender : Contender.values()) {
+    lines.addAll(live());
+    for (Contender contender : EnumSet.complementOf(EnumSet.of(LIVE_DEBEZIUM))) {
       lines.add(drain(contender));
       lines.add(cpu(contender, CpuByGroup.WORKER));
     }
@@ -58,7 +64,22 @@ final class PipelineLines {
       lines.add(cpu(OURS, group));
     }
     lines.addAll(held());
-    return lines;
+    return lines.stream().distinct().toList();
+  }
+
+  /** What {@code --live} reports. */
+  static List<Line> live() {
+    Figure cpu = figure(OURS, DATABASE_CPU, "us_per_event");
+    Figure rivalCpu = figure(LIVE_DEBEZIUM, DATABASE_CPU, "us_per_event");
+    Figure p50 = figure(OURS, P50, "ms");
+    Figure rivalP50 = figure(LIVE_DEBEZIUM, P50, "ms");
+    return List.of(
+        Ratio.of("live_database_cpu_vs_debezium", cpu, rivalCpu, Better.LOWER).withBar(1.3),
+        Ratio.of("live_p50_vs_debezium", p50, rivalP50, Better.LOWER).withBar(1.0),
+        cpu,
+        rivalCpu,
+        p50,
+        rivalP50);
   }
 
   /** What {@code --held} reports. */
@@ -98,6 +119,12 @@ final class PipelineLines {
                 cpu(DEBEZIUM, CpuByGroup.WORKER),
                 Better.LOWER)
             .withBar(0.55),
+        faster("direct_message_drain_vs_tuned_debezium", drain(DIRECT_MESSAGE), drain(DEBEZIUM)),
+        Ratio.of(
+            "fast_path_cpu_vs_plain_path",
+            cpu(OURS, CpuByGroup.WORKER),
+            cpu(PLAIN_PATH, CpuByGroup.WORKER),
+            Better.LOWER),
         latency("p99_vs_bare_loop", P99).withBar(1.5),
         latency("quiet_p50_vs_bare_loop", QUIET_P50).withBar(1.6),
         Figure.of(Side.OURS, IDLE_CPU, "percent").withBar(1.5),

@@ -7,7 +7,9 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.outboxconnect.bench.event.TracedEvent;
 import org.outboxconnect.bench.relay.SlotSide;
 import org.outboxconnect.stack.connect.ConnectorFile;
@@ -18,8 +20,6 @@ import org.outboxconnect.stack.postgres.PostgresServer;
  * insert-only publication and {@code debezium-tuned.json}, in which each setting gives its reason.
  */
 final class StockSide implements SlotSide {
-
-  private static final String DATABASE = "stock";
 
   /**
    * An insert and its delete, one event after the other: the WAL is that of a service, and a
@@ -41,21 +41,27 @@ final class StockSide implements SlotSide {
       END $$
       """;
 
+  private final String database;
   private final Path connectorFile;
+  private final UnaryOperator<ConnectorFile> change;
 
-  StockSide(Path connectorFile) {
+  StockSide(String database, Path connectorFile, UnaryOperator<ConnectorFile> change) {
+    this.database = database;
+    this.change = change;
     this.connectorFile = connectorFile;
   }
 
   @Override
   public void install(PostgresServer postgres) throws SQLException {
-    postgres.createDatabase(DATABASE);
-    try (Connection connection = postgres.dataSource(DATABASE).getConnection();
+    postgres.createDatabase(database);
+    try (Connection connection = postgres.dataSource(database).getConnection();
         Statement statement = connection.createStatement()) {
       statement.execute(
           "CREATE TABLE outboxevent (id uuid PRIMARY KEY, aggregatetype varchar(255) NOT NULL,"
               + " aggregateid varchar(255) NOT NULL, type varchar(255) NOT NULL, payload jsonb)");
       statement.execute(WRITE_PAIRS);
+      // With statistics of an empty table, each DELETE would scan the dead rows.
+      statement.execute("ALTER DATABASE %s SET enable_seqscan = off".formatted(database));
       statement.execute(
           "CREATE PUBLICATION dbz_publication FOR TABLE outboxevent WITH (publish = 'insert')");
     }
@@ -68,17 +74,39 @@ final class StockSide implements SlotSide {
 
   @Override
   public String database() {
-    return DATABASE;
+    return database;
   }
 
   @Override
   public void write(Connection connection, List<TracedEvent> events) throws SQLException {
+    if (events.size() == 1) {
+      writeAsAService(connection, events.get(0));
+      return;
+    }
     try (PreparedStatement pairs = connection.prepareStatement("SELECT write_pairs(?, ?, ?, ?)")) {
       pairs.setArray(1, texts(connection, events, TracedEvent::aggregateType));
       pairs.setArray(2, texts(connection, events, TracedEvent::aggregateId));
       pairs.setString(3, TracedEvent.EVENT_TYPE);
       pairs.setArray(4, texts(connection, events, TracedEvent::payload));
       pairs.execute();
+    }
+  }
+
+  private static void writeAsAService(Connection connection, TracedEvent event)
+      throws SQLException {
+    UUID id = UUID.randomUUID();
+    try (PreparedStatement insert =
+            connection.prepareStatement("INSERT INTO outboxevent VALUES (?, ?, ?, ?, ?::jsonb)");
+        PreparedStatement delete =
+            connection.prepareStatement("DELETE FROM outboxevent WHERE id = ?")) {
+      insert.setObject(1, id);
+      insert.setString(2, event.aggregateType());
+      insert.setString(3, event.aggregateId());
+      insert.setString(4, TracedEvent.EVENT_TYPE);
+      insert.setString(5, event.payload());
+      insert.execute();
+      delete.setObject(1, id);
+      delete.execute();
     }
   }
 
@@ -90,7 +118,7 @@ final class StockSide implements SlotSide {
 
   @Override
   public ConnectorFile connector() throws Exception {
-    return ConnectorFile.read(connectorFile);
+    return change.apply(ConnectorFile.read(connectorFile)).with("database.dbname", database);
   }
 
   @Override

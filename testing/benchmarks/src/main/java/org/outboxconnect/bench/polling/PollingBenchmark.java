@@ -28,9 +28,9 @@ import org.outboxconnect.bench.relay.TopicReader;
 import org.outboxconnect.stack.EmbeddedStack;
 
 /**
- * The polling relay drains a backlog, and so do the loops that teams write in its place, from the
- * same table to the same broker. Beside it: the other relay, a drain beside held events, latency at
- * a steady rate, queries of an idle relay, and what NOTIFY costs writers.
+ * The polling relay drains a backlog, and so do the loops that teams write in its place, to the
+ * same broker. Beside it: the other relay, a drain beside held events, latency at a steady rate,
+ * queries of an idle relay, and what NOTIFY costs writers.
  */
 public final class PollingBenchmark implements Benchmark {
 
@@ -100,8 +100,10 @@ public final class PollingBenchmark implements Benchmark {
         }
       }
       case STOCK -> {
-        values.put(PollingLines.ROW_LOOP, loop(PlainLoop.ROW_BY_ROW, events));
-        values.put(PollingLines.BATCH_LOOP, loop(PlainLoop.IN_BATCHES, events));
+        values.put(PollingLines.ROW_LOOP, loop(PlainLoop.ROW_BY_ROW, LoopTable.OUTBOX, events));
+        values.put(PollingLines.BATCH_LOOP, loop(PlainLoop.IN_BATCHES, LoopTable.OUTBOX, events));
+        values.put(
+            PollingLines.PLAIN_TABLE_LOOP, loop(PlainLoop.IN_BATCHES, LoopTable.ORDINARY, events));
       }
     }
     return values;
@@ -185,7 +187,7 @@ public final class PollingBenchmark implements Benchmark {
   }
 
   /** Somebody reads the topic meanwhile, as with the relay. */
-  private double loop(PlainLoop loop, int events) throws Exception {
+  private double loop(PlainLoop loop, LoopTable table, int events) throws Exception {
     polling.reset(stack.postgres());
     String topic = "loop-%d".formatted(++runs);
     stack.broker().createTopic(topic, 1);
@@ -198,10 +200,12 @@ public final class PollingBenchmark implements Benchmark {
         connections.add(polling.connect(stack.postgres()));
       }
       new EventWriters(polling, topic, connections).backlog(0, Math.min(events, loop.enoughRows()));
+      table.takeBacklog(connections.get(0));
       Future<?> reading = thread.submit(() -> reader.readWhile(running::get));
       double rate = loop.eventsPerSecond(connections.get(0), bootstrapServers, topic);
       running.set(false);
       reading.get();
+      table.remove(connections.get(0));
       return rate;
     } finally {
       running.set(false);

@@ -17,6 +17,7 @@ final class PollingLines {
   static final String CDC = "cdc_events_per_s";
   static final String ROW_LOOP = "row_loop_events_per_s";
   static final String BATCH_LOOP = "batch_loop_events_per_s";
+  static final String PLAIN_TABLE_LOOP = "plain_table_loop_events_per_s";
   static final String P50 = "polling_p50_ms";
   static final String P99 = "polling_p99_ms";
   static final String P50_WITHOUT_NOTIFY = "polling_without_notify_p50_ms";
@@ -37,9 +38,12 @@ final class PollingLines {
     Figure cdc = Figure.of(Side.OURS, CDC, RATE);
     Figure rowLoop = Figure.of(Side.STOCK, ROW_LOOP, RATE);
     Figure batchLoop = Figure.of(Side.STOCK, BATCH_LOOP, RATE);
+    Figure plainTableLoop = Figure.of(Side.STOCK, PLAIN_TABLE_LOOP, RATE);
     List<Line> lines =
         new ArrayList<>(
             List.of(
+                Ratio.of("polling_vs_plain_table_loop", polling, plainTableLoop, Better.HIGHER)
+                    .withBar(1.1),
                 Ratio.of("polling_vs_row_loop", polling, rowLoop, Better.HIGHER).withBar(6),
                 Ratio.of("polling_vs_batch_loop", polling, batchLoop, Better.HIGHER).withBar(1.6),
                 Ratio.of("polling_vs_cdc", polling, cdc, Better.HIGHER),
@@ -52,6 +56,7 @@ final class PollingLines {
                 cdc,
                 rowLoop,
                 batchLoop,
+                plainTableLoop,
                 Figure.of(Side.OURS, P50, "ms").withBar(8),
                 Figure.of(Side.OURS, P99, "ms").withBar(25),
                 Figure.of(Side.OURS, P50_WITHOUT_NOTIFY, "ms").withBar(30),

@@ -32,6 +32,7 @@ public final class BenchStack {
         .pluginArchive(archive(root))
         .workerProperties(root.resolve("connector-configs/worker.properties"))
         .secret("db-password", "postgres")
+        .postgresSetting("shared_buffers", "512MB") // holds a backlog
         .fullSpeed()
         .progress(progress::println);
   }

@@ -25,19 +25,23 @@ final class NaivePairs implements Call {
   @Override
   public void write(Connection connection, List<OutboxEvent> events) throws SQLException {
     for (OutboxEvent event : events) {
-      try (PreparedStatement statement = connection.prepareStatement(insert)) {
-        statement.setString(1, event.id().toString());
-        statement.setString(2, event.aggregateType());
-        statement.setString(3, event.aggregateId());
-        statement.setString(4, event.eventType());
-        statement.setString(5, event.payloadJson());
-        statement.setString(6, "{}");
-        statement.execute();
-      }
+      insert(connection, event);
       try (PreparedStatement statement = connection.prepareStatement(delete)) {
         statement.setString(1, event.id().toString());
         statement.execute();
       }
+    }
+  }
+
+  void insert(Connection connection, OutboxEvent event) throws SQLException {
+    try (PreparedStatement statement = connection.prepareStatement(insert)) {
+      statement.setString(1, event.id().toString());
+      statement.setString(2, event.aggregateType());
+      statement.setString(3, event.aggregateId());
+      statement.setString(4, event.eventType());
+      statement.setString(5, event.payloadJson());
+      statement.setString(6, "{}");
+      statement.execute();
     }
   }
 }

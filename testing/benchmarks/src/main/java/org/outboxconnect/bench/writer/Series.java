@@ -1,6 +1,11 @@
 package org.outboxconnect.bench.writer;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Arrays;
@@ -25,6 +30,8 @@ final class Series {
   private int measured;
   private long walBytes;
   private long sequence;
+  private final Path serverTimes;
+  private long serverNanos;
 
   /**
    * Connects.
@@ -43,6 +50,10 @@ final class Series {
     connection = database.connect();
     try (Statement statement = connection.createStatement()) {
       statement.execute("SET synchronous_commit = " + (durable ? "on" : "off"));
+      try (ResultSet pid = statement.executeQuery("SELECT pg_backend_pid()")) {
+        pid.next();
+        serverTimes = Path.of("/proc", pid.getString(1), "schedstat");
+      }
     }
     connection.setAutoCommit(false);
   }
@@ -60,11 +71,13 @@ final class Series {
     nanos = new long[transactions];
     measured = 0;
     walBytes = 0;
+    serverNanos = 0;
   }
 
   /** Runs so many transactions, with the clock running. Nobody else may write meanwhile. */
   void run(int transactions) throws SQLException {
     long walBefore = database.walBytes();
+    long serverBefore = serverClock();
     for (int i = 0; i < transactions; i++) {
       List<OutboxEvent> events = nextEvents();
       long start = System.nanoTime();
@@ -72,7 +85,21 @@ final class Series {
       connection.commit();
       nanos[measured++] = System.nanoTime() - start;
     }
+    serverNanos += serverClock() - serverBefore;
     walBytes += database.walBytes() - walBefore;
+  }
+
+  private long serverClock() {
+    try {
+      return Long.parseLong(Files.readString(serverTimes).split(" ", 2)[0]);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** The CPU time of the connection's server process for each transaction. */
+  double serverMicros() {
+    return serverNanos / 1e3 / measured;
   }
 
   double medianMicros() {

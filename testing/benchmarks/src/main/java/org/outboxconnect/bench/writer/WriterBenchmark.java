@@ -21,8 +21,9 @@ import org.outboxconnect.client.OutboxWriter;
 
 /**
  * What a transaction with one call of {@code OutboxWriter} costs, beside a transaction with one
- * plain insert of the same arrays into a table of the same kind. A round interleaves the series of
- * both sides in short slices, so that changes in the machine's speed affect them equally.
+ * plain insert into an outbox, and beside hand-written statements on ordinary tables. A round
+ * interleaves the series of both sides in short slices, so that changes in the machine's speed
+ * affect them equally.
  *
  * <p>The flush of a durable commit would hide most of the difference: the ratios with bars are
  * those of {@code synchronous_commit = off}.
@@ -61,6 +62,7 @@ public final class WriterBenchmark implements Benchmark {
     Call retained = writer(OutboxMode.RETAINED, WriterDatabase.RETAINED);
     Call messages = writer(OutboxMode.WAL_MESSAGE, "outbox");
     Call insert = new PlainInsert(WriterDatabase.PLAIN);
+    NaivePairs insertOnly = new NaivePairs(WriterDatabase.INSERT_ONLY);
     unread = series("transient_1_unread_slot", 1, false, transientRows);
     single = series("transient_1", 1, false, transientRows);
     ours =
@@ -85,6 +87,12 @@ public final class WriterBenchmark implements Benchmark {
             series("transient_durable_10", 10, true, transientRows));
     stock =
         List.of(
+            series("handwritten_1", 1, false, new NaivePairs(WriterDatabase.HANDWRITTEN)),
+            series(
+                "plain_insert_1",
+                1,
+                false,
+                (connection, one) -> insertOnly.insert(connection, one.get(0))),
             series("insert_1", 1, false, insert),
             series("spring_insert_1", 1, false, new SpringInsert(database)),
             series("insert_10", 10, false, insert),
@@ -107,6 +115,10 @@ public final class WriterBenchmark implements Benchmark {
     List<Line> lines =
         new ArrayList<>(
             List.of(
+                cost("transient", "handwritten", "_1").withBar(1.0),
+                cost("transient", "handwritten", "_1_cpu"),
+                cost("transient", "plain_insert", "_1"),
+                cost("transient", "plain_insert", "_1_cpu"),
                 cost("transient", "insert", "_1").withBar(1.25),
                 amongOurs("transient_vs_v11_1", "transient_1", "transient_v11_1"),
                 amongOurs("transient_vs_never_copying_1", "transient_1", "never_copying_1")
@@ -139,6 +151,7 @@ public final class WriterBenchmark implements Benchmark {
     for (Series one : seriesOf(side)) {
       figures.add(micros(side, one.name()));
       if (!one.isDurable()) {
+        figures.add(micros(side, one.name() + "_cpu"));
         figures.add(Figure.of(side, walOf(one), "bytes_per_event"));
       }
     }
@@ -193,6 +206,7 @@ public final class WriterBenchmark implements Benchmark {
     for (Series one : all) {
       values.put(one.name(), one.medianMicros());
       if (!one.isDurable()) {
+        values.put(one.name() + "_cpu", one.serverMicros());
         values.put(walOf(one), one.walBytesPerEvent());
       }
     }

@@ -9,7 +9,7 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.WorkFolder;
 
-/** One PostgreSQL with the outbox and more of its kind: same columns, rules and indexes. */
+/** One PostgreSQL with the outbox, more of its kind, and the tables that users would write. */
 final class WriterDatabase implements AutoCloseable {
 
   static final String RETAINED = "retained";
@@ -18,6 +18,11 @@ final class WriterDatabase implements AutoCloseable {
   static final String ADOPTED = "adopted";
   static final String COPYING = "copying";
   static final String NEVER_COPYING = "never_copying";
+
+  /** Ordinary tables, with a primary key and no checks. */
+  static final String HANDWRITTEN = "handwritten";
+
+  static final String INSERT_ONLY = "insert_only";
 
   /** The outbox of release 0.2.0, whose schema ends with V11. */
   static final String RELEASED = "v11.outbox";
@@ -33,7 +38,7 @@ final class WriterDatabase implements AutoCloseable {
   WriterDatabase() throws SQLException {
     postgres =
         PostgresServer.builder()
-            .setting("shared_buffers", "128MB") // PostgreSQL's default
+            .setting("shared_buffers", "512MB") // holds all tables of a run
             // A checkpoint in the middle of a run would make one series pay for full pages.
             .setting("checkpoint_timeout", "1h")
             .setting("max_wal_size", "16GB")
@@ -59,6 +64,13 @@ final class WriterDatabase implements AutoCloseable {
         GRANT INSERT ON %1$s TO %3$s"""
             .formatted(ADOPTED, PLAIN, SERVICE));
     execute("CALL outbox_adopt('%s', send_unpublished => true)".formatted(ADOPTED));
+    for (String table : List.of(HANDWRITTEN, INSERT_ONLY)) {
+      execute(
+          """
+          CREATE TABLE %1$s (id uuid PRIMARY KEY, aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb);
+          GRANT INSERT, SELECT, DELETE ON %1$s TO %2$s"""
+              .formatted(table, SERVICE));
+    }
     relayWithCopiesAfter(COPYING, "0s");
     relayWithCopiesAfter(NEVER_COPYING, "never");
     // As a healthy connector does, which keeps the default outbox from copying.
@@ -95,6 +107,7 @@ final class WriterDatabase implements AutoCloseable {
     execute(
         "TRUNCATE outbox, outbox_copies, %s, %s, %s"
             .formatted(RELEASED, ADOPTED, String.join(", ", OTHER_OUTBOXES)));
+    execute("TRUNCATE %s, %s".formatted(HANDWRITTEN, INSERT_ONLY));
     execute("CHECKPOINT");
     // As a connector does all the time. The writer remembers its look at a slot only if it is read.
     execute("SELECT outbox_write('Order', '1', 'OrderPlaced', '{}')");
