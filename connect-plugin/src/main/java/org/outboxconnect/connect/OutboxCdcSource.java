@@ -74,7 +74,7 @@ public final class OutboxCdcSource extends SourceConnector {
       messages except for a day after such a change, while writers may still commit some.
 
       **Fast path.** The task waits on the socket instead of sleeping, hands a batch to Connect as \
-      soon as the socket is empty, and samples Debezium's lag metrics and `LastEvent` every 100 ms, for which it \
+      soon as the socket is empty, and samples Debezium's lag metrics every 100 ms, for which it \
       adds the field `source.ts_usec` to change events. This needs the Debezium of the full \
       archive. With another version, or your own `driver.socketFactory`, \
       `database.connection.factory.class`, `sourceinfo.struct.maker`, \

@@ -5,13 +5,10 @@ import io.debezium.connector.base.QueueProviderService;
 import io.debezium.connector.base.QueueProviderServiceProvider;
 import io.debezium.connector.postgresql.PostgresConnectorConfig;
 import io.debezium.connector.postgresql.PostgresConnectorTask;
-import io.debezium.connector.postgresql.PostgresOffsetContext;
-import io.debezium.connector.postgresql.PostgresPartition;
 import io.debezium.connector.postgresql.PostgresSchema;
 import io.debezium.connector.postgresql.connection.PostgresConnection;
 import io.debezium.connector.postgresql.connection.ReplicationConnection;
 import io.debezium.connector.postgresql.connection.ReplicationStream;
-import io.debezium.pipeline.ChangeEventSourceCoordinator;
 import io.debezium.pipeline.ErrorHandler;
 import io.debezium.service.spi.ServiceRegistry;
 import java.lang.reflect.InvocationTargetException;
@@ -36,15 +33,6 @@ public final class WakingTask extends PostgresConnectorTask {
   public WakingTask(int maxRecords, long maxSize, int idleMillis) {
     this.handOver = new HandOver(maxRecords, maxSize);
     this.idleMillis = idleMillis;
-  }
-
-  @Override
-  public ChangeEventSourceCoordinator<PostgresPartition, PostgresOffsetContext> start(
-      Configuration config) {
-    ChangeEventSourceCoordinator<PostgresPartition, PostgresOffsetContext> started =
-        super.start(config);
-    SampledSummary.install(started);
-    return started;
   }
 
   /** Not through a service manifest, which every Debezium connector of the folder would load. */
