@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
@@ -29,6 +30,20 @@ final class PostgresFallbackStore implements FallbackStore {
 
   private static final int FLAGS_PER_QUERY = 512;
 
+  /**
+   * The subquery reads the LSN before the flags are looked for. Neither a table's size nor a
+   * volatile function depends on the statement's earlier snapshot.
+   */
+  private static final String OBSERVE =
+      """
+      SELECT lsn - '0/0', (extract(epoch FROM now()) * 1000000)::bigint,
+        hashtextextended(ARRAY(
+          SELECT prrelid::regclass FROM pg_publication_rel
+          WHERE prpubid = (SELECT oid FROM pg_publication WHERE pubname = ?::name))::text, 0),
+        %s
+      FROM (SELECT pg_current_wal_insert_lsn() AS lsn FROM pg_get_replication_slots() WHERE slot_name = ?::name AND active) AS slot
+      """;
+
   private record Definition(
       Flag.Table table, List<String> names, List<ColumnType> types, Map<String, Column> columns) {}
 
@@ -38,6 +53,9 @@ final class PostgresFallbackStore implements FallbackStore {
   private final ChangeEvents events;
   private final Map<Definition, ChangeEvents.Table> tables = new HashMap<>();
 
+  /** A table without pages has no flag, and its size is cheaper to read than its rows. */
+  private volatile boolean hasSeenFlagPages;
+
   PostgresFallbackStore(CdcConnection database, Catalog catalog, CdcConfig config) {
     this.database = database;
     this.catalog = catalog;
@@ -45,33 +63,41 @@ final class PostgresFallbackStore implements FallbackStore {
     this.events = new ChangeEvents(config);
   }
 
-  /** Every live event waits for this, so it takes one round trip. */
+  /** Every live event waits for this, so it is one statement. */
   @Override
   public Observation observe() throws SQLException {
-    StringBuilder sql =
-        new StringBuilder(
-            """
-            SELECT pg_current_wal_insert_lsn() - '0/0', (extract(epoch FROM now()) * 1000000)::bigint,
-              (SELECT sum(hashtext(prrelid::regclass::text)) + count(*) FROM pg_publication_rel
-               WHERE prpubid = (SELECT oid FROM pg_publication WHERE pubname = ?::name))
-            FROM pg_replication_slots WHERE slot_name = ?::name AND active;
-            SELECT false""");
-    List<String> parameters = new ArrayList<>(List.of(config.publication(), config.slot()));
+    StringJoiner hasFlags = new StringJoiner(" OR ").setEmptyValue("false");
+    List<String> parameters = new ArrayList<>(List.of(config.publication()));
     for (String installation : database.installations()) {
-      sql.append(
-          " OR EXISTS (SELECT FROM " + installation + ".outbox_cdc_fallback(?::text, ?::text, 1))");
-      parameters.addAll(List.of(config.slot(), config.publication()));
+      if (hasSeenFlagPages) {
+        hasFlags.add(
+            "(SELECT (%s.outbox_cdc_fallback(?::text, ?::text, 1)).row_id) IS NOT NULL"
+                .formatted(installation));
+        parameters.addAll(List.of(config.slot(), config.publication()));
+      } else {
+        hasFlags.add("pg_relation_size(?::regclass) IS DISTINCT FROM 0");
+        parameters.add(installation + ".outbox_fallback");
+      }
     }
-    CdcConnection.Both<Moment, Boolean> found =
-        database.queryBoth(
-            sql.toString(),
-            row -> new Moment(row.getLong(1), row.getLong(2), row.getLong(3)),
-            row -> row.getBoolean(1),
-            parameters.toArray());
-    if (found.first().isEmpty()) {
-      throw new InactiveSlotException(config.slot());
+    parameters.add(config.slot());
+    Observation found =
+        database
+            .query(
+                OBSERVE.formatted(hasFlags),
+                PostgresFallbackStore::observation,
+                parameters.toArray())
+            .stream()
+            .findFirst()
+            .orElseThrow(() -> new InactiveSlotException(config.slot()));
+    if (found.hasFallbackRows()) {
+      hasSeenFlagPages = true;
     }
-    return new Observation(found.first().get(0), found.second().get(0));
+    return found;
+  }
+
+  private static Observation observation(ResultSet row) throws SQLException {
+    return new Observation(
+        new Moment(row.getLong(1), row.getLong(2), row.getLong(3)), row.getBoolean(4));
   }
 
   @Override

@@ -10,7 +10,7 @@ import org.outboxconnect.connect.internal.cdc.change.Position;
 /** The rows that writers have left in the outboxes, because they could not rely on the slot. */
 public interface FallbackStore {
 
-  /** A moment, and whether the slot had fallback rows to publish after it. */
+  /** A moment, and whether the slot may have had fallback rows to publish after it. */
   record Observation(Moment moment, boolean hasFallbackRows) {}
 
   /**
