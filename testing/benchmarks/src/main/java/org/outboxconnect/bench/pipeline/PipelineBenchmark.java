@@ -22,7 +22,7 @@ public final class PipelineBenchmark implements Benchmark {
   private static final int SECONDS = 20;
 
   /** The JVMs compile the code for small requests only after thousands of them. */
-  private static final int WARM_UP_SECONDS = 15;
+  private static final int WARM_UP_SECONDS = 30;
 
   /** Writing one event per transaction is slow, so that backlog is this many times smaller. */
   private static final int SINGLE_EVENT_DIVISOR = 5;
@@ -132,15 +132,16 @@ public final class PipelineBenchmark implements Benchmark {
   }
 
   /** Worker and broker each compile until they have relayed about 1.5 million events. */
-  private static int warmUpBacklogs(Contender contender) {
-    return contender == Contender.EXACTLY_ONCE ? 9 : 1; // the others share their servers
+  private int warmUpBacklogs(Contender contender) {
+    int onSharedServers = scope == Scope.ALL ? 1 : 3;
+    return contender == Contender.EXACTLY_ONCE ? 9 : onSharedServers;
   }
 
   private void busyRate(
       Contender contender, RunningRelay relay, int round, Map<String, Double> values)
       throws Exception {
-    relay.warmUp(
-        Math.min(backlog, (round == 0 ? WARM_UP_SECONDS : 1) * busyPerSecond), busyPerSecond);
+    int coldSeconds = scope == Scope.LIVE ? 2 * WARM_UP_SECONDS : WARM_UP_SECONDS; // fewer relays
+    relay.warmUp(Math.min(backlog, (round == 0 ? coldSeconds : 1) * busyPerSecond), busyPerSecond);
     if (round == 0) {
       return;
     }

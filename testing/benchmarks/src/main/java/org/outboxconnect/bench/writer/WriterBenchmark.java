@@ -143,6 +143,9 @@ public final class WriterBenchmark implements Benchmark {
     lines.addAll(figures(Side.OURS));
     lines.addAll(figures(Side.STOCK));
     lines.add(micros(Side.OURS, SLOT_CHECK));
+    lines.add(micros(Side.OURS, "transient_1_cpu"));
+    lines.add(micros(Side.STOCK, "handwritten_1_cpu"));
+    lines.add(micros(Side.STOCK, "plain_insert_1_cpu"));
     return lines;
   }
 
@@ -151,7 +154,7 @@ public final class WriterBenchmark implements Benchmark {
     for (Series one : seriesOf(side)) {
       figures.add(micros(side, one.name()));
       if (!one.isDurable()) {
-        figures.add(micros(side, one.name() + "_cpu"));
+
         figures.add(Figure.of(side, walOf(one), "bytes_per_event"));
       }
     }
