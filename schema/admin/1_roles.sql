@@ -21,7 +21,8 @@
 --
 -- It also repairs an installation whose objects have different owners, as after this script of an earlier release.
 --
--- It revokes all privileges of PUBLIC on these objects, and warns about other grantees.
+-- It revokes all privileges of PUBLIC on these objects, except on the function that checks each row, and
+-- warns about other grantees.
 --
 -- The previous owner becomes a member of outbox_owner, so that it can run later migrations. A service that
 -- migrates with its own login role can therefore do more than write events.
@@ -273,6 +274,7 @@ BEGIN
         outbox_cdc_spilled_page, outbox_cdc_spilled_place, outbox_cdc_spilled_delete,
         outbox_cdc_settle_copies, outbox_cdc_copy, outbox_cdc_secured}'),
       ('outbox_poller', '{outbox_polling_register}'),
+      ('outbox_inserter, outbox_poller, outbox_housekeeper', '{outbox_check_event}'),
       ('outbox_relay, outbox_poller', '{outbox_relay_report, outbox_explicit_topics}'),
       ('outbox_relay, outbox_poller, outbox_monitor, outbox_housekeeper', '{outbox_read_status, outbox_is_replaying, outbox_spill_obstacle, outbox_copies_since}')
     ) AS privilege (grantees, functions) ON proname = ANY (functions)

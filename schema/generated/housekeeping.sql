@@ -242,8 +242,9 @@ BEGIN
     END IF;
     -- Only now: an event is held before the slot passes it.
     not_held := CASE WHEN pg_catalog.pg_relation_size('outbox_held') > 0 THEN is_not_held END;
+    PERFORM pg_catalog.set_config('outbox.marking', 'on', true);
     EXECUTE pg_catalog.format(
-      'UPDATE %1$s SET published_at = pg_catalog.now()
+      'UPDATE %1$s SET published_at = pg_catalog.clock_timestamp()
        WHERE published_at IS NULL AND position = ANY (ARRAY(
          SELECT position FROM %1$s AS event
          WHERE published_at IS NULL AND position = ANY ($1) %2$s
@@ -251,6 +252,7 @@ BEGIN
          FOR NO KEY UPDATE SKIP LOCKED))', outbox, not_held)
     USING state.noted_positions;
     GET DIAGNOSTICS marked = ROW_COUNT;
+    PERFORM pg_catalog.set_config('outbox.marking', '', true);
   END IF;
 
   EXECUTE pg_catalog.format(
@@ -298,10 +300,12 @@ CREATE OR REPLACE FUNCTION public.outbox_start_marks(outbox regclass, slot name,
  LANGUAGE sql
  SET search_path TO 'pg_catalog', 'pg_temp'
 AS $function$
+  -- The publication can be dropped after the caller's check. No earlier baseline may then remain.
+  WITH publishing AS (SELECT public.outbox_publication_entry(outbox, publication, shards) AS entry),
+  outdated AS (DELETE FROM public.outbox_marks USING publishing WHERE outbox_table = outbox AND entry IS NULL)
   INSERT INTO public.outbox_marks (outbox_table, system_identifier, slot_name, shards, publication_entry, baseline)
-  SELECT outbox, server.system_identifier, slot, shards, public.outbox_publication_entry(outbox, publication, shards),
-         public.outbox_highest_position(outbox)
-  FROM pg_control_system() AS server
+  SELECT outbox, server.system_identifier, slot, shards, entry, public.outbox_highest_position(outbox)
+  FROM pg_control_system() AS server, publishing WHERE entry IS NOT NULL
   ON CONFLICT (outbox_table) DO UPDATE SET
     system_identifier = excluded.system_identifier, slot_name = excluded.slot_name, shards = excluded.shards,
     publication_entry = excluded.publication_entry, baseline = excluded.baseline,

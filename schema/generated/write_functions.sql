@@ -508,11 +508,7 @@ BEGIN
         WHEN ((NOT jsonb_path_exists(headers, '$.keyvalue()."key"?(@ like_regex "^(id|eventId|eventType|createdAt)$|^__debezium|^__connect" && @ != "__connect.outbox.payload")'::jsonpath, silent => true))) IS FALSE THEN 'outbox_headers_not_reserved'
         WHEN ((jsonb_typeof(headers) = 'object'::text)) IS FALSE THEN 'outbox_headers_object'
         WHEN ((((octet_length(aggregate_id) + octet_length(event_type)) + octet_length((headers)::text)) <= 65536)) IS FALSE THEN 'outbox_key_and_headers_size'
-        WHEN ((octet_length((payload)::text) <=
-CASE
-    WHEN (headers ? '__connect.outbox.payload'::text) THEN 1200002
-    ELSE 900000
-END)) IS FALSE THEN 'outbox_payload_size'
+        WHEN ((octet_length((payload)::text) <= CASE WHEN (headers ? '__connect.outbox.payload'::text) THEN 1200002 ELSE 900000 END)) IS FALSE THEN 'outbox_payload_size'
       END),
       pg_logical_emit_message(true, 'outbox.public.outbox', concat(
         '{"id":"', id, '","aggregate_type":', to_json(aggregate_type),

@@ -11,18 +11,15 @@ CREATE TABLE outbox (
   created_at timestamp with time zone NOT NULL DEFAULT now(),
   published_at timestamp with time zone,
   "position" bigint NOT NULL GENERATED ALWAYS AS IDENTITY,
-  CONSTRAINT outbox_aggregate_id_not_blank CHECK (((aggregate_id COLLATE "C") ~ '[^[:space:]]'::text)),
-  CONSTRAINT outbox_aggregate_type_topic_characters CHECK (((aggregate_type COLLATE "C") !~ '[^a-zA-Z0-9._-]|^\.{0,2}$'::text)),
-  CONSTRAINT outbox_aggregate_type_topic_length CHECK ((length(aggregate_type) <= 242)),
-  CONSTRAINT outbox_event_type_not_blank CHECK (((event_type COLLATE "C") ~ '[^[:space:]]'::text)),
-  CONSTRAINT outbox_headers_not_reserved CHECK ((NOT jsonb_path_exists(headers, '$.keyvalue()."key"?(@ like_regex "^(id|eventId|eventType|createdAt)$|^__debezium|^__connect" && @ != "__connect.outbox.payload")'::jsonpath, silent => true))),
-  CONSTRAINT outbox_headers_object CHECK ((jsonb_typeof(headers) = 'object'::text)),
-  CONSTRAINT outbox_key_and_headers_size CHECK ((((octet_length(aggregate_id) + octet_length(event_type)) + octet_length((headers)::text)) <= 65536)),
-  CONSTRAINT outbox_payload_size CHECK ((octet_length((payload)::text) <=
-CASE
-    WHEN (headers ? '__connect.outbox.payload'::text) THEN 1200002
-    ELSE 900000
-END)),
+  CONSTRAINT merged_event_rules CHECK (outbox_check_event(tableoid, aggregate_type, aggregate_id, event_type, payload, headers, published_at)),
+  CONSTRAINT outbox_aggregate_id_not_blank CHECK (true),
+  CONSTRAINT outbox_aggregate_type_topic_characters CHECK (true),
+  CONSTRAINT outbox_aggregate_type_topic_length CHECK (true),
+  CONSTRAINT outbox_event_type_not_blank CHECK (true),
+  CONSTRAINT outbox_headers_not_reserved CHECK (true),
+  CONSTRAINT outbox_headers_object CHECK (true),
+  CONSTRAINT outbox_key_and_headers_size CHECK (true),
+  CONSTRAINT outbox_payload_size CHECK (true),
   CONSTRAINT outbox_pkey PRIMARY KEY (id)
 ) WITH (autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000, autovacuum_vacuum_cost_delay=0);
 CREATE INDEX outbox_published ON public.outbox USING btree (published_at) WHERE (published_at <> created_at);
@@ -315,6 +312,57 @@ $function$;
 ALTER ROUTINE outbox_append_tombstone_to(text,text,text,text,jsonb,uuid) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_append_tombstone_to(text,text,text,text,jsonb,uuid) IS 'Writes one event with a null value for a topic in the relay''s explicit.topics. Otherwise it is the same as outbox_append.';
 GRANT EXECUTE ON ROUTINE outbox_append_tombstone_to(text,text,text,text,jsonb,uuid) TO outbox_writer;
+
+CREATE OR REPLACE FUNCTION public.outbox_check_event(outbox oid, aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb, published_at timestamp with time zone)
+ RETURNS boolean
+ LANGUAGE plpgsql
+ STABLE
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+DECLARE
+  results boolean[];
+  broken name;
+  relation text[];
+BEGIN
+  -- CDC sends every inserted row, so the time alone does not prove a mark. A row is checked again when it is unmarked.
+  IF published_at > now() THEN
+    IF current_setting('outbox.marking', true) = 'on' AND has_column_privilege(outbox, 'published_at', 'UPDATE') THEN
+      RETURN true;
+    END IF;
+  END IF;
+
+  results := ARRAY[
+    aggregate_id COLLATE "C" ~ '[^[:space:]]',
+    aggregate_type COLLATE "C" !~ $regex$[^a-zA-Z0-9._-]|^\.{0,2}$$regex$,
+    length(aggregate_type) <= 242,
+    event_type COLLATE "C" ~ '[^[:space:]]',
+    NOT headers @? '$.keyvalue().key ? (@ like_regex "^(id|eventId|eventType|createdAt)$|^__debezium|^__connect" && @ != "__connect.outbox.payload")',
+    jsonb_typeof(headers) = 'object',
+    octet_length(aggregate_id) + octet_length(event_type) + octet_length(headers::text) <= 65536,
+    octet_length(payload::text) <= CASE WHEN headers ? '__connect.outbox.payload' THEN 1200002 ELSE 900000 END];
+
+  IF false = ANY (results) THEN
+    -- A rule ends when the owner drops or replaces its constraint. A snapshot from before the merge cannot prove that.
+    SELECT min(name) INTO broken
+    FROM unnest(results, '{outbox_aggregate_id_not_blank, outbox_aggregate_type_topic_characters,
+      outbox_aggregate_type_topic_length, outbox_event_type_not_blank, outbox_headers_not_reserved, outbox_headers_object,
+      outbox_key_and_headers_size, outbox_payload_size}'::name[]) AS rule (is_met, name)
+    WHERE NOT is_met AND (
+      EXISTS (SELECT FROM pg_constraint WHERE conrelid = outbox AND conname = name AND conkey IS NULL)
+      OR NOT EXISTS (SELECT FROM pg_constraint WHERE conrelid = outbox AND conname = 'merged_event_rules'));
+    -- A subscription's worker gives no table, and its publisher has checked the row.
+    IF broken IS NOT NULL AND outbox <> 0 THEN
+      relation := (pg_identify_object_as_address('pg_class'::regclass, outbox, 0)).object_names;
+      RAISE check_violation USING SCHEMA = relation[1], TABLE = relation[2], CONSTRAINT = broken,
+        MESSAGE = format('new row for relation "%s" violates check constraint "%s"', relation[2], broken);
+    END IF;
+  END IF;
+  RETURN true;
+END
+$function$;
+ALTER ROUTINE outbox_check_event(oid,text,text,text,jsonb,jsonb,timestamp with time zone) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_check_event(oid,text,text,text,jsonb,jsonb,timestamp with time zone) IS 'Private: checks each rule whose constraint on the table is CHECK (true).';
+GRANT EXECUTE ON ROUTINE outbox_check_event(oid,text,text,text,jsonb,jsonb,timestamp with time zone) TO PUBLIC, outbox_housekeeper, outbox_inserter, outbox_poller;
 
 CREATE OR REPLACE FUNCTION public.outbox_create_function(outbox regclass, suffix text, element_type regtype, settings text, relay_known text, relay_look text, body text, new_id regprocedure, purpose text)
  RETURNS void
@@ -848,6 +896,42 @@ $function$;
 ALTER ROUTINE outbox_generate_writers(outbox_registry) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_generate_writers(outbox_registry) IS 'Private: part of outbox_regenerate.';
 
+CREATE OR REPLACE FUNCTION public.outbox_merge_constraints()
+ RETURNS void
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET lock_timeout TO '3s'
+AS $function$
+DECLARE
+  outboxes regclass[];
+  changes text;
+BEGIN
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  -- The names stay, so that a script which drops or replaces one of these constraints keeps its meaning.
+  SELECT array_agg(outbox_table), string_agg(format(
+    'ALTER TABLE %s %s, ADD CONSTRAINT merged_event_rules CHECK (%s(tableoid, aggregate_type, aggregate_id, event_type, payload, headers, published_at))%s',
+    outbox_table, replacements, $name$public.outbox_check_event$name$, no_scan), '; ')
+  INTO outboxes, changes
+  FROM public.outbox_registry JOIN pg_class AS class ON class.oid = outbox_table,
+  LATERAL (SELECT CASE WHEN relkind = 'p' OR pg_relation_size(class.oid) > 0 THEN ' NOT VALID' END) AS size (no_scan),
+  LATERAL (
+    SELECT string_agg(format('DROP CONSTRAINT %1$I, ADD CONSTRAINT %1$I CHECK (true)%2$s', name, no_scan), ', '), count(*)
+    FROM public.outbox_rules(outbox_table) WHERE is_standard
+  ) AS unchanged (replacements, total)
+  WHERE total = 8 AND pg_has_role(relowner, 'USAGE')
+    AND NOT EXISTS (SELECT FROM pg_constraint WHERE conrelid = class.oid AND conname = 'merged_event_rules');
+
+  IF changes IS NOT NULL THEN
+    -- This lock lets writers pass while it waits for autovacuum to yield. They queue behind the next one.
+    EXECUTE format('LOCK TABLE %s IN SHARE UPDATE EXCLUSIVE MODE', array_to_string(outboxes, ', '));
+    PERFORM set_config('lock_timeout', greatest(200 / cardinality(outboxes), 10)::text, true);
+    EXECUTE changes;
+  END IF;
+END
+$function$;
+ALTER ROUTINE outbox_merge_constraints() OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_merge_constraints() IS 'Makes writes cheaper: the constraint merged_event_rules takes over the eight standard constraints, which remain as CHECK (true). Dropping or replacing one of those still ends its rule. It skips an outbox on which you have changed one, and fails if it cannot lock the others within 200 ms.';
+
 CREATE OR REPLACE FUNCTION public.outbox_note_payloads(outbox regclass, relay_name text, carries_bytes boolean)
  RETURNS void
  LANGUAGE plpgsql
@@ -988,6 +1072,29 @@ $function$;
 ALTER ROUTINE outbox_relax_constraints(regclass) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_relax_constraints(regclass) IS 'Private: part of outbox_regenerate.';
 
+CREATE OR REPLACE FUNCTION public.outbox_rules(outbox regclass)
+ RETURNS TABLE(name name, condition text, is_standard boolean)
+ LANGUAGE sql
+ STABLE
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+  SELECT conname, CASE WHEN conkey IS NULL THEN coalesce(standard.condition, own) ELSE own END,
+         standard.condition IS NOT NULL AND regexp_replace(own, '[[:space:]]+', ' ', 'g') IN (standard.condition, 'true')
+  FROM pg_constraint CROSS JOIN pg_get_expr(conbin, conrelid) AS own LEFT JOIN (VALUES
+    ('outbox_aggregate_id_not_blank', $sql$((aggregate_id COLLATE "C") ~ '[^[:space:]]'::text)$sql$),
+    ('outbox_aggregate_type_topic_characters', $sql$((aggregate_type COLLATE "C") !~ '[^a-zA-Z0-9._-]|^\.{0,2}$'::text)$sql$),
+    ('outbox_aggregate_type_topic_length', $sql$(length(aggregate_type) <= 242)$sql$),
+    ('outbox_event_type_not_blank', $sql$((event_type COLLATE "C") ~ '[^[:space:]]'::text)$sql$),
+    ('outbox_headers_not_reserved', $sql$(NOT jsonb_path_exists(headers, '$.keyvalue()."key"?(@ like_regex "^(id|eventId|eventType|createdAt)$|^__debezium|^__connect" && @ != "__connect.outbox.payload")'::jsonpath, silent => true))$sql$),
+    ('outbox_headers_object', $sql$(jsonb_typeof(headers) = 'object'::text)$sql$),
+    ('outbox_key_and_headers_size', $sql$(((octet_length(aggregate_id) + octet_length(event_type)) + octet_length((headers)::text)) <= 65536)$sql$),
+    ('outbox_payload_size', $sql$(octet_length((payload)::text) <= CASE WHEN (headers ? '__connect.outbox.payload'::text) THEN 1200002 ELSE 900000 END)$sql$)
+  ) AS standard (name, condition) ON standard.name = conname
+  WHERE conrelid = outbox AND contype = 'c' AND conname <> 'merged_event_rules'
+$function$;
+ALTER ROUTINE outbox_rules(regclass) OWNER TO outbox_owner;
+COMMENT ON ROUTINE outbox_rules(regclass) IS 'Private: the check constraints of an outbox, as they would read if they were not merged.';
+
 CREATE OR REPLACE FUNCTION public.outbox_template_append(outbox regclass, events text, refuse_trigger regproc)
  RETURNS text
  LANGUAGE sql
@@ -1088,10 +1195,9 @@ AS $function$
     (SELECT coalesce(string_agg(format('WHEN %I IS NULL THEN %L', attname, attname), E'\n        ' ORDER BY attnum), 'WHEN false THEN ''''')
      FROM pg_attribute
      WHERE attrelid = outbox AND attnotnull AND attname IN ('aggregate_type', 'aggregate_id', 'event_type', 'payload')),
-    (SELECT coalesce(string_agg(format('WHEN (%s) IS FALSE THEN %L', pg_get_expr(conbin, conrelid), conname),
-                                E'\n        ' ORDER BY conname), 'WHEN false THEN ''''')
-     FROM pg_constraint
-     WHERE conrelid = outbox AND contype = 'c'),
+    (SELECT coalesce(string_agg(format('WHEN (%s) IS FALSE THEN %L', condition, name),
+                                E'\n        ' ORDER BY name), 'WHEN false THEN ''''')
+     FROM public.outbox_rules(outbox)),
     concat('outbox.', home.nspname, '.', class.relname),
     events, $name$public.outbox_separator$name$,
     (SELECT format(
@@ -1116,7 +1222,7 @@ AS $function$
     format('%s can''t emit: constraint %I uses columns that no event has.', outbox, min(conname)),
     'Write rows instead, or drop the constraint and call outbox_create again.')
   FROM pg_constraint
-  WHERE conrelid = outbox AND contype = 'c' AND EXISTS (
+  WHERE conrelid = outbox AND contype = 'c' AND conname <> 'merged_event_rules' AND EXISTS (
     SELECT FROM unnest(conkey) AS used (attnum)
     LEFT JOIN pg_attribute AS known ON attrelid = outbox AND known.attnum = used.attnum AND attname IN (
       'id', 'aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers', 'created_at', 'published_at', 'position')
@@ -1239,7 +1345,7 @@ $template$,
       IF octet_length(payloads[i]) > 900300 AND payloads[i]::jsonb ? 'json' THEN
         RAISE EXCEPTION USING ERRCODE = 'check_violation', CONSTRAINT = 'outbox_payload_size', MESSAGE = 'The payload exceeds 900000 bytes.';
       END IF;$size$
-     FROM pg_constraint WHERE conrelid = outbox AND pg_get_constraintdef(oid) ~ 'THEN 1200002\s+ELSE 900000\s' LIMIT 1))
+     FROM public.outbox_rules(outbox) WHERE condition ~ 'THEN 1200002\s+ELSE 900000\s' LIMIT 1))
 $function$;
 ALTER ROUTINE outbox_template_topics(regclass) OWNER TO outbox_owner;
 COMMENT ON ROUTINE outbox_template_topics(regclass) IS 'Private: part of outbox_regenerate.';

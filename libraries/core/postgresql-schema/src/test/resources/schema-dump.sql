@@ -11,7 +11,7 @@ WITH topics (rank, topic, pattern) AS (VALUES
   (7, 'housekeeping', 'mark|cleanup|baseline|_position$|confirmed'),
   (8, 'status', 'status|problem|_gap|quarantine|_age$|missed_rows|relay_report|read_until'),
   (9, 'cdc', 'cdc|slot|shard|obstacle|publi|fallback$|flag|beat|reads|cluster|wal_end|await_writers|plain_name'),
-  (10, 'writing', '^outbox(_(write|append|emit).*)?$|template|generate|create_(function|wrapper|overload)|untyped|uuidv7|refuse|binary|payloads|relax'),
+  (10, 'writing', '^outbox(_(write|append|emit).*)?$|template|generate|create_(function|wrapper|overload)|untyped|uuidv7|refuse|binary|payloads|relax|_rules|check_event|merge_constraints'),
   (11, 'registry', '')
 ), relations AS (
   SELECT * FROM pg_class WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'p', 'v')

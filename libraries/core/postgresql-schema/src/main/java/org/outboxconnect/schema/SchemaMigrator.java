@@ -47,7 +47,8 @@ public final class SchemaMigrator {
               "outbox_held",
               "outbox_template_refusal",
               "outbox_copies",
-              "outbox_pending_events"),
+              "outbox_pending_events",
+              "outbox_merge_constraints"),
           SchemaScripts.INBOX,
           List.of(
               "inbox_consumer_not_blank",

@@ -41,7 +41,8 @@ public enum SchemaScripts {
       "V19__held_events.sql",
       "V20__exact_calls.sql",
       "V21__safety_copies.sql",
-      "V22__repair_by_cause.sql"),
+      "V22__repair_by_cause.sql",
+      "V23__merged_rules.sql"),
 
   /** Table {@code inbox}, its housekeeping and the tables of the consumer, for its database. */
   INBOX(

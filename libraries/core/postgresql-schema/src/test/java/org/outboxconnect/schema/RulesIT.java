@@ -89,14 +89,28 @@ class RulesIT {
     String rule =
         database
             .texts(
-                "SELECT pg_get_expr(conbin, conrelid) FROM pg_constraint"
-                    + " WHERE conrelid = 'outbox'::regclass AND conname = '%s'"
-                        .formatted(constraint))
+                "SELECT condition FROM outbox_rules('outbox') WHERE name = '%s'"
+                    .formatted(constraint))
             .get(0);
 
     assertThat(count(texts, rule)).as("some are allowed").isPositive();
     assertThat(count(texts, "NOT (" + rule + ")")).as("some are refused").isPositive();
     assertThat(differences(texts, rule, inWords, column)).isEmpty();
+
+    database.run(
+        """
+        CREATE OR REPLACE FUNCTION pg_temp.accepts(type text, headers jsonb) RETURNS boolean LANGUAGE plpgsql AS $$
+        BEGIN
+          RETURN outbox_check_event('outbox'::regclass, type, 'a', 'a', '1', headers, NULL);
+        EXCEPTION WHEN check_violation THEN
+          RETURN false;
+        END $$""");
+    String merged =
+        column.equals("headers")
+            ? "pg_temp.accepts('a', headers)"
+            : "pg_temp.accepts(aggregate_type, '{}')";
+    // Each refusal is an exception, which takes too long for the longest texts.
+    assertThat(differences(texts.replace("< 4", "< 3"), merged, inWords, column)).isEmpty();
   }
 
   private static int count(String texts, String condition) throws SQLException {

@@ -28,12 +28,14 @@ public final class PostgresSession implements StoreSession {
 
   /**
    * By the rows' ids as well: after a TRUNCATE another event may have the position. IS TRUE keeps
-   * them from becoming a join, which could begin with all unpublished rows.
+   * them from becoming a join, which could begin with all unpublished rows. The setting lets the
+   * table skip its rules.
    */
   private static final String MARK =
       """
       UPDATE %s SET published_at = clock_timestamp()
       WHERE published_at IS NULL AND position = ANY (?) AND (id IN (SELECT unnest(?::uuid[]))) IS TRUE
+        AND (SELECT set_config('outbox.marking', 'on', true)) IS NOT NULL
       """;
 
   /**
