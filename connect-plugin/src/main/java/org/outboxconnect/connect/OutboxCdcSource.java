@@ -136,7 +136,7 @@ public final class OutboxCdcSource extends SourceConnector {
 
   @Override
   public Config validate(Map<String, String> settings) {
-    return MaskedErrors.explain(CdcValidation.validate(settings));
+    return MaskedErrors.explain(CdcValidation.validate(settings), settings);
   }
 
   @Override

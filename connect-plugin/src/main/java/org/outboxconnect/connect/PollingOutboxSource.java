@@ -177,7 +177,7 @@ public final class PollingOutboxSource extends SourceConnector {
     if (isValid(result)) {
       databaseProblems(given).forEach(problem -> report(problem, result.configValues()));
     }
-    return MaskedErrors.explain(result);
+    return MaskedErrors.explain(result, given);
   }
 
   /**

@@ -2,6 +2,9 @@ package org.outboxconnect.connect.internal;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.config.Config;
 import org.apache.kafka.common.config.ConfigValue;
 import org.outboxconnect.contract.internal.Hinted;
@@ -17,17 +20,20 @@ public final class MaskedErrors {
   private static final Logger LOG = LoggerFactory.getLogger(MaskedErrors.class);
   private static final String LITERAL_KEY = "connector.class";
 
+  private static final Pattern REFERENCE = Pattern.compile("\\$\\{([\\w.-]+):.+}");
+
   private MaskedErrors() {}
 
   /** Logs the errors of {@code database.*} keys, and repeats their hints on a literal key. */
-  public static Config explain(Config result) {
+  public static Config explain(Config result, Map<String, String> settings) {
     List<ConfigValue> values = new ArrayList<>(result.configValues());
+    values.replaceAll(value -> withMissingProvider(value, settings));
     ConfigValue literal = new ConfigValue(LITERAL_KEY);
     for (ConfigValue value : values) {
       if (value.name().startsWith("database.")) {
         for (String error : value.errorMessages()) {
           LOG.warn("Validation rejected {}: {}", value.name(), error);
-          // The hints for these keys are constants, so they reveal no value.
+          // The hints for these keys reveal no value.
           String problem =
               value.name()
                   + " was rejected. If this response hides the cause, see the worker's log";
@@ -39,5 +45,20 @@ public final class MaskedErrors {
       values.add(literal);
     }
     return new Config(values);
+  }
+
+  /** The worker passes on a reference that it cannot resolve, which is then no valid value. */
+  private static ConfigValue withMissingProvider(ConfigValue value, Map<String, String> settings) {
+    Matcher reference = REFERENCE.matcher(String.valueOf(settings.get(value.name())));
+    if (value.errorMessages().isEmpty() || !reference.matches()) {
+      return value;
+    }
+    String problem = "The worker has not replaced the reference in %s".formatted(value.name());
+    String hint =
+        "add the config provider [%s] to the worker's config.providers, as in worker.properties, and check that it has the value"
+            .formatted(reference.group(1));
+    ConfigValue explained = new ConfigValue(value.name());
+    explained.addErrorMessage(new Hinted(problem, hint).message());
+    return explained;
   }
 }
