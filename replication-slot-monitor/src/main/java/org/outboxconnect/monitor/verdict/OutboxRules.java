@@ -244,6 +244,11 @@ public record OutboxRules(
   }
 
   private Optional<Diagnosis> fallback(WaitingRows rows) {
+    RelayStatus status = outbox.status();
+    String remedy =
+        status == null
+            ? OutboxProblem.remedyForFallbackRows("unknown", null)
+            : OutboxProblem.remedyForFallbackRows(status.relay(), problemOf(status));
     Severity severity = new Delay(rows.oldest(), false).severity(limits);
     return when(
         severity != Severity.OK,
@@ -251,18 +256,32 @@ public record OutboxRules(
         severity,
         "Not published for up to %s: %s stayed in the table because no working slot existed"
             .formatted(text(rows.oldest()), events(rows.count())),
-        "Check that the slot works: `SELECT outbox_table, problem FROM outbox_status`",
-        "Start the connector: OutboxCdcSource sends fallback rows automatically",
-        "If the slot does not work, or with Debezium's own class, run "
-            + commands.recover(outbox.status()));
+        "To deliver them, " + withAddresses(remedy));
+  }
+
+  private static @Nullable OutboxProblem problemOf(RelayStatus status) {
+    return status.problem() == null
+        ? null
+        : new OutboxProblem(Objects.toString(status.problemCode(), "unknown"), status.problem());
+  }
+
+  private String withAddresses(String remedy) {
+    return OUTBOXCTL
+        .matcher(remedy)
+        .replaceAll(
+            command ->
+                Matcher.quoteReplacement(
+                    commands.outboxctl(
+                        command.group(1).replace(" --connect URL", "")
+                            + Commands.schema(outbox.status()))));
   }
 
   private Optional<Diagnosis> problem(RelayStatus status, boolean late) {
-    if (status.problem() == null || status.waitsForTopic()) { // EventRules reports the latter
+    OutboxProblem problem = problemOf(status);
+    if (problem == null || status.waitsForTopic()) { // EventRules reports the latter
       return Optional.empty();
     }
-    OutboxProblem problem =
-        new OutboxProblem(Objects.toString(status.problemCode(), "unknown"), status.problem());
+
     // A released polling connector does not register, so the database expects a slot for it.
     boolean maybePolled =
         outbox.watch().slot() == null && status.relay().equals("unknown") && !late;
@@ -276,15 +295,7 @@ public record OutboxRules(
         NEEDS_REPAIR,
         problem.code().equals("relay_switching") ? Severity.WARNING : Severity.CRITICAL,
         problem.text().replaceFirst("\\.$", ""),
-        "To repair it, "
-            + OUTBOXCTL
-                .matcher(problem.remedy())
-                .replaceAll(
-                    command ->
-                        Matcher.quoteReplacement(
-                            commands.outboxctl(
-                                command.group(1).replace(" --connect URL", "")
-                                    + Commands.schema(status)))),
+        "To repair it, " + withAddresses(problem.remedy()),
         "Then check: `SELECT outbox_table, problem FROM %s.outbox_status`"
             .formatted(status.home()));
   }

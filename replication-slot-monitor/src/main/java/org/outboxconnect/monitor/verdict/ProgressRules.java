@@ -140,16 +140,23 @@ final class ProgressRules {
     if (!now.isUnreserved() && !growing && !now.isLate()) {
       return Optional.empty();
     }
-    return now.draft(
-            FindingKind.LAGGING,
-            now.isUnreserved() ? Severity.CRITICAL : growing ? Severity.WARNING : Severity.INFO)
-        .seconds("confirmed_flat", now.history().confirmedFlat())
+    Judgement.Draft draft =
+        now.draft(
+                FindingKind.LAGGING,
+                now.isUnreserved() ? Severity.CRITICAL : growing ? Severity.WARNING : Severity.INFO)
+            .seconds("confirmed_flat", now.history().confirmedFlat());
+    String effect =
+        now.isUnreserved() ? "The next checkpoint can invalidate the slot" : "Changes are delayed";
+    if (now.connector().filter(connector -> connector.state().equals("PAUSED")).isPresent()) {
+      return draft
+          .because(effect + ": the connector is paused")
+          .doing(now.commands().request("Resume it", "PUT", "/resume"));
+    }
+    return draft
         .because(
             "%s: the %s confirms more slowly than WAL is written%s"
                 .formatted(
-                    now.isUnreserved()
-                        ? "The next checkpoint can invalidate the slot"
-                        : "Changes are delayed",
+                    effect,
                     now.reader(),
                     now.senderIsHidden()
                         ? ". Without pg_read_all_stats the monitor cannot tell whether it is hung"

@@ -171,6 +171,19 @@ class OutboxRulesTest {
         .doesNotContain("/restart", "recover");
   }
 
+  @ParameterizedTest
+  @CsvSource({"cdc, start or resume the connector", "unknown, run `outboxctl recover"})
+  void should_advise_on_fallback_rows_by_the_relay(String relay, String advice) {
+    Duration age = Duration.ofMinutes(10);
+    OutboxSample outbox =
+        outbox(OutboxMode.TRANSIENT, new WaitingRows(1, age), status(relay, 1, 1L, null));
+
+    assertThat(new OutboxRules(outbox, age, List.of(), Thresholds.DEFAULTS).diagnoses())
+        .filteredOn(found -> found.kind() == FindingKind.FALLBACK_ROWS)
+        .flatMap(Diagnosis::actions)
+        .anyMatch(action -> action.startsWith("To deliver them, " + advice));
+  }
+
   private static List<FindingKind> kinds(
       OutboxSample outbox, Duration estimate, SlotAssessment... slots) {
     return new OutboxRules(outbox, estimate, List.of(slots), Thresholds.DEFAULTS)

@@ -58,6 +58,21 @@ class SpillVerdictsTest {
     assertThat(scene.next(look -> look.write(MB).consume()).judgement(Verdict.GAP)).isPresent();
   }
 
+  @Test
+  void should_advise_resuming_instead_of_more_cpu_when_the_connector_is_paused() {
+    scene.look.connector = new ConnectSample("outbox", "PAUSED", List.of(), null);
+    scene.look.relay = late("cdc", null);
+
+    assertThat(
+            scene
+                .run(LONG, look -> look.write(MB).consume())
+                .judgement(Verdict.LAGGING)
+                .orElseThrow()
+                .actions())
+        .anyMatch(action -> action.contains("Resume"))
+        .noneMatch(action -> action.contains("CPU"));
+  }
+
   private static RelayStatus late(String relay, String possibleGap) {
     return new RelayStatus(
         "public",

@@ -57,6 +57,16 @@ public record OutboxProblem(String code, String text) {
     return code.equals("topic_denied") || code.equals("topic_missing") || code.equals("topic_held");
   }
 
+  /** What to do about fallback rows that wait, in the form of {@link #remedy}. */
+  public static String remedyForFallbackRows(String relay, @Nullable OutboxProblem problem) {
+    if (problem != null) {
+      return problem.remedy();
+    }
+    return relay.equals("cdc")
+        ? "start or resume the connector, which sends them by itself; if they stay, run `outboxctl recover`"
+        : "run `outboxctl recover`";
+  }
+
   /**
    * What to do with outboxctl at hand: an imperative without a full stop, with commands in
    * backticks.

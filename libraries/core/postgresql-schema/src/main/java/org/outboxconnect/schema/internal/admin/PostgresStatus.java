@@ -170,7 +170,7 @@ public record PostgresStatus(PostgresClient database, String table) {
               table,
               fallback + " events were written without a working slot",
               "They stay in the table until they are resent",
-              "run `outboxctl recover`"));
+              OutboxProblem.remedyForFallbackRows(row.getString("relay"), null)));
     }
     if (row.getString("possible_gap") != null) {
       findings.add(
