@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.internal.standby.StandbyCopy;
 import org.outboxconnect.operations.internal.install.Registration;
@@ -25,7 +26,7 @@ final class DatabaseChecks {
   private static final String WITHOUT_FAILOVER =
       """
       SELECT slot_name FROM pg_replication_slots AS slot WHERE slot_name = ANY (?::text[])
-        AND (EXISTS (SELECT FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT temporary)
+        AND (? OR EXISTS (SELECT FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT temporary)
              OR EXISTS (SELECT FROM pg_stat_replication WHERE application_name = 'walreceiver'))
         AND (to_jsonb(slot) ->> 'failover' IS DISTINCT FROM 'true' OR current_setting('synchronized_standby_slots', true) = '')
       """;
@@ -177,7 +178,7 @@ final class DatabaseChecks {
             ? "nothing bounds its WAL, which can fill the disk, because max_slot_wal_keep_size is unlimited"
             : "more than %s of WAL invalidates it, which loses events".formatted(limit);
     String unscheduled =
-        "No spill has checked slot %s in the last hour. If its connector stalls, %s. [Hint: %s (docs/operations/slot-recovery.md#when-a-slot-fills-the-disk)]";
+        "No spill has checked slot %s in the last hour. If its connector stalls, %s. [Hint: %s (docs/operations/spilling.md)]";
     String schedule =
         limit == null
             ? "run `outboxctl spill --above 10GB --yes` every minute; --above auto needs that limit"
@@ -192,7 +193,21 @@ final class DatabaseChecks {
                     ? unscheduled.formatted(row.getString(1), risk, schedule)
                     : refused.formatted(row.getString(1), row.getString(2), risk),
             (Object) slots)
-        .forEach(text -> report.advise("spill-schedule", text));
+        .forEach(this::reportUnprotected);
+  }
+
+  private void reportUnprotected(String text) {
+    if (report.isProduction) {
+      Hinted parts = Hinted.parse(text);
+      report.warn(
+          "spill-schedule",
+          database.url().database(),
+          parts.problem(),
+          "A long outage needs a manual repair",
+          parts.hint());
+    } else {
+      report.advise("spill-schedule", text);
+    }
   }
 
   /** Outboxes that share a slot are watched once, and so is a standby that is at fault. */
@@ -254,7 +269,9 @@ final class DatabaseChecks {
           "run `ALTER PUBLICATION %s DROP TABLE %s`"
               .formatted(Sql.identifier(other), state.table()));
     }
-    for (String slot : database.query(WITHOUT_FAILOVER, row -> row.getString(1), (Object) slots)) {
+    boolean hasStandby = report.isProduction && database.holds(ProductionChecks.HAS_STANDBY);
+    for (String slot :
+        database.query(WITHOUT_FAILOVER, row -> row.getString(1), slots, hasStandby)) {
       report.warn(
           "failover-unsafe",
           "slot " + slot,

@@ -42,6 +42,12 @@ public final class DoctorCommand extends Subcommand {
       description = "Rules whose findings you accept.")
   private Set<String> ignored = new HashSet<>();
 
+  @Option(
+      names = "--production",
+      description =
+          "Also check the setup of docs/operations/production.md. It needs PostgreSQL, and all three addresses.")
+  private boolean production;
+
   @Option(names = "--list-rules", description = "List the rules, and check nothing.")
   private boolean listsRules;
 
@@ -55,9 +61,13 @@ public final class DoctorCommand extends Subcommand {
   protected ExitCode run(Context context) throws IOException {
     if (listsRules) {
       return RuleList.print(context.output());
+    } else if (production) {
+      throw CommandException.usage(
+          "--production checks only a setup on PostgreSQL",
+          "omit it, and see docs/stores.md#in-production");
     }
     InboxChecks inbox = new InboxChecks(inboxOptions);
-    Report report = new Report(context);
+    Report report = new Report(context, production);
     boolean database =
         report.attempt(
             "The database",
@@ -83,12 +93,16 @@ public final class DoctorCommand extends Subcommand {
     if (listsRules) {
       return RuleList.print(context.output());
     }
+    if (production && !(context.hasDatabase() && context.hasConnect() && context.hasKafka())) {
+      throw CommandException.usage(
+          "--production has to check every server", "give --url, --connect and --bootstrap-server");
+    }
     if (!context.hasDatabase() && !context.hasConnect() && !context.hasKafka()) {
       throw CommandException.usage(
           "No server is given", "add --url, --connect or --bootstrap-server, or all three");
     }
     InboxChecks inbox = new InboxChecks(inboxOptions);
-    Report report = new Report(context);
+    Report report = new Report(context, production);
     boolean database =
         report.server(
             "The database",
@@ -128,7 +142,27 @@ public final class DoctorCommand extends Subcommand {
       report.attempt("The schema version", () -> StoreChecks.versions(context.store(), report));
       report.attempt("The inbox", () -> inbox.run(context, report, kafka));
     }
+    if (production) {
+      checkProduction(context, report, inbox != null, kafka);
+    }
     RuleList.warnOfUnknown(ignored, context.output());
     return report.print(ignored);
+  }
+
+  private void checkProduction(Context context, Report report, boolean database, boolean kafka) {
+    ProductionChecks checks = new ProductionChecks(context, report);
+    if (database) {
+      report.attempt("The standby and the WAL limit", () -> checks.database(outboxes));
+    }
+    relays.forEach(relay -> checks.connector(relay.connector()));
+    if (kafka) {
+      report.attempt("Kafka's security", checks::brokers);
+    }
+    if (relays.isEmpty()) {
+      report.unchecked("The relay's settings and instances", "no connector is known.");
+    } else if (kafka) {
+      report.attempt("The number of workers", () -> checks.workers(relays.get(0).connector()));
+    }
+    checks.listInvisible();
   }
 }

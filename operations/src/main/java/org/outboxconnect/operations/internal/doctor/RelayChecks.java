@@ -116,9 +116,10 @@ final class RelayChecks {
           finding.rule().equals("outbox-filtered")
               && finding.severity() == Severity.WARNING
               && !relay.outboxes().isEmpty();
+      boolean applies = report.isProduction || !NOT_ABOUT_DELIVERY.contains(finding.rule());
       if (format.covers(finding)) {
         format.add(finding);
-      } else if (!NOT_ABOUT_DELIVERY.contains(finding.rule()) && !isGuess) {
+      } else if (applies && !isGuess) {
         report.add(subject, finding);
         reported.add(finding.severity() == Severity.REFUSED ? finding.key() : "");
       }

@@ -49,6 +49,9 @@ final class Report {
   private static final Map<String, List<String>> ALIASES =
       Map.of(Rules.PARKED, List.of(EVENTS_PARKED), EVENTS_PARKED, List.of(Rules.PARKED));
 
+  /** Whether a setup that works must also be the recommended one. */
+  final boolean isProduction;
+
   private final Context context;
   private final Output output;
   private final Set<Diagnosis> findings = new LinkedHashSet<>();
@@ -57,7 +60,8 @@ final class Report {
   private final Map<String, String> ruleOfAdvice = new LinkedHashMap<>();
   private ExitCode failure = ExitCode.OK;
 
-  Report(Context context) {
+  Report(Context context, boolean isProduction) {
+    this.isProduction = isProduction;
     this.context = context;
     this.output = context.output();
   }

@@ -87,6 +87,15 @@ final class TopicChecks {
         checkAvailability(topic);
         against(relay, topic, isListed);
       }
+      String heartbeats = relay.connector().model().heartbeatTopic();
+      if (report.isProduction && existing.contains(heartbeats)) {
+        describe(List.of(heartbeats)).forEach(this::checkAvailability);
+      } else if (report.isProduction && relay.connector().model().readsSlot()) {
+        missing(heartbeats, ProductionChecks.step(2));
+      }
+      if (report.isProduction && names.isEmpty()) {
+        report.unchecked("Event topics", "none is known yet. Add --topic.");
+      }
     }
     if (relays.isEmpty()) {
       report.unchecked(
@@ -257,7 +266,31 @@ final class TopicChecks {
     }
   }
 
+  private void checkReplicas(Topic topic) {
+    int replicas =
+        topic.description().partitions().stream()
+            .mapToInt(each -> each.replicas().size())
+            .min()
+            .orElse(0);
+    long required = topic.number("min.insync.replicas");
+    if (required < 2 || replicas <= required) {
+      report.warn(
+          "topic-replicas",
+          topic.subject(),
+          "Its replication factor is %d, and min.insync.replicas is %d"
+              .formatted(replicas, required),
+          "One broker's failure can lose events, or stop their delivery",
+          (replicas < 3
+                  ? "give it three replicas with kafka-reassign-partitions.sh, and run "
+                  : "run ")
+              + alter(topic, "min.insync.replicas=2"));
+    }
+  }
+
   private void checkAvailability(Topic topic) {
+    if (report.isProduction) {
+      checkReplicas(topic);
+    }
     if (topic.setting("unclean.leader.election.enable").equals("true")) {
       report.error(
           "topic-unclean-election",

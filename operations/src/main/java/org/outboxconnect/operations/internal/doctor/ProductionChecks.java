@@ -1,0 +1,171 @@
+package org.outboxconnect.operations.internal.doctor;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.GroupListing;
+import org.apache.kafka.clients.admin.MemberDescription;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.SecurityDisabledException;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.operations.internal.cli.Context;
+import org.outboxconnect.operations.internal.server.Connector;
+import org.outboxconnect.operations.internal.server.Outbox;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
+
+/** What docs/operations/production.md asks for beyond a working setup. */
+record ProductionChecks(Context context, Report report) {
+
+  /** An archiver replays nothing. Without pg_monitor, only its name can show that. */
+  static final String HAS_STANDBY =
+      """
+      SELECT EXISTS (
+        SELECT FROM pg_stat_replication AS sender JOIN pg_stat_activity USING (pid)
+        WHERE datname IS NULL AND sender.application_name NOT IN ('pg_basebackup', 'pg_receivewal')
+          AND (replay_lsn IS NOT NULL OR sender.state IS NULL))
+      """;
+
+  private static final String COMMITS_ALONE =
+      "SELECT current_setting('synchronous_standby_names') = '' OR reset_val IN ('off', 'local') FROM pg_settings WHERE name = 'synchronous_commit'";
+
+  private static final String EXPOSED =
+      "Others on the network can read or change events and logins";
+
+  static String step(int number) {
+    return "follow step %d of docs/operations/production.md".formatted(number);
+  }
+
+  void database(List<Outbox> outboxes) throws SQLException {
+    PostgresDatabase database = context.database();
+    String name = database.url().database();
+    boolean hasSlot = outboxes.stream().anyMatch(Outbox::needsSlot);
+    if (hasSlot && database.holds("SELECT current_setting('max_slot_wal_keep_size') = '-1'")) {
+      report.warn(
+          "wal-unlimited",
+          name,
+          "max_slot_wal_keep_size is unlimited",
+          "A stalled slot can fill the disk, which stops the database",
+          step(1));
+    }
+    if (hasSlot && database.qualify("outbox_copies") == null) {
+      report.warn(
+          "schema-outdated",
+          name,
+          "The outbox has no safety copies",
+          "A long outage can lose transient events",
+          "run `outboxctl install`");
+    }
+    if (!database.holds(HAS_STANDBY)) {
+      report.warn(
+          "no-standby",
+          name,
+          "No standby is connected",
+          "Losing the server loses its undelivered events",
+          step(1) + ", unless your platform replicates the storage");
+    } else if (database.holds(COMMITS_ALONE)) {
+      report.warn(
+          "standby-asynchronous",
+          name,
+          "Commits wait for no standby, because of synchronous_standby_names or synchronous_commit",
+          "A promotion can undo committed changes with their events",
+          step(1));
+    }
+  }
+
+  void connector(Connector connector) {
+    String subject = Relay.subject(connector);
+    ConnectorModel model = connector.model();
+    String mode = model.setting("driver.sslmode", model.setting("database.sslmode", "prefer"));
+    if (ConnectorModel.isReference(mode) || model.settings().containsKey("database.url")) {
+      report.unchecked("TLS of " + subject, "a config provider or a URL decides it.");
+    } else if (!mode.equalsIgnoreCase("verify-full")) {
+      report.warn(
+          "database-tls",
+          subject,
+          "It connects with sslmode %s instead of verify-full".formatted(mode),
+          EXPOSED,
+          step(4));
+    }
+    if (model.readsSlot() && !model.parks()) {
+      report.warn(
+          "not-parking",
+          subject,
+          "It does not park an event that cannot be sent",
+          "One such event can stop all topics",
+          "follow docs/operations/undeliverable-events.md#choosing-a-policy-for-cdc");
+    }
+  }
+
+  void brokers() throws ExecutionException, InterruptedException {
+    Object protocol = context.kafka().settings().get("security.protocol");
+    if (!String.valueOf(protocol).strip().matches("(?i)(SASL_)?SSL")) {
+      report.warn(
+          "kafka-tls",
+          "Kafka",
+          "The listener of --bootstrap-server has no TLS",
+          EXPOSED,
+          step(3) + ", and check the listener that the workers use");
+    }
+    try {
+      context.kafka().admin().describeAcls(AclBindingFilter.ANY).values().get();
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof SecurityDisabledException) {
+        report.warn(
+            "kafka-acls",
+            "Kafka",
+            "The brokers have no authorizer",
+            "Every client can read, write and delete events",
+            "set authorizer.class.name, and " + step(2));
+      } else if (!(e.getCause() instanceof AuthorizationException)) { // which proves an authorizer
+        throw e;
+      }
+    }
+  }
+
+  /** Connect's API does not list workers, but their default client IDs identify their group. */
+  void workers(Connector connector) throws ExecutionException, InterruptedException {
+    String client = "connect-" + connector.status().at("/connector/worker_id").asText();
+    Admin admin = context.kafka().admin();
+    List<String> groups =
+        admin.listGroups().valid().get().stream()
+            .filter(group -> group.protocol().equals("connect"))
+            .map(GroupListing::groupId)
+            .toList();
+    for (var answer : admin.describeClassicGroups(groups).describedGroups().values()) {
+      List<String> members;
+      try {
+        members = answer.get().members().stream().map(MemberDescription::clientId).toList();
+      } catch (ExecutionException hidden) {
+        continue; // reported below, unless it is another cluster's group
+      }
+      if (members.equals(List.of(client))) {
+        report.warn(
+            "one-worker",
+            "Kafka Connect",
+            "The cluster has one worker",
+            "Delivery stops while it is down",
+            step(3));
+      }
+      if (members.contains(client)) {
+        return;
+      }
+    }
+    report.unchecked(
+        "The number of workers", "it needs Describe on their group, and their default client.id.");
+  }
+
+  void listInvisible() {
+    report.unchecked("The disk", "it needs room for the WAL limit and the safety copies (step 1).");
+    report.unchecked(
+        "Access", "review pg_hba.conf, each ACL, and who can reach Connect's port (steps 1 to 3).");
+    report.unchecked(
+        "The workers' properties",
+        "review their TLS, their takeover delay and the replicas of their own topics (step 3).");
+    report.unchecked("Alerts and failover", "rehearse them (steps 6 and 7).");
+    report.unchecked(
+        "Your services",
+        "look for dual writes and for their own synchronous_commit, and make consumers idempotent (step 8).");
+  }
+}
