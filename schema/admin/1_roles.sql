@@ -279,6 +279,9 @@ BEGIN
       ('outbox_relay, outbox_poller, outbox_monitor, outbox_housekeeper', '{outbox_read_status, outbox_is_replaying, outbox_spill_obstacle, outbox_copies_since}')
     ) AS privilege (grantees, functions) ON proname = ANY (functions)
     WHERE pronamespace = ANY (homes) AND proowner = owner
+    UNION ALL
+    SELECT format('GRANT EXECUTE ON FUNCTION %s TO PUBLIC', oid::regprocedure) FROM pg_proc
+    WHERE pronamespace = ANY (homes) AND proowner = owner AND proname = 'outbox_check_event'
   LOOP
     EXECUTE name;
   END LOOP;

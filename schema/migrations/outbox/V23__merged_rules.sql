@@ -37,13 +37,14 @@ BEGIN
     octet_length(payload::text) <= CASE WHEN headers ? '__connect.outbox.payload' THEN 1200002 ELSE 900000 END];
 
   IF false = ANY (results) THEN
-    -- A rule ends when the owner drops or replaces its constraint. A snapshot from before the merge cannot prove that.
+    -- A rule ends when the owner drops or replaces its constraint. Nothing proves that once one was renamed,
+    -- or in a snapshot from before the merge.
     SELECT min(name) INTO broken
-    FROM unnest(results, '{outbox_aggregate_id_not_blank, outbox_aggregate_type_topic_characters,
+    FROM CAST('{outbox_aggregate_id_not_blank, outbox_aggregate_type_topic_characters,
       outbox_aggregate_type_topic_length, outbox_event_type_not_blank, outbox_headers_not_reserved, outbox_headers_object,
-      outbox_key_and_headers_size, outbox_payload_size}'::name[]) AS rule (is_met, name)
+      outbox_key_and_headers_size, outbox_payload_size}' AS name[]) AS names, unnest(results, names) AS rule (is_met, name)
     WHERE NOT is_met AND (
-      EXISTS (SELECT FROM pg_constraint WHERE conrelid = outbox AND conname = name AND conkey IS NULL)
+      EXISTS (SELECT FROM pg_constraint WHERE conrelid = outbox AND contype = 'c' AND conkey IS NULL AND (conname = name OR conname <> ALL (names)))
       OR NOT EXISTS (SELECT FROM pg_constraint WHERE conrelid = outbox AND conname = 'merged_event_rules'));
     -- A subscription's worker gives no table, and its publisher has checked the row.
     IF broken IS NOT NULL AND outbox <> 0 THEN
@@ -95,12 +96,13 @@ BEGIN
     outbox_table, replacements, $name$outbox_home.outbox_check_event$name$, no_scan), '; ')
   INTO outboxes, changes
   FROM outbox_home.outbox_registry JOIN pg_class AS class ON class.oid = outbox_table,
-  LATERAL (SELECT CASE WHEN relkind = 'p' OR pg_relation_size(class.oid) > 0 THEN ' NOT VALID' END) AS size (no_scan),
+  LATERAL (SELECT CASE WHEN pg_relation_size(class.oid) > 0 THEN ' NOT VALID' END) AS size (no_scan),
   LATERAL (
     SELECT string_agg(format('DROP CONSTRAINT %1$I, ADD CONSTRAINT %1$I CHECK (true)%2$s', name, no_scan), ', '), count(*)
     FROM outbox_home.outbox_rules(outbox_table) WHERE is_standard
   ) AS unchanged (replacements, total)
-  WHERE total = 8 AND pg_has_role(relowner, 'USAGE')
+  -- On a partitioned table, a constraint that is NOT VALID can deadlock a parallel pg_restore.
+  WHERE total = 8 AND relkind = 'r' AND pg_has_role(relowner, 'USAGE')
     AND NOT EXISTS (SELECT FROM pg_constraint WHERE conrelid = class.oid AND conname = 'merged_event_rules');
 
   IF changes IS NOT NULL THEN
@@ -112,7 +114,7 @@ BEGIN
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_merge_constraints IS 'Makes writes cheaper: the constraint merged_event_rules takes over the eight standard constraints, which remain as CHECK (true). Dropping or replacing one of those still ends its rule. It skips an outbox on which you have changed one, and fails if it cannot lock the others within 200 ms.';
+COMMENT ON FUNCTION outbox_merge_constraints IS 'Makes writes cheaper: the constraint merged_event_rules takes over the eight standard constraints, which remain as CHECK (true). Dropping or replacing one of those still ends its rule. It skips an outbox that is partitioned or on which you have changed one, adds the constraints as NOT VALID unless the table is empty, and fails if it cannot lock the others within 200 ms.';
 
 CREATE OR REPLACE FUNCTION outbox_grants(outbox regclass, OUT kind text, OUT name text, OUT grantee oid) RETURNS SETOF record
 LANGUAGE sql STABLE
@@ -198,11 +200,12 @@ AS $function$
     format('%s can''t emit: constraint %I uses columns that no event has.', outbox, min(conname)),
     'Write rows instead, or drop the constraint and call outbox_create again.')
   FROM pg_constraint
-  WHERE conrelid = outbox AND contype = 'c' AND conname <> 'merged_event_rules' AND EXISTS (
+  WHERE conrelid = outbox AND contype = 'c' AND conname <> 'merged_event_rules' AND (EXISTS (
     SELECT FROM unnest(conkey) AS used (attnum)
     LEFT JOIN pg_attribute AS known ON attrelid = outbox AND known.attnum = used.attnum AND attname IN (
       'id', 'aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers', 'created_at', 'published_at', 'position')
     WHERE attname IS NULL)
+    OR conname IN (SELECT name FROM outbox_home.outbox_rules(outbox) WHERE condition = 'true')) -- a merged one that was renamed
   HAVING count(*) > 0
 $function$;
 

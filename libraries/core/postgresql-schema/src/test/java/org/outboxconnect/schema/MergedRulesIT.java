@@ -59,6 +59,16 @@ class MergedRulesIT extends DatabasePerTest {
   }
 
   @Test
+  void should_keep_a_rule_whose_constraint_is_renamed() throws Exception {
+    SchemaScripts.ADMIN.apply(database.admin());
+    database.run("ALTER TABLE outbox RENAME CONSTRAINT %s TO ck_type".formatted(BLANK));
+    database.declareMessages();
+
+    assertRefused(database.admin(), INSERT.formatted(" ", "NULL"), BLANK);
+    assertRefused(database.admin(), "SELECT outbox_emit('a', 'a', ' ', '1'::jsonb)", BLANK);
+  }
+
+  @Test
   void should_replicate_a_row_whose_rule_the_owner_has_dropped() throws Exception {
     String drop = "ALTER TABLE outbox DROP CONSTRAINT " + BLANK;
     database.run(
@@ -108,13 +118,17 @@ class MergedRulesIT extends DatabasePerTest {
       Sql.run(writer, "BEGIN ISOLATION LEVEL REPEATABLE READ", "SELECT 1");
 
       database.run(SchemaScripts.OUTBOX.scripts().get(MERGE).text());
+      database.run("REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA public FROM PUBLIC");
       SchemaScripts.ROLES.apply(database.admin());
 
       Sql.run(writer, INSERT.formatted("a", "NULL"));
       assertRefused(writer, INSERT.formatted(" ", "NULL"), BLANK);
     }
     database.run("SELECT outbox_create('public', 'own'), outbox_create_partitions('daily', 3)");
-    assertThat(database.texts(MERGED)).containsExactly("daily|f", "outbox|f");
+    database.run("SELECT outbox_create_partitioned('public', 'later', 1)");
+    assertThat(database.texts(MERGED))
+        .as("no partitioned table is NOT VALID")
+        .containsExactly("later|t", "outbox|f");
     assertRefused(database.admin(), "SELECT daily_append('a', 'a', ' ', '1'::jsonb)", BLANK);
   }
 
