@@ -88,6 +88,17 @@ class SafetyCopiesIT {
   }
 
   @Test
+  void should_keep_the_copy_when_a_repair_names_an_event_that_is_not_held() throws Exception {
+    copyEverything(18);
+    write(1);
+
+    database.run(
+        "SELECT outbox_discard_pending('outbox', ARRAY(SELECT event_id FROM outbox_copies), '{0}', true)");
+
+    assertThat(database.texts(COPIES)).containsExactly("1");
+  }
+
+  @Test
   void should_report_a_repeated_id_whose_other_event_it_cannot_restore() throws Exception {
     copyEverything(18);
     for (String aggregate : List.of("a", "b")) {

@@ -2,6 +2,7 @@ package org.outboxconnect.it.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.it.cdc.Parking.Refusal;
 import org.outboxconnect.stack.connect.ConnectCluster;
+import org.outboxconnect.stack.process.Wait;
 
 /** A broker with ACLs that keep the worker from writing to one topic. */
 @Tag("extended")
@@ -104,6 +106,39 @@ class DeniedTopicIT {
       assertThat(TopicFaults.numbers(revoked, 30)).hasSize(30).isSorted();
       assertThat(TopicFaults.numbers(hidden, 10)).hasSize(10).isSorted();
       assertThat(PIPELINE.texts("SELECT state FROM outbox_parked")).isEmpty();
+    }
+  }
+
+  @Test
+  void should_not_suspect_a_polled_event_when_connect_may_not_describe_its_topic()
+      throws Exception {
+    TopicFaults faults = new TopicFaults(PIPELINE);
+    PIPELINE.stack().broker().createTopic("Secret.polled", 1);
+    try (Admin admin = faults.admin();
+        TopicReader secret = PIPELINE.reader("Secret.polled")) {
+      Acls.deny(admin, "Secret.polled", AclOperation.ALL);
+      String name = faults.polling().name();
+      PIPELINE.create(faults.polling());
+      faults.append("Secret", "a", 1, 2, 10);
+
+      Wait.require(
+          "a failed task without a session",
+          Duration.ofMinutes(2),
+          () ->
+              PIPELINE.rest().status(name).failed()
+                  && PIPELINE
+                      .texts(
+                          "SELECT 1 FROM pg_stat_activity WHERE application_name ~ '^outbox-polling( |$)' AND pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory')")
+                      .isEmpty());
+
+      assertThat(PIPELINE.rest().status(name).traces()).contains("Secret.polled");
+      assertThat(
+              PIPELINE.texts(
+                  "SELECT 1 FROM outbox_status WHERE parked_events > 0 OR last_publish_error ~ 'parked only if'"))
+          .isEmpty();
+      Acls.allowAll(admin);
+      PIPELINE.rest().restartTask(name, 0);
+      assertThat(TopicFaults.numbers(secret, 2)).hasSize(2).isSorted();
     }
   }
 

@@ -7,9 +7,11 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -44,6 +46,36 @@ class SqlParkedEventsTest {
       parked.correct(id, Map.of("payload", "2"));
 
       assertThat(parked.content(id)).contains(new Content("{}", "1"));
+    }
+  }
+
+  @Test
+  void should_keep_an_event_parked_until_those_behind_it_are_repaired(@TempDir Path folder)
+      throws Exception {
+    try (HikariDataSource pool = new HikariDataSource()) {
+      pool.setJdbcUrl("jdbc:h2:" + folder.resolve("test"));
+      SqlMigrator.migrateOutbox(pool, "outbox");
+      try (Connection connection = pool.getConnection();
+          Statement statement = connection.createStatement()) {
+        String insert =
+            "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload) VALUES ('%s', 'order', '1', 'A', '0')";
+        statement.execute(insert.formatted(UUID.randomUUID()));
+        statement.execute(
+            "INSERT INTO outbox_parked (event_id, reason, attempts, state) SELECT id, 'size', 1, 'parked' FROM outbox");
+        statement.execute(insert.formatted(UUID.randomUUID()));
+      }
+      var outbox = new SqlAdmin(new SqlDatabase(pool, Duration.ofMinutes(1))).outbox("outbox");
+      List<Boolean> wasParked = new ArrayList<>();
+
+      long discarded =
+          outbox
+              .parked()
+              .pending()
+              .orElseThrow()
+              .discard(false, event -> wasParked.add(event.isParked()));
+
+      assertThat(discarded).isEqualTo(2);
+      assertThat(wasParked).containsExactly(false, true);
     }
   }
 }
