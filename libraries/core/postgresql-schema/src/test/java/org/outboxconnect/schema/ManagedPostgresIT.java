@@ -120,7 +120,9 @@ class ManagedPostgresIT {
 
         Sql.run(writer, WRITE);
         assertThat(Sql.texts(unrelated, FUNCTIONS + "has_function_privilege(oid, 'EXECUTE')"))
-            .isEmpty();
+            .singleElement()
+            .asString()
+            .startsWith("outbox_check_event(");
       }
     }
   }
