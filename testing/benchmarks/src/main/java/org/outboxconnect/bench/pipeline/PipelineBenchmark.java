@@ -28,7 +28,6 @@ public final class PipelineBenchmark implements Benchmark {
   private static final int SINGLE_EVENT_DIVISOR = 5;
 
   private static final int LARGE_BACKLOG_FACTOR = 10;
-  private static final int LARGE_BACKLOG_ROUNDS = 3;
 
   private final Contenders contenders;
   private final int backlog;
@@ -93,7 +92,7 @@ public final class PipelineBenchmark implements Benchmark {
   }
 
   private static boolean isLongRound(int round) {
-    return round >= 1 && round <= LARGE_BACKLOG_ROUNDS;
+    return round > 0 && round % 2 == 0;
   }
 
   private Map<String, Double> measure(Contender contender, RunningRelay relay, int round)

@@ -130,4 +130,9 @@ final class StockSide implements SlotSide {
   public String slot() {
     return "debezium";
   }
+
+  @Override
+  public String tables() {
+    return "outboxevent";
+  }
 }

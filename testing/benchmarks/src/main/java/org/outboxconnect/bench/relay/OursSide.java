@@ -59,4 +59,9 @@ public final class OursSide extends PackagedSide implements SlotSide {
   public String slot() {
     return "outbox";
   }
+
+  @Override
+  public String tables() {
+    return "outbox, outbox_copies, outbox_fallback";
+  }
 }

@@ -1,6 +1,8 @@
 package org.outboxconnect.bench.relay;
 
+import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import org.outboxconnect.stack.postgres.PostgresServer;
 
 /** A way that reads a replication slot. */
@@ -8,6 +10,9 @@ public interface SlotSide extends RelaySide {
 
   /** Name of the slot. */
   String slot();
+
+  /** The tables to empty, or the next run would vacuum their rows and restore safety copies. */
+  String tables();
 
   @Override
   default void awaitActive(PostgresServer postgres) {
@@ -22,5 +27,9 @@ public interface SlotSide extends RelaySide {
   @Override
   default void clean(PostgresServer postgres) throws SQLException {
     new Slots(postgres).drop(slot());
+    try (Connection connection = postgres.dataSource(database()).getConnection();
+        Statement statement = connection.createStatement()) {
+      statement.execute("TRUNCATE " + tables());
+    }
   }
 }

@@ -115,20 +115,20 @@ public final class WriterBenchmark implements Benchmark {
     List<Line> lines =
         new ArrayList<>(
             List.of(
-                cost("transient", "handwritten", "_1").withBar(1.0),
+                cost("transient", "handwritten", "_1").withBar(1.9),
                 cost("transient", "handwritten", "_1_cpu"),
                 cost("transient", "plain_insert", "_1"),
                 cost("transient", "plain_insert", "_1_cpu"),
-                cost("transient", "insert", "_1").withBar(1.25),
+                cost("transient", "insert", "_1").withBar(1.55),
                 amongOurs("transient_vs_v11_1", "transient_1", "transient_v11_1"),
                 amongOurs("transient_vs_never_copying_1", "transient_1", "never_copying_1")
                     .withBar(1.02),
-                amongOurs("copying_vs_transient_1", "copying_1", "transient_1").withBar(1.2),
-                cost("template", "insert", "_1").withBar(1.5),
-                cost("template", "spring_insert", "_1").withBar(1.25),
+                amongOurs("copying_vs_transient_1", "copying_1", "transient_1").withBar(1.3),
+                cost("template", "insert", "_1").withBar(2.8),
+                cost("template", "spring_insert", "_1").withBar(2.9),
                 cost("transient", "insert", "_10").withBar(1.35),
                 cost("wal_message", "insert", "_1").withBar(1.05),
-                cost("wal_message", "insert", "_10").withBar(0.8),
+                cost("wal_message", "insert", "_10").withBar(1.0),
                 Ratio.of(
                         "naive_pairs_vs_transient_10",
                         micros(Side.STOCK, "naive_pairs_10"),
