@@ -207,11 +207,15 @@ class RolesIT {
             database.texts(
                 "SELECT oid::regprocedure FROM pg_proc WHERE proname LIKE 'outbox%' AND"
                     + " has_function_privilege('stranger', oid, 'EXECUTE')"))
-        .isEmpty();
+        .as("the table's constraint calls it for whoever changes a row")
+        .singleElement()
+        .asString()
+        .startsWith("outbox_check_event(");
     assertThat(
             database.texts(
                 "SELECT DISTINCT proname FROM pg_proc WHERE proname LIKE 'outbox%' AND"
                     + " has_function_privilege('service', oid, 'EXECUTE') ORDER BY 1"))
+        .filteredOn(name -> !name.equals("outbox_check_event"))
         .hasSize(18)
         .allMatch(name -> name.matches("outbox_(append|emit|write)(_bytes|_tombstone)?(_to)?"));
   }
