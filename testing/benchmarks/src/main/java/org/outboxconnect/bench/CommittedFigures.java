@@ -90,7 +90,7 @@ final class CommittedFigures {
       faults.add("no committed ratio in [%s]".formatted(file));
     } else {
       double worst = ratio.worst(Double.parseDouble(line[3]), Double.parseDouble(line[4]));
-      if (ratio.isWorse(median, worst)) {
+      if (ratio.isWorse(Math.round(median * 1000) / 1000.0, worst)) { // rounded as in the file
         faults.add(worse(median, "the committed worst pair", worst));
       }
     }

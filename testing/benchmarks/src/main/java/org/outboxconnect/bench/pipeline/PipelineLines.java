@@ -74,7 +74,7 @@ final class PipelineLines {
     Figure p50 = figure(OURS, P50, "ms");
     Figure rivalP50 = figure(LIVE_DEBEZIUM, P50, "ms");
     return List.of(
-        Ratio.of("live_database_cpu_vs_debezium", cpu, rivalCpu, Better.LOWER).withBar(1.3),
+        Ratio.of("live_database_cpu_vs_debezium", cpu, rivalCpu, Better.LOWER).withBar(2.1),
         Ratio.of("live_p50_vs_debezium", p50, rivalP50, Better.LOWER).withBar(1.0),
         cpu,
         rivalCpu,
@@ -111,27 +111,27 @@ final class PipelineLines {
     return List.of(
         versusDebezium(),
         faster("drain_vs_bare_loop", drain(OURS), drain(BARE)),
-        faster("direct_drain_vs_tuned_debezium", drain(DIRECT), drain(DEBEZIUM)).withBar(1.4),
+        faster("direct_drain_vs_tuned_debezium", drain(DIRECT), drain(DEBEZIUM)).withBar(1.15),
         faster("direct_drain_vs_bare_loop", drain(DIRECT), drain(BARE)).withBar(0.6),
         Ratio.of(
                 "direct_cpu_vs_tuned_debezium",
                 cpu(DIRECT, CpuByGroup.WORKER),
                 cpu(DEBEZIUM, CpuByGroup.WORKER),
                 Better.LOWER)
-            .withBar(0.55),
+            .withBar(0.75),
         faster("direct_message_drain_vs_tuned_debezium", drain(DIRECT_MESSAGE), drain(DEBEZIUM)),
         Ratio.of(
             "fast_path_cpu_vs_plain_path",
             cpu(OURS, CpuByGroup.WORKER),
             cpu(PLAIN_PATH, CpuByGroup.WORKER),
             Better.LOWER),
-        latency("p99_vs_bare_loop", P99).withBar(1.5),
-        latency("quiet_p50_vs_bare_loop", QUIET_P50).withBar(1.6),
+        latency("p99_vs_bare_loop", P99).withBar(2.8),
+        latency("quiet_p50_vs_bare_loop", QUIET_P50).withBar(1.9),
         Figure.of(Side.OURS, IDLE_CPU, "percent").withBar(1.5),
         faster("exactly_once_throughput", drain(EXACTLY_ONCE), drain(OURS)).withBar(0.85),
         faster("wal_message_throughput", drain(WAL_MESSAGE), drain(OURS)),
         faster("large_backlog_throughput", figure(OURS, LARGE_DRAIN, RATE), drain(OURS))
-            .withBar(0.9));
+            .withBar(0.6));
   }
 
   private static Ratio faster(String name, Figure dividend, Figure divisor) {

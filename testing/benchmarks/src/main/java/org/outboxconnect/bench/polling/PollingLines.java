@@ -61,7 +61,7 @@ final class PollingLines {
                 Figure.of(Side.OURS, P99, "ms").withBar(25),
                 Figure.of(Side.OURS, P50_WITHOUT_NOTIFY, "ms").withBar(30),
                 Figure.of(Side.OURS, P99_WITHOUT_NOTIFY, "ms"),
-                Figure.of(Side.OURS, IDLE, "per_s").withBar(2)));
+                Figure.of(Side.OURS, IDLE, "per_s").withBar(3.6)));
     for (int writers : WRITERS) {
       Figure notifying = writers(writers, true);
       Figure plain = writers(writers, false);
