@@ -32,6 +32,7 @@ class MisconfigurationsIT {
       Set.of(
           "parked event",
           "quarantined event",
+          "restored database",
           "slot_plugin",
           "slot_temporary",
           "adoption_trigger_missing",
@@ -77,6 +78,9 @@ class MisconfigurationsIT {
         assertThat(operator.finding(rule).isPresent())
             .as("%s", transcript)
             .isEqualTo(MANUAL.contains(name));
+      }
+      if (name.equals("restored database")) {
+        operator.follow(rule); // only its last command clears the gap
       }
     } finally {
       shop.run(
