@@ -130,10 +130,10 @@ public final class PipelineBenchmark implements Benchmark {
     return values;
   }
 
-  /** Worker and broker each compile until they have relayed about 1.5 million events. */
+  /** Worker and broker each compile until they have relayed about two million events. */
   private int warmUpBacklogs(Contender contender) {
     int onSharedServers = scope == Scope.ALL ? 1 : 3;
-    return contender == Contender.EXACTLY_ONCE ? 9 : onSharedServers;
+    return contender == Contender.EXACTLY_ONCE ? 14 : onSharedServers;
   }
 
   private void busyRate(

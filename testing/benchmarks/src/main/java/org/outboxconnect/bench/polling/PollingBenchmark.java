@@ -47,6 +47,9 @@ public final class PollingBenchmark implements Benchmark {
 
   private static final int WARM_UP_BACKLOG = 200_000;
 
+  /** The rates still rise during the first million events. */
+  private static final int WARM_UP_DRAINS = 3;
+
   private final int backlog;
   private final int latencyEvents;
   private final PollingSide polling;
@@ -91,9 +94,12 @@ public final class PollingBenchmark implements Benchmark {
   public Map<String, Double> run(Side side, int round) throws Exception {
     Map<String, Double> values = new LinkedHashMap<>();
     int events = round == 0 ? Math.min(backlog, WARM_UP_BACKLOG) : backlog;
+    int times = round == 0 ? WARM_UP_DRAINS : 1;
     switch (side) {
       case OURS -> {
-        drains(round, events, values);
+        for (int i = 0; i < times; i++) {
+          drains(round, events, values);
+        }
         steadyRate(round, values);
         if (round > 0) {
           notifyCost(values);
@@ -102,8 +108,11 @@ public final class PollingBenchmark implements Benchmark {
       case STOCK -> {
         values.put(PollingLines.ROW_LOOP, loop(PlainLoop.ROW_BY_ROW, LoopTable.OUTBOX, events));
         values.put(PollingLines.BATCH_LOOP, loop(PlainLoop.IN_BATCHES, LoopTable.OUTBOX, events));
-        values.put(
-            PollingLines.PLAIN_TABLE_LOOP, loop(PlainLoop.IN_BATCHES, LoopTable.ORDINARY, events));
+        for (int i = 0; i < times; i++) {
+          values.put(
+              PollingLines.PLAIN_TABLE_LOOP,
+              loop(PlainLoop.IN_BATCHES, LoopTable.ORDINARY, events));
+        }
       }
     }
     return values;
