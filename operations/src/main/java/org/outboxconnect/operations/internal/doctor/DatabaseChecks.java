@@ -123,6 +123,12 @@ final class DatabaseChecks {
         findings.addAll(explained);
       }
     }
+    for (Finding found : List.copyOf(findings)) {
+      if (found.rule().equals(StandbySlots.BLOCKS_COMMITS) && !report.isProduction) {
+        findings.remove(found); // plain doctor keeps its released exit code
+        report.advise(found.rule(), found.message());
+      }
+    }
     return findings;
   }
 

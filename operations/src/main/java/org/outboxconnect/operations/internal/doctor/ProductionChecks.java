@@ -2,13 +2,16 @@ package org.outboxconnect.operations.internal.doctor;
 
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.clients.admin.MemberDescription;
+import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.SecurityDisabledException;
+import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.server.Connector;
@@ -122,6 +125,28 @@ record ProductionChecks(Context context, Report report) {
         throw e;
       }
     }
+  }
+
+  /** Why a topic does not tolerate the failure of a broker. */
+  static Optional<Hinted> replicas(
+      List<TopicPartitionInfo> partitions, long required, String requireTwo) {
+    int replicas = partitions.stream().mapToInt(each -> each.replicas().size()).min().orElse(0);
+    int inSync = partitions.stream().mapToInt(each -> each.isr().size()).min().orElse(0);
+    if (required < 2 || replicas <= required) {
+      String first =
+          replicas < 3 ? "give it three replicas with kafka-reassign-partitions.sh, and " : "";
+      return Optional.of(
+          new Hinted(
+              "Its replication factor is %d, and min.insync.replicas is %d"
+                  .formatted(replicas, required),
+              first + "run " + requireTwo));
+    } else if (inSync <= required) {
+      return Optional.of(
+          new Hinted(
+              "A partition has only %d of %d replicas in sync".formatted(inSync, replicas),
+              "check the brokers that kafka-topics.sh --describe lists in Replicas but not in Isr"));
+    }
+    return Optional.empty();
   }
 
   /** Connect's API does not list workers, but their default client IDs identify their group. */

@@ -266,30 +266,20 @@ final class TopicChecks {
     }
   }
 
-  private void checkReplicas(Topic topic) {
-    int replicas =
-        topic.description().partitions().stream()
-            .mapToInt(each -> each.replicas().size())
-            .min()
-            .orElse(0);
-    long required = topic.number("min.insync.replicas");
-    if (required < 2 || replicas <= required) {
-      report.warn(
-          "topic-replicas",
-          topic.subject(),
-          "Its replication factor is %d, and min.insync.replicas is %d"
-              .formatted(replicas, required),
-          "One broker's failure can lose events, or stop their delivery",
-          (replicas < 3
-                  ? "give it three replicas with kafka-reassign-partitions.sh, and run "
-                  : "run ")
-              + alter(topic, "min.insync.replicas=2"));
-    }
-  }
-
   private void checkAvailability(Topic topic) {
     if (report.isProduction) {
-      checkReplicas(topic);
+      ProductionChecks.replicas(
+              topic.description().partitions(),
+              topic.number("min.insync.replicas"),
+              alter(topic, "min.insync.replicas=2"))
+          .ifPresent(
+              lack ->
+                  report.warn(
+                      "topic-replicas",
+                      topic.subject(),
+                      lack.problem(),
+                      "One broker's failure can lose events, or stop their delivery",
+                      lack.hint()));
     }
     if (topic.setting("unclean.leader.election.enable").equals("true")) {
       report.error(

@@ -10,13 +10,17 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.internal.standby.StandbyCopy;
+import org.outboxconnect.internal.standby.SynchronousStandbys;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * The standbys that the slots of an outbox wait for. It needs no privilege, but sees more with
- * pg_monitor.
+ * The standbys that the slots and commits of an outbox wait for. It needs no privilege, but sees
+ * more with pg_monitor.
  */
 public final class StandbySlots {
+
+  /** The rule for a missing synchronous standby. */
+  public static final String BLOCKS_COMMITS = "standby-blocks-commits";
 
   /** Columns of PostgreSQL 17 are read as JSON. The extension can also wait for only some. */
   private static final String ENTRIES =
@@ -39,6 +43,17 @@ public final class StandbySlots {
       coalesce(part[1], lower(part[2])) AS entry LEFT JOIN pg_replication_slots AS slot ON slot_name = entry
       ORDER BY 1, 2
       """;
+
+  private static final String AWAITED_BY_COMMITS =
+      """
+      SELECT current_setting('synchronous_standby_names') FROM pg_settings
+      WHERE name = 'synchronous_commit' AND reset_val NOT IN ('off', 'local') AND NOT pg_is_in_recovery()
+        AND current_setting('max_wal_senders') <> '0'
+      """;
+
+  /** A base backup confirms no commit. Without pg_monitor, the state is null. */
+  private static final String CONNECTED =
+      "SELECT application_name FROM pg_stat_replication WHERE state IS NULL OR (state IN ('streaming', 'stopping') AND flush_lsn IS NOT NULL)";
 
   /** A standby confirms WAL as soon as it has flushed it. */
   private static final Duration CONFIRMATION = Duration.ofSeconds(5);
@@ -66,10 +81,12 @@ public final class StandbySlots {
     this.outbox = outbox;
   }
 
-  /** Adds the entries that hold the slots back to an outbox's findings, as the cause of a delay. */
+  /**
+   * Adds the standbys that hold something back to an outbox's findings, as the cause of a delay.
+   */
   public List<Finding> explain(List<Finding> others) throws SQLException {
     boolean isDelayed = others.stream().anyMatch(found -> found.rule().equals(Rules.DELAYED));
-    List<Finding> findings = new ArrayList<>();
+    List<Finding> findings = new ArrayList<>(blockedCommits());
     for (Watched each : watch(CONFIRMATION, StandbySlots::isBehind)) {
       if (each.last.fault != null) {
         findings.add(holding(each.last, each.last.fault));
@@ -80,7 +97,7 @@ public final class StandbySlots {
       }
     }
     boolean isHeld = !findings.isEmpty();
-    String fix = "first repair or remove the standby that its slot waits for";
+    String fix = "first repair or remove the standby that it waits for";
     for (Finding found : others) {
       findings.add(
           !isHeld || !found.rule().equals(Rules.DELAYED)
@@ -89,6 +106,25 @@ public final class StandbySlots {
                   true, Rules.DELAYED, found.subject(), found.problem(), found.impact(), fix));
     }
     return findings;
+  }
+
+  /** A promoted standby can have inherited the list that names itself. */
+  private List<Finding> blockedCommits() throws SQLException {
+    String names = database.text(AWAITED_BY_COMMITS);
+    if (names == null
+        || !new SynchronousStandbys(names)
+            .lacksStandbys(database.query(CONNECTED, row -> row.getString(1)))) {
+      return List.of();
+    }
+    return List.of(
+        new Finding(
+            true,
+            BLOCKS_COMMITS,
+            outbox.table(),
+            "synchronous_standby_names is '%s', and too few of those standbys are streaming"
+                .formatted(names),
+            "Commits wait, including those of your services",
+            "connect a standby with a listed application_name. To commit without any, run `ALTER SYSTEM SET synchronous_standby_names = ''` and `SELECT pg_reload_conf()` (docs/operations/failover.md#synchronous-standbys)"));
   }
 
   private static boolean isBehind(Watched entry) {

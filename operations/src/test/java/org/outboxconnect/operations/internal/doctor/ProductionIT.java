@@ -2,12 +2,19 @@ package org.outboxconnect.operations.internal.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.sql.Connection;
+import java.sql.DriverManager;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.operations.internal.Installation;
+import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.postgres.PostgresServer;
+import org.postgresql.PGConnection;
+import org.postgresql.replication.LogSequenceNumber;
+import org.postgresql.replication.PGReplicationStream;
 
 @Tag("extended")
 class ProductionIT {
@@ -57,6 +64,61 @@ class ProductionIT {
       shop.run(
           "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_type = 'physical'");
     }
+  }
+
+  @Test
+  void should_count_a_receiver_without_a_slot_as_a_standby_only_once_it_replays() throws Exception {
+    shop.installSchema();
+    String url =
+        shop.postgres().jdbcUrl()
+            + "?replication=true&preferQueryMode=simple&assumeMinServerVersion=14&ApplicationName=named";
+    var start = LogSequenceNumber.valueOf(shop.texts("SELECT pg_current_wal_flush_lsn()").get(0));
+    String sender = " FROM pg_stat_replication WHERE application_name = 'named'";
+    try (Connection receiver =
+        DriverManager.getConnection(url, shop.postgres().user(), shop.postgres().password())) {
+      PGReplicationStream stream =
+          receiver
+              .unwrap(PGConnection.class)
+              .getReplicationAPI()
+              .replicationStream()
+              .physical()
+              .withStartPosition(start)
+              .start();
+      stream.setFlushedLSN(start);
+      stream.forceUpdateStatus();
+      shop.await("SELECT flush_lsn IS NOT NULL" + sender);
+      assertThat(rules()).contains("no-standby").doesNotContain("failover-unsafe");
+
+      stream.setAppliedLSN(start);
+      stream.forceUpdateStatus();
+      shop.await("SELECT replay_lsn IS NOT NULL" + sender);
+      assertThat(rules()).contains("failover-unsafe").doesNotContain("no-standby");
+    } finally {
+      shop.await("SELECT count(*) = 0" + sender);
+    }
+  }
+
+  @Test
+  void should_name_a_schema_without_safety_copies() throws Exception {
+    for (SchemaScripts.Script script : SchemaScripts.OUTBOX.scripts().subList(0, 19)) {
+      shop.run(script.text());
+    }
+    shop.run("SELECT outbox_set_relay('cdc')");
+
+    assertThat(shop.ctl().run("doctor", "--production").exits(1).out())
+        .contains("schema-outdated", "no safety copies");
+  }
+
+  @Test
+  void should_name_a_missing_heartbeat_topic() throws Exception {
+    shop.installSchema();
+    ConnectorFile connector = shop.connector("outbox-cdc.json");
+    shop.start(connector);
+    shop.rest().stop(shop.name());
+    shop.rest().put(connector.with("topic.heartbeat.prefix", "absent"));
+
+    assertThat(shop.ctl().run("doctor", "--production").exits(1).out())
+        .contains("topic-missing", "topic absent.");
   }
 
   private List<String> rules() {

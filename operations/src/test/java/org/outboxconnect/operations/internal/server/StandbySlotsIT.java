@@ -10,6 +10,8 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
@@ -22,7 +24,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 import org.postgresql.PGConnection;
 
-/** What the commands say about the standbys in synchronized_standby_slots. */
+/** What the commands say about the standbys that slots and commits wait for. */
 @Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class StandbySlotsIT {
@@ -100,6 +102,59 @@ class StandbySlotsIT {
             .contains("[frozen]", "connected but confirms no WAL");
       }
     }
+  }
+
+  @Test
+  void should_say_that_commits_wait_until_the_synchronous_standby_connects() throws Exception {
+    install(18);
+    run(primary, "CREATE ROLE plain LOGIN PASSWORD 'plain' IN ROLE outbox_monitor");
+    Ctl plain = ctl(primary, "plain", "plain");
+    primary.set("synchronous_standby_names", "inherited");
+    FutureTask<Void> writer =
+        new FutureTask<>(
+            () -> {
+              // The checkpointer puts the setting into effect, so the first commits can pass.
+              await(
+                  primary,
+                  "SELECT EXISTS (SELECT FROM pg_stat_replication), pg_logical_emit_message(true, 'other', '')");
+              return null;
+            });
+    new Thread(writer).start();
+    await(primary, "SELECT true FROM pg_stat_activity WHERE wait_event = 'SyncRep'");
+
+    String cause = "synchronous_standby_names is '";
+    assertThat(plain.run("status").exits(1).out()).contains(cause);
+
+    try (Connection idle = replicate(primary, "true&ApplicationName=inherited")) {
+      assertThat(idle.getClientInfo("ApplicationName")).isEqualTo("inherited");
+      assertThat(ctl(primary).run("recover", "--yes").exits(1).err()).contains(cause);
+    }
+
+    primary.startStandby();
+    await(primary, "SELECT state = 'streaming' FROM pg_stat_replication");
+    assertThat(plain.run("status").exits(1).out()).contains(cause);
+    primary.set(
+        "synchronous_standby_names",
+        ask(primary, "SELECT application_name FROM pg_stat_replication"));
+    writer.get(Installation.DEADLINE.toSeconds(), TimeUnit.SECONDS);
+    assertThat(plain.run("status").text()).doesNotContain(cause);
+    ctl(primary).run("recover", "--yes").exits(0);
+  }
+
+  @Test
+  void should_ignore_the_synchronous_standbys_of_a_server_without_replication() throws Exception {
+    install(18);
+    run(
+        primary,
+        "ALTER SYSTEM SET max_wal_senders = 0",
+        "ALTER SYSTEM SET synchronous_standby_names = 'leftover'");
+    primary.stop();
+    primary.start();
+
+    assertThat(ask(primary, "SHOW max_wal_senders")).isEqualTo("0");
+    assertThat(ctl(primary).run("status").text())
+        .contains("public.outbox")
+        .doesNotContain("leftover");
   }
 
   /** The extension is not installed, so its settings are placeholders that hold nothing back. */

@@ -1,6 +1,7 @@
 package org.outboxconnect.internal.standby;
 
 import java.util.List;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -22,15 +23,36 @@ public record SynchronousStandbys(String setting) {
   /** The application_name of Debezium's replication connection, and of the direct reader's. */
   private static final List<String> READERS = List.of("Debezium Streaming", "outbox-cdc");
 
-  /** FIRST, ANY and the number count as names too, which no reader has. */
+  /** A background worker, which pg_stat_replication may not list. */
+  private static final String NEON_STORAGE = "walproposer";
+
+  /** A list without a number asks for one standby. */
+  private static final Pattern NUMBER =
+      Pattern.compile("(?i)^\\s*(?:FIRST|ANY)?\\s*(\\d{1,9})\\s*\\(");
+
   private static final Pattern NAME = Pattern.compile("(?:\"[^\"]*\")+|\\*|[^\\s,()\"*]+");
 
-  /** Whether it matches a reader. PostgreSQL ignores case, also in a quoted name. */
+  /** Whether it matches a reader. */
   public boolean matchesConnector() {
-    return NAME.matcher(setting)
+    return READERS.stream().anyMatch(this::matches);
+  }
+
+  /** Whether replication connections with these names are too few to confirm a commit. */
+  public boolean lacksStandbys(List<String> connected) {
+    if (setting.isBlank() || setting.equals(NEON_STORAGE)) {
+      return false;
+    }
+    Matcher number = NUMBER.matcher(setting);
+    int required = number.find() ? Integer.parseInt(number.group(1)) : 1;
+    return connected.stream().filter(this::matches).count() < required;
+  }
+
+  /** PostgreSQL ignores case, also in a quoted name. */
+  private boolean matches(String applicationName) {
+    return NAME.matcher(NUMBER.matcher(setting).replaceFirst(""))
         .results()
-        .map(name -> name.group().replaceAll("^\"|\"$", ""))
-        .anyMatch(name -> name.equals("*") || READERS.stream().anyMatch(name::equalsIgnoreCase));
+        .map(name -> name.group().replaceAll("^\"|\"$", "").replace("\"\"", "\""))
+        .anyMatch(name -> name.equals("*") || name.equalsIgnoreCase(applicationName));
   }
 
   /** The cause, given the slots whose connectors are synchronous standbys now. */
