@@ -59,7 +59,7 @@ public final class OutboxCdcSource extends SourceConnector {
       being decoded. If an outbox has had inserts that did not arrive, or has rows waiting to be \
       marked, the connector inserts and deletes a probe row, which it never publishes. If a later \
       heartbeat arrives without it, the connector records a possible gap and reconnects. See \
-      [probes](../guarantees.md#probes).
+      [probes](../reference/delivery.md#probes).
 
       **Fallback rows** are published before any newer change and then deleted. They can arrive \
       twice, also under exactly-once. Rows from `outbox_append` are never resent or deleted.

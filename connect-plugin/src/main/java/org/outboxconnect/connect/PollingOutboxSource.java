@@ -68,7 +68,7 @@ public final class PollingOutboxSource extends SourceConnector {
       attempts.
       - An event larger than any that its topic has accepted is sent individually, so later events \
       cannot arrive before it. On an exactly-once worker, a rejection parks it immediately and \
-      restarts the task; see [topic limits](../guarantees.md#topic-limits-and-deleted-topics). \
+      restarts the task; see [topic limits](../reference/delivery.md#topic-limits-and-deleted-topics). \
       After other rejections, events that were already in flight can arrive first.
       - A topic that Connect cannot create always fails the task. List the types that have a topic \
       in `aggregate.types`.

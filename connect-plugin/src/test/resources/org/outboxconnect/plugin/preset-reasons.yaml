@@ -62,7 +62,7 @@ cdc:
   topic.creation.heartbeat.partitions: Heartbeats need only one partition.
   topic.creation.heartbeat.retention.ms: One day is enough for heartbeats.
 debezium:
-  connector.class: Debezium's PostgreSQL connector, without [the checks of `OutboxCdcSource`](../guarantees.md#with-debeziums-own-connector-class).
+  connector.class: Debezium's PostgreSQL connector, without [the checks of `OutboxCdcSource`](../guides/debezium-connector.md#risks).
   value.converter: Debezium's own class cannot relay binary payloads or tombstones.
   plugin.name: The default plugin needs an extension on the server.
   publication.autocreate.mode: The default would publish all tables and needs a superuser.

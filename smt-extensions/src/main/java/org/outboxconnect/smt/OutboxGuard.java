@@ -113,7 +113,7 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
       by `outbox.payload.encoding`), and `outbox.prefix` has its prefix. A binary payload or \
       tombstone keeps its exact value, and `outbox.payload.format` is `bytes` or `tombstone`.
 
-      **Other records.** A [probe](../guarantees.md#probes) is dropped, counted and logged before \
+      **Other records.** A [probe](../reference/delivery.md#probes) is dropped, counted and logged before \
       any rule is checked. It is a row with the aggregate type `outbox-probe`, a number as its \
       aggregate ID, the event type `org.outboxconnect.Probe` and the payload `{}`. \
       Updates, deletes and truncates of an outbox table are dropped, counted, \
