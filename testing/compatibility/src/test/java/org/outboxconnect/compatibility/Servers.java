@@ -20,6 +20,8 @@ final class Servers {
 
   static final WorkFolder FOLDER = WorkFolder.create();
 
+  private static final String OBJECT_IN_USE = "55006";
+
   private static PostgresServer postgres;
   private static KafkaBroker broker;
 
@@ -68,12 +70,16 @@ final class Servers {
   }
 
   private static void clearPostgres() throws SQLException {
-    awaitIdleSlots();
     Database admin = new Database(postgres.dataSource());
     for (String database :
         admin.column(
             "SELECT datname FROM pg_database WHERE NOT datistemplate AND datname <> current_database()")) {
-      admin.execute("DROP DATABASE %s WITH (FORCE)".formatted(database)); // and its slots
+      // A task that was still starting when its connector was deleted can take the slot again.
+      await("the removal of " + database + " and its slots")
+          .atMost(UpgradeIT.TIMEOUT)
+          .ignoreExceptionsMatching(
+              e -> e instanceof SQLException sql && OBJECT_IN_USE.equals(sql.getSQLState()))
+          .untilAsserted(() -> admin.execute("DROP DATABASE %s WITH (FORCE)".formatted(database)));
     }
     for (String role :
         admin.column(
