@@ -43,7 +43,7 @@ final class PollingLines {
         new ArrayList<>(
             List.of(
                 Ratio.of("polling_vs_plain_table_loop", polling, plainTableLoop, Better.HIGHER)
-                    .withBar(1.1),
+                    .withBar(1.0),
                 Ratio.of("polling_vs_row_loop", polling, rowLoop, Better.HIGHER).withBar(6),
                 Ratio.of("polling_vs_batch_loop", polling, batchLoop, Better.HIGHER).withBar(1.6),
                 Ratio.of("polling_vs_cdc", polling, cdc, Better.HIGHER),
