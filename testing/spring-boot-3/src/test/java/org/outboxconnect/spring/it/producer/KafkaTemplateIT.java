@@ -230,6 +230,8 @@ class KafkaTemplateIT {
   }
 
   private void sendInTransactions() {
+    long hourAgo = System.currentTimeMillis() - 3_600_000; // within the topics' retention
+
     EntityManager entities =
         SharedEntityManagerCreator.createSharedEntityManager(
             app.getBean(EntityManagerFactory.class));
@@ -237,7 +239,7 @@ class KafkaTemplateIT {
         () -> {
           entities.persist(new Parcel(1));
           for (String name : List.of(topic, "direct" + topic, topic + "-dlt")) {
-            template().send(name, null, 1_700_000_000_000L, 42L, new Order(42, "same")).join();
+            template().send(name, null, hourAgo, 42L, new Order(42, "same")).join();
           }
           new KafkaTemplate<>(
                   template().getProducerFactory(), Map.of("key.serializer", StringSerializer.class))
