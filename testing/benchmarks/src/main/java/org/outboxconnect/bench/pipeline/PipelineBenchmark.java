@@ -2,6 +2,8 @@ package org.outboxconnect.bench.pipeline;
 
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,10 +31,18 @@ public final class PipelineBenchmark implements Benchmark {
 
   private static final int LARGE_BACKLOG_FACTOR = 10;
 
+  /** Exactly-once has servers of its own, which no other connector warms up. */
+  private static final int WARM_UP_CONNECTORS = 4;
+
+  /** Their rates differ by less than a single drain varies. */
+  private static final List<Contender> CLOSE_RIVALS =
+      List.of(Contender.OURS, Contender.DEBEZIUM, Contender.EXACTLY_ONCE);
+
   private final Contenders contenders;
   private final int backlog;
   private final int busyPerSecond;
   private final int seconds;
+  private final int closeDrains;
   private final Scope scope;
 
   /** What a run measures. */
@@ -58,6 +68,7 @@ public final class PipelineBenchmark implements Benchmark {
     this.busyPerSecond = quick ? BUSY_PER_SECOND / 20 : BUSY_PER_SECOND;
     this.contenders = new Contenders(root, Map.of(), progress);
     this.seconds = quick ? 3 : SECONDS;
+    this.closeDrains = quick ? 1 : 3;
     this.backlog = backlog;
   }
 
@@ -74,7 +85,10 @@ public final class PipelineBenchmark implements Benchmark {
   public Map<String, Double> run(Side side, int round) throws Exception {
     Map<String, Double> values = new LinkedHashMap<>();
     for (Contender contender : contendersOf(side)) {
-      values.putAll(contenders.measure(contender, relay -> measure(contender, relay, round)));
+      int connectors = round == 0 && contender == Contender.EXACTLY_ONCE ? WARM_UP_CONNECTORS : 1;
+      for (int i = 0; i < connectors; i++) {
+        values.putAll(contenders.measure(contender, relay -> measure(contender, relay, round)));
+      }
     }
     boolean holdsEvents = scope == Scope.HELD || (scope == Scope.ALL && isLongRound(round));
     if (side == Side.OURS && holdsEvents) {
@@ -108,10 +122,10 @@ public final class PipelineBenchmark implements Benchmark {
         quietRate(contender, relay, values);
       }
     }
-    for (int i = 0; round == 0 && i < warmUpBacklogs(contender); i++) {
+    for (int i = 0; round == 0 && i < warmUpBacklogs(); i++) {
       relay.drainThroughput(backlog); // as in the counted rounds, each restarts the connector
     }
-    Contenders.Drain drain = contenders.drain(contender, relay, backlog);
+    Contenders.Drain drain = medianDrain(contender, relay);
     values.put(contender.key(PipelineLines.DRAIN), drain.eventsPerSecond());
     drain
         .cpuMicros()
@@ -130,10 +144,19 @@ public final class PipelineBenchmark implements Benchmark {
     return values;
   }
 
+  private Contenders.Drain medianDrain(Contender contender, RunningRelay relay) throws Exception {
+    int times = CLOSE_RIVALS.contains(contender) ? closeDrains : 1;
+    List<Contenders.Drain> drains = new ArrayList<>();
+    for (int i = 0; i < times; i++) {
+      drains.add(contenders.drain(contender, relay, backlog));
+    }
+    drains.sort(Comparator.comparingDouble(Contenders.Drain::eventsPerSecond));
+    return drains.get(times / 2);
+  }
+
   /** Worker and broker each compile until they have relayed about two million events. */
-  private int warmUpBacklogs(Contender contender) {
-    int onSharedServers = scope == Scope.ALL ? 1 : 3;
-    return contender == Contender.EXACTLY_ONCE ? 14 : onSharedServers;
+  private int warmUpBacklogs() {
+    return scope == Scope.ALL ? 1 : 3;
   }
 
   private void busyRate(

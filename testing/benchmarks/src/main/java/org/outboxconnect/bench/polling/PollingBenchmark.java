@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -97,8 +98,9 @@ public final class PollingBenchmark implements Benchmark {
     int times = round == 0 ? WARM_UP_DRAINS : 1;
     switch (side) {
       case OURS -> {
+        drains(events, values);
         for (int i = 0; i < times; i++) {
-          drains(round, events, values);
+          values.put(PollingLines.CDC, measure(cdc, relay -> relay.drainThroughput(events)));
         }
         steadyRate(round, values);
         if (round > 0) {
@@ -118,19 +120,26 @@ public final class PollingBenchmark implements Benchmark {
     return values;
   }
 
-  private void drains(int round, int events, Map<String, Double> values) throws Exception {
+  /** Each kind of drain runs once in each position, and gives the median of its rates. */
+  private void drains(int events, Map<String, Double> values) throws Exception {
     RelayRun.Measurement<Double> drain = relay -> relay.drainThroughput(events);
-    boolean heldFirst = round % 2 == 0; // so that neither drain is always the warmer one
-    if (heldFirst) {
-      values.put(PollingLines.DRAIN_WITH_HELD, drainWithHeld(events));
+    List<Drain> kinds =
+        List.of(
+            new Drain(PollingLines.DRAIN, () -> measure(polling, drain)),
+            new Drain(PollingLines.DRAIN_WITH_HELD, () -> drainWithHeld(events)),
+            new Drain(PollingLines.DRAIN_4_TASKS, () -> measure(fourTasks, drain)));
+    Map<String, List<Double>> rates = new LinkedHashMap<>();
+    for (int first = 0; first < kinds.size(); first++) {
+      for (int i = 0; i < kinds.size(); i++) {
+        Drain kind = kinds.get((first + i) % kinds.size());
+        rates.computeIfAbsent(kind.key(), key -> new ArrayList<>()).add(kind.rate().call());
+      }
     }
-    values.put(PollingLines.DRAIN, measure(polling, drain));
-    if (!heldFirst) {
-      values.put(PollingLines.DRAIN_WITH_HELD, drainWithHeld(events));
-    }
-    values.put(PollingLines.DRAIN_4_TASKS, measure(fourTasks, drain));
-    values.put(PollingLines.CDC, measure(cdc, drain));
+    rates.forEach(
+        (key, all) -> values.put(key, all.stream().sorted().toList().get(all.size() / 2)));
   }
+
+  private record Drain(String key, Callable<Double> rate) {}
 
   private double drainWithHeld(int events) throws Exception {
     String name = nextName();
