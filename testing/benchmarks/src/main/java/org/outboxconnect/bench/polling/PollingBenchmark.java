@@ -16,6 +16,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.outboxconnect.bench.pairing.Benchmark;
 import org.outboxconnect.bench.pairing.Line;
 import org.outboxconnect.bench.pairing.Side;
+import org.outboxconnect.bench.pairing.Spread;
 import org.outboxconnect.bench.relay.BenchStack;
 import org.outboxconnect.bench.relay.EventWriters;
 import org.outboxconnect.bench.relay.Latency;
@@ -135,8 +136,7 @@ public final class PollingBenchmark implements Benchmark {
         rates.computeIfAbsent(kind.key(), key -> new ArrayList<>()).add(kind.rate().call());
       }
     }
-    rates.forEach(
-        (key, all) -> values.put(key, all.stream().sorted().toList().get(all.size() / 2)));
+    rates.forEach((key, all) -> values.put(key, Spread.of(all).median()));
   }
 
   private record Drain(String key, Callable<Double> rate) {}
