@@ -40,6 +40,7 @@ public final class PollingBenchmark implements Benchmark {
   private static final int SECONDS = 5;
   private static final int WRITERS = 4;
   private static final int HELD = 100_000;
+  private static final int PASSES = 3;
 
   /** Longer than the relay takes to slow down, and than a session keeps its counters to itself. */
   private static final Duration IDLE = Duration.ofSeconds(20);
@@ -99,7 +100,7 @@ public final class PollingBenchmark implements Benchmark {
     int times = round == 0 ? WARM_UP_DRAINS : 1;
     switch (side) {
       case OURS -> {
-        drains(events, values);
+        drains(round, events, values);
         for (int i = 0; i < times; i++) {
           values.put(PollingLines.CDC, measure(cdc, relay -> relay.drainThroughput(events)));
         }
@@ -108,29 +109,32 @@ public final class PollingBenchmark implements Benchmark {
           notifyCost(values);
         }
       }
-      case STOCK -> {
-        values.put(PollingLines.ROW_LOOP, loop(PlainLoop.ROW_BY_ROW, LoopTable.OUTBOX, events));
-        values.put(PollingLines.BATCH_LOOP, loop(PlainLoop.IN_BATCHES, LoopTable.OUTBOX, events));
-        for (int i = 0; i < times; i++) {
-          values.put(
-              PollingLines.PLAIN_TABLE_LOOP,
-              loop(PlainLoop.IN_BATCHES, LoopTable.ORDINARY, events));
-        }
-      }
+      case STOCK ->
+          values.put(PollingLines.ROW_LOOP, loop(PlainLoop.ROW_BY_ROW, LoopTable.OUTBOX, events));
     }
     return values;
   }
 
-  /** Each kind of drain runs once in each position, and gives the median of its rates. */
-  private void drains(int events, Map<String, Double> values) throws Exception {
+  /**
+   * The drains whose rates are close take turns, because the machine's speed changes within
+   * minutes. Each pass begins with the next kind, and each kind gives the median of its rates.
+   */
+  private void drains(int round, int events, Map<String, Double> values) throws Exception {
     RelayRun.Measurement<Double> drain = relay -> relay.drainThroughput(events);
     List<Drain> kinds =
         List.of(
+            new Drain(
+                PollingLines.BATCH_LOOP,
+                () -> loop(PlainLoop.IN_BATCHES, LoopTable.OUTBOX, events)),
             new Drain(PollingLines.DRAIN, () -> measure(polling, drain)),
+            new Drain(
+                PollingLines.PLAIN_TABLE_LOOP,
+                () -> loop(PlainLoop.IN_BATCHES, LoopTable.ORDINARY, events)),
             new Drain(PollingLines.DRAIN_WITH_HELD, () -> drainWithHeld(events)),
             new Drain(PollingLines.DRAIN_4_TASKS, () -> measure(fourTasks, drain)));
     Map<String, List<Double>> rates = new LinkedHashMap<>();
-    for (int first = 0; first < kinds.size(); first++) {
+    for (int pass = 0; pass < PASSES; pass++) {
+      int first = round * PASSES + pass;
       for (int i = 0; i < kinds.size(); i++) {
         Drain kind = kinds.get((first + i) % kinds.size());
         rates.computeIfAbsent(kind.key(), key -> new ArrayList<>()).add(kind.rate().call());

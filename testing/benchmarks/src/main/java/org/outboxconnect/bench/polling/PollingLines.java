@@ -37,8 +37,9 @@ final class PollingLines {
     Figure withHeld = Figure.of(Side.OURS, DRAIN_WITH_HELD, RATE);
     Figure cdc = Figure.of(Side.OURS, CDC, RATE);
     Figure rowLoop = Figure.of(Side.STOCK, ROW_LOOP, RATE);
-    Figure batchLoop = Figure.of(Side.STOCK, BATCH_LOOP, RATE);
-    Figure plainTableLoop = Figure.of(Side.STOCK, PLAIN_TABLE_LOOP, RATE);
+    // These two take turns with the relay, within its run.
+    Figure batchLoop = Figure.of(Side.OURS, BATCH_LOOP, RATE);
+    Figure plainTableLoop = Figure.of(Side.OURS, PLAIN_TABLE_LOOP, RATE);
     List<Line> lines =
         new ArrayList<>(
             List.of(
