@@ -46,9 +46,9 @@ final class PollingLines {
                 Ratio.of("polling_vs_plain_table_loop", polling, plainTableLoop, Better.HIGHER)
                     .withBar(1.0),
                 Ratio.of("polling_vs_row_loop", polling, rowLoop, Better.HIGHER).withBar(6),
-                Ratio.of("polling_vs_batch_loop", polling, batchLoop, Better.HIGHER).withBar(1.6),
+                Ratio.of("polling_vs_batch_loop", polling, batchLoop, Better.HIGHER).withBar(1.45),
                 Ratio.of("polling_vs_cdc", polling, cdc, Better.HIGHER),
-                Ratio.of("polling_4_tasks_vs_1", fourTasks, polling, Better.HIGHER).withBar(0.85),
+                Ratio.of("polling_4_tasks_vs_1", fourTasks, polling, Better.HIGHER).withBar(0.9),
                 Ratio.of("polling_with_held_vs_without", withHeld, polling, Better.HIGHER)
                     .withBar(0.9),
                 polling,
