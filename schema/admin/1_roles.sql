@@ -56,7 +56,28 @@ DECLARE
   name text;
   is_write_function boolean;
   command text;
+  home regnamespace;
   shared_names name[];
+  our_tables oid[] := '{}';
+  our_routines oid[] := '{}';
+  tables_before_v24 CONSTANT name[] := '{
+    outbox_adoption_held, outbox_adoption_queue, outbox_adoption_rows, outbox_adoptions, outbox_copies,
+    outbox_copy_times, outbox_copying, outbox_discarded, outbox_fallback, outbox_gap_starts, outbox_heartbeat,
+    outbox_held, outbox_held_slots, outbox_marks, outbox_partition_ends, outbox_quarantine_resolved, outbox_quarantined,
+    outbox_reads, outbox_registry, outbox_relay_topics, outbox_replay_queue, outbox_replays, outbox_shards,
+    outbox_slots, outbox_spills, outbox_status, outbox_unmarked}';
+  names_before_v5 CONSTANT name[] := '{
+    outbox_baseline, outbox_change_obstacle, outbox_change_shards, outbox_check_arguments, outbox_cleanup, outbox_cluster,
+    outbox_confirmed, outbox_create, outbox_create_function, outbox_create_partitioned, outbox_create_partitions,
+    outbox_create_polling, outbox_create_table, outbox_discard, outbox_drop_partition, outbox_drop_partitions,
+    outbox_expired_partitions, outbox_filter_obstacle, outbox_is_outbox, outbox_last_position, outbox_mark_published,
+    outbox_marks, outbox_need_parked_table, outbox_note_partition_ends, outbox_notify, outbox_notify_relay,
+    outbox_parked_table, outbox_partition_ends, outbox_partition_kept_because, outbox_partition_open_because,
+    outbox_partitions, outbox_publication_entry, outbox_refuse, outbox_refuse_null, outbox_refuse_trigger,
+    outbox_relay_obstacle, outbox_release, outbox_resend, outbox_shard_filter, outbox_shard_name, outbox_shard_obstacle,
+    outbox_slot_behind_because, outbox_slot_gone, outbox_slot_made, outbox_start_marks, outbox_template_append,
+    outbox_template_emit, outbox_template_emit_refusal, outbox_template_events, outbox_template_relay,
+    outbox_template_write, outbox_uuidv7}';
 BEGIN
   SET LOCAL search_path = pg_catalog; -- from here on nothing that others have made is used
 
@@ -81,7 +102,8 @@ BEGIN
   -- The roles of the installation that the table belongs to, unless it has none yet.
   FOR name, suffix IN
     SELECT pronamespace::regnamespace, parts[1] FROM pg_proc, regexp_match(pg_get_userbyid(proowner), '^outbox_owner(|_[a-z0-9_]+)$') AS parts
-    WHERE proname = 'outbox_uuidv7' AND to_regrole('outbox_relay' || parts[1]) IS NOT NULL
+    WHERE proname = 'outbox_create_table' AND proargnames = '{original, schema_name, table_name}'
+      AND to_regrole('outbox_relay' || parts[1]) IS NOT NULL
       AND (proowner = former_owner OR pg_has_role(proowner, 'USAGE'))
     ORDER BY proowner <> former_owner
   LOOP
@@ -107,11 +129,12 @@ BEGIN
   new_roles := ARRAY(
     SELECT 'outbox_' || purpose || suffix FROM unnest('{owner, writer, inserter, relay, poller, monitor, housekeeper}'::text[]) AS purpose);
 
-  -- Of outbox_create_polling. An outbox may have such a name, too, but no such column.
-  SELECT attrelid::regclass INTO parked
-  FROM pg_class JOIN pg_attribute ON attrelid = pg_class.oid AND attname = 'event_id'
+  -- Of outbox_create_polling. Another table may have such a name, too, but not these columns.
+  SELECT oid::regclass INTO parked FROM pg_class
   WHERE relnamespace = outbox_schema AND relname = outbox_name || '_parked' AND relkind = 'r'
-    AND relowner IN (former_owner, to_regrole(new_roles[1]));
+    AND relowner IN (former_owner, to_regrole(new_roles[1]))
+    AND ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = oid)
+        @> '{event_id, aggregate_type, aggregate_id, reason, attempts, first_at, last_at, state}';
 
   FOR i IN 1 .. cardinality(new_roles) LOOP
     IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = new_roles[i]) THEN
@@ -131,7 +154,7 @@ BEGIN
   -- Where the migrations ran: the functions of other tables need what is there.
   SELECT array_agg(pronamespace::regnamespace) INTO homes
   FROM pg_proc
-  WHERE proname = 'outbox_uuidv7' AND pronargs = 0
+  WHERE proname = 'outbox_create_table' AND proargnames = '{original, schema_name, table_name}'
     AND (proowner = owner OR proowner = former_owner AND (NOT was_shared OR pronamespace = outbox_schema));
 
   FOREACH name IN ARRAY new_roles LOOP
@@ -183,21 +206,44 @@ BEGIN
     END LOOP;
     PERFORM set_config('lock_timeout', callers_timeout, true);
   END IF;
-  -- Before V5 there is no such list, and only the prefix identifies the routines of the migrations.
-  FOR name IN
-    SELECT oid::regprocedure FROM pg_proc
-    WHERE pronamespace = ANY (homes) AND proname = 'outbox_object_names' AND proowner IN (former_owner, owner)
-  LOOP
-    EXECUTE format('SELECT $1 || %s', name) INTO shared_names USING shared_names;
+
+  FOREACH home IN ARRAY coalesce(homes, '{}') LOOP
+    IF EXISTS (
+      SELECT FROM pg_proc WHERE oid = to_regprocedure(home || '.outbox_installed_objects()') AND proowner IN (former_owner, owner))
+    THEN
+      EXECUTE format('SELECT $1 || array_agg(relation::oid), $2 || array_agg(routine::oid) FROM %s.outbox_installed_objects()', home)
+      INTO our_tables, our_routines USING our_tables, our_routines;
+      CONTINUE;
+    END IF;
+
+    -- Before V24, there is only one list with the names of tables and routines.
+    shared_names := names_before_v5;
+    IF EXISTS (SELECT FROM pg_proc WHERE oid = to_regprocedure(home || '.outbox_object_names()') AND proowner IN (former_owner, owner)) THEN
+      EXECUTE format('SELECT %s.outbox_object_names()', home) INTO shared_names;
+    END IF;
+    IF 'outbox_restore_copies' = ANY (shared_names) THEN
+      shared_names := array_remove(shared_names, 'outbox_restore_event'); -- V21 has dropped it
+    END IF;
+    our_tables := our_tables || ARRAY(
+      SELECT oid FROM pg_class WHERE relnamespace = home AND relname = ANY (shared_names) AND relname = ANY (tables_before_v24));
+    our_routines := our_routines || ARRAY(
+      SELECT oid FROM pg_proc WHERE pronamespace = home AND proname = ANY (shared_names) AND proname <> ALL (tables_before_v24));
+    SELECT string_agg(oid::regprocedure::text, ' and ' ORDER BY oid) INTO name
+    FROM pg_proc WHERE pronamespace = home AND oid = ANY (our_routines) AND proowner IN (former_owner, owner)
+    GROUP BY proname HAVING count(*) > 1 AND bool_or(proowner <> owner);
+    IF name IS NOT NULL THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'duplicate_function',
+        MESSAGE = format('This version of the outbox does not record which of %s is its own. Nothing was changed.', name),
+        HINT = 'Apply the missing migrations first, or rename your routine.';
+    END IF;
   END LOOP;
-  -- The list has the names of routines too, and a table with such a name is the user's.
+
   FOR name IN
     SELECT oid::regclass FROM pg_class
     WHERE relowner <> owner AND (
       relowner = former_owner AND (oid IN (outbox, parked) OR oid IN (SELECT inhrelid FROM pg_inherits WHERE inhparent = outbox))
-      OR relnamespace = ANY (homes) AND relkind IN ('r', 'v')
-        AND coalesce(relname = ANY (shared_names), relowner = former_owner AND relname IN ('outbox_marks', 'outbox_partition_ends'))
-        AND NOT EXISTS (SELECT FROM pg_proc WHERE pronamespace = relnamespace AND proname = relname))
+      OR oid = ANY (our_tables))
   LOOP
     EXECUTE format('ALTER TABLE %s OWNER TO %s', name, owner);
   END LOOP;
@@ -207,10 +253,7 @@ BEGIN
       SELECT pronamespace = outbox_schema AND starts_with(prosrc, '-- Made by outbox_create')
              AND coalesce(outbox_name::text = substring(proname FROM '^(.*)_(?:write|append|emit)(?:_bytes|_tombstone)?(?:_to)?$'), false)
     ) AS kind (is_of_table)
-    WHERE proowner IN (former_owner, owner)
-      AND (is_of_table OR pronamespace = ANY (homes) AND coalesce(proname = ANY (shared_names), starts_with(proname, 'outbox_'))
-           -- The write functions of another outbox have to keep the owner of their table.
-           AND NOT starts_with(prosrc, '-- Made by outbox_create'))
+    WHERE proowner IN (former_owner, owner) AND (is_of_table OR oid = ANY (our_routines))
   LOOP
     EXECUTE format('ALTER ROUTINE %s OWNER TO %s', name, owner);
     IF is_write_function THEN
@@ -231,25 +274,25 @@ BEGIN
   END IF;
   FOR name IN
     SELECT oid::regclass FROM pg_class
-    WHERE relnamespace = ANY (homes) AND relname IN ('outbox_marks', 'outbox_adoption_rows', 'outbox_discarded') AND relowner = owner
+    WHERE oid = ANY (our_tables) AND relname IN ('outbox_marks', 'outbox_adoption_rows', 'outbox_discarded') AND relowner = owner
   LOOP
     EXECUTE format('GRANT SELECT, INSERT, UPDATE, DELETE ON %s TO outbox_housekeeper%2$s', name, suffix);
   END LOOP;
   FOR name IN
-    SELECT oid::regclass FROM pg_class WHERE relnamespace = ANY (homes) AND relname = 'outbox_held' AND relowner = owner
+    SELECT oid::regclass FROM pg_class WHERE oid = ANY (our_tables) AND relname = 'outbox_held' AND relowner = owner
   LOOP
     EXECUTE format(
       'GRANT SELECT (outbox_table, event_id, committed_at, topic, state, reason, attempts, first_at, last_at, holds_topic) ON %s TO outbox_monitor%2$s, outbox_housekeeper%2$s',
       name, suffix);
   END LOOP;
   FOR name IN
-    SELECT oid::regclass FROM pg_class WHERE relnamespace = ANY (homes) AND relname = 'outbox_spills' AND relowner = owner
+    SELECT oid::regclass FROM pg_class WHERE oid = ANY (our_tables) AND relname = 'outbox_spills' AND relowner = owner
   LOOP
     EXECUTE format('GRANT SELECT (slot_name, checked_at) ON %s TO outbox_relay%2$s, outbox_poller%2$s, outbox_monitor%2$s, outbox_housekeeper%2$s', name, suffix);
   END LOOP;
   FOR name IN
     SELECT oid::regclass FROM pg_class
-    WHERE relnamespace = ANY (homes) AND relname IN ('outbox_registry', 'outbox_adoptions', 'outbox_status') AND relowner = owner
+    WHERE oid = ANY (our_tables) AND relname IN ('outbox_registry', 'outbox_adoptions', 'outbox_status') AND relowner = owner
   LOOP
     EXECUTE format('GRANT SELECT ON %s TO outbox_relay%2$s, outbox_poller%2$s, outbox_monitor%2$s, outbox_housekeeper%2$s', name, suffix);
   END LOOP;
@@ -276,12 +319,14 @@ BEGIN
       ('outbox_poller', '{outbox_polling_register}'),
       ('outbox_inserter, outbox_poller, outbox_housekeeper', '{outbox_check_event}'),
       ('outbox_relay, outbox_poller', '{outbox_relay_report, outbox_explicit_topics}'),
-      ('outbox_relay, outbox_poller, outbox_monitor, outbox_housekeeper', '{outbox_read_status, outbox_is_replaying, outbox_spill_obstacle, outbox_copies_since}')
+      ('outbox_relay, outbox_poller, outbox_monitor, outbox_housekeeper', '{
+        outbox_read_status, outbox_is_replaying, outbox_spill_obstacle, outbox_copies_since,
+        outbox_installed_version, outbox_installed_objects}')
     ) AS privilege (grantees, functions) ON proname = ANY (functions)
-    WHERE pronamespace = ANY (homes) AND proowner = owner
+    WHERE oid = ANY (our_routines) AND proowner = owner
     UNION ALL
     SELECT format('GRANT EXECUTE ON FUNCTION %s TO PUBLIC', oid::regprocedure) FROM pg_proc
-    WHERE pronamespace = ANY (homes) AND proowner = owner AND proname = 'outbox_check_event'
+    WHERE oid = ANY (our_routines) AND proowner = owner AND proname = 'outbox_check_event'
   LOOP
     EXECUTE name;
   END LOOP;
@@ -290,7 +335,7 @@ BEGIN
   -- the services of another installation use this one.
   FOR name IN
     SELECT pronamespace::regnamespace FROM pg_proc
-    WHERE pronamespace = ANY (homes) AND proname = 'outbox_report_grants' AND proowner = owner
+    WHERE oid = ANY (our_routines) AND proname = 'outbox_report_grants' AND proowner = owner
   LOOP
     FOR command IN EXECUTE format(
       $$SELECT concat_ws(' ', 'REVOKE ALL ON', kind, name, 'FROM', CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END)

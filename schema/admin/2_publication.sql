@@ -54,7 +54,8 @@ BEGIN
   -- The schema in which the migrations ran. A database can have several.
   FOR home IN
     SELECT pronamespace FROM pg_proc
-    WHERE proname = 'outbox_entry' AND has_function_privilege(oid, 'EXECUTE')
+    WHERE proname = 'outbox_entry' AND oidvectortypes(proargtypes) = 'regclass'
+      AND prorettype IN (SELECT oid FROM pg_type WHERE typname = 'outbox_registry') AND has_function_privilege(oid, 'EXECUTE')
       AND (pg_get_userbyid(proowner) ~ '^outbox_owner(_|$)' OR proowner = (SELECT relowner FROM pg_class WHERE oid = outbox))
   LOOP
     EXECUTE format('SELECT * FROM %s.outbox_entry($1)', home) INTO registered USING outbox;

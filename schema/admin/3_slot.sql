@@ -40,7 +40,7 @@ BEGIN
     SET LOCAL search_path = pg_catalog;
     owner := (SELECT relowner FROM pg_class WHERE oid = outbox AND relowner = ANY (owners::oid[]));
   END IF;
-  SELECT array_agg(pronamespace::regnamespace) INTO marks_of FROM pg_proc WHERE proname = 'outbox_slot_made' AND proowner = owner;
+  SELECT array_agg(DISTINCT pronamespace::regnamespace) INTO marks_of FROM pg_proc WHERE proname = 'outbox_slot_made' AND proowner = owner;
 
   -- As outbox_owner, because the role that may replicate need not have access to the schema.
   IF marks_of IS NOT NULL THEN

@@ -1,5 +1,5 @@
 -- The write functions of table public.outbox as outbox_regenerate creates them on PostgreSQL 18. For review
--- only: do not run or edit this file. SchemaDumpIT rewrites it with -Doutbox.regenerate=true.
+-- only: do not run or edit this file. scripts/migration rewrites it.
 -- Each section after the first shows only the functions that no earlier section has.
 
 -- ===== After: SELECT outbox_set_relay('cdc')

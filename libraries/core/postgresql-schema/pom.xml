@@ -82,6 +82,7 @@
         <directory>${outbox.root}/schema</directory>
         <targetPath>org/outboxconnect/schema</targetPath>
         <includes>
+          <include>install/*.sql</include>
           <include>migrations/**/*.sql</include>
           <include>admin/*.sql</include>
           <include>recovery/*.sql</include>

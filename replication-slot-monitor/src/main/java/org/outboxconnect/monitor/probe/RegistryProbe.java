@@ -34,10 +34,12 @@ final class RegistryProbe {
       SELECT DISTINCT kind, nspname, pg_catalog.quote_ident(nspname) AS home,
              coalesce(substring(pg_catalog.pg_get_userbyid(owner) FROM '^outbox_owner(_[a-z0-9_]+)$'), '') AS suffix
       FROM (SELECT proname AS kind, pronamespace AS oid, proowner AS owner FROM pg_catalog.pg_proc
-            WHERE proname = 'outbox_create' OR proname = 'outbox_read_status' AND prosecdef AND pronargs = 0
+            WHERE proname = 'outbox_create' AND 'publication_name' = ANY (proargnames)
+               OR proname = 'outbox_read_status' AND prosecdef AND pronargs = 0 AND 'possible_gap' = ANY (proargnames)
             UNION ALL
             SELECT relname, relnamespace, relowner FROM pg_catalog.pg_class
-            WHERE relname = 'inbox_parked' AND relkind = 'r' AND NOT relrowsecurity AND relpersistence <> 't') AS found
+            WHERE relname = 'inbox_parked' AND relkind = 'r' AND NOT relrowsecurity AND relpersistence <> 't'
+              AND ARRAY(SELECT attname FROM pg_catalog.pg_attribute WHERE attrelid = pg_class.oid) @> '{consumer, record_offset, reason, parked_at}') AS found
       JOIN pg_catalog.pg_namespace USING (oid)
       ORDER BY nspname
       """;

@@ -1,7 +1,8 @@
 package org.outboxconnect.schema;
 
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.outboxconnect.schema.internal.SchemaObject;
+import org.outboxconnect.schema.internal.SchemaPart;
 
 /**
  * The functions of an installation whose tables have all been dropped, as by Liquibase's {@code
@@ -9,25 +10,24 @@ import java.util.stream.Collectors;
  */
 final class Leftovers {
 
-  /** From this version on, every installation has one of the {@link #tables}. */
-  static final int FIRST_VERSION = 3;
-
-  private static final Pattern ROUTINE =
-      Pattern.compile(
-          "(?m)^(?:CREATE (?:OR REPLACE )?(?:FUNCTION|PROCEDURE)|ALTER FUNCTION .* RENAME TO) (\\w+)");
-
-  /** Without CASCADE, so that it fails instead of dropping anything of the user's. */
+  /**
+   * A user's function can have the signature of one of ours, so it takes two private ones to prove
+   * leftovers. Without CASCADE, it fails instead of dropping anything of the user's.
+   */
   private static final String REMOVAL =
       """
+      -- Removes the functions that remain if a tool has dropped the tables of an earlier installation.
       DO $block$
       DECLARE
         home CONSTANT oid := (SELECT oid FROM pg_catalog.pg_namespace WHERE nspname = pg_catalog.current_schema());
       BEGIN
-        IF EXISTS (SELECT FROM pg_catalog.pg_proc WHERE pronamespace = home AND proname = '%s')
-            AND NOT EXISTS (SELECT FROM pg_catalog.pg_class WHERE relnamespace = home AND relname = ANY ('%s')) THEN
-          EXECUTE (SELECT pg_catalog.concat('DROP ROUTINE ', pg_catalog.string_agg(oid::pg_catalog.regprocedure::text, ', '))
-                   FROM pg_catalog.pg_proc WHERE pronamespace = home AND (proname = ANY ('{%s}')
-                     OR pg_catalog.starts_with(proname, '%s') AND pg_catalog.starts_with(prosrc, '-- Made by outbox_')));
+        IF (SELECT pg_catalog.count(*) = 2 FROM pg_catalog.pg_proc WHERE pronamespace = home AND {signature} IN ({proof}))
+            AND NOT EXISTS (SELECT FROM pg_catalog.pg_class WHERE relnamespace = home AND relname = ANY ('{{tables}}')) THEN
+          EXECUTE (
+            SELECT pg_catalog.concat('DROP ROUTINE ', pg_catalog.string_agg(oid::pg_catalog.regprocedure::text, ', '))
+            FROM pg_catalog.pg_proc WHERE pronamespace = home AND (
+              pg_catalog.starts_with(proname, '{part}_') AND pg_catalog.starts_with(prosrc, '-- Made by {part}_create')
+              OR {signature} IN ({routines})));
         END IF;
       END
       $block$;
@@ -35,24 +35,24 @@ final class Leftovers {
 
   private Leftovers() {}
 
-  /** An array literal. While one of these tables exists, the installation may have data. */
-  static String tables(SchemaScripts part) {
-    return part == SchemaScripts.INBOX
-        ? "{inbox,inbox_progress,inbox_attempt,inbox_parked}"
-        : "{outbox,outbox_marks,outbox_registry}";
-  }
-
   /** Drops them from the current schema, and does nothing if there are none. */
-  static String removal(SchemaScripts part) {
-    boolean isInbox = part == SchemaScripts.INBOX;
-    return REMOVAL.formatted(
-        isInbox ? "inbox_first_id" : "outbox_parked_table",
-        tables(part),
-        part.scripts().stream()
-            .flatMap(script -> ROUTINE.matcher(script.text()).results())
-            .map(match -> match.group(1))
+  static String removal(SchemaPart part) {
+    String proof =
+        part == SchemaPart.INBOX
+            ? "'inbox_empty_partition(timestamp with time zone)', 'inbox_unpark_applied(timestamp with time zone)'"
+            : "'outbox_create_table(regclass, text, text)', 'outbox_refuse_trigger(text, bigint, bigint)'";
+    String routines =
+        part.history().created().stream()
+            .filter(SchemaObject::isRoutine)
+            .map(routine -> "'" + routine.signature() + "'")
             .distinct()
-            .collect(Collectors.joining(",")),
-        isInbox ? "inbox_" : "outbox_");
+            .collect(Collectors.joining(", "));
+    return REMOVAL
+        .replace(
+            "{signature}", "pg_catalog.concat(proname, '(', " + SchemaObject.ARGUMENTS + ", ')')")
+        .replace("{proof}", proof)
+        .replace("{tables}", String.join(",", part.mainTables()))
+        .replace("{part}", part.toString())
+        .replace("{routines}", routines);
   }
 }

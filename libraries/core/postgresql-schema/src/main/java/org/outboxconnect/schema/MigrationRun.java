@@ -1,7 +1,6 @@
 package org.outboxconnect.schema;
 
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -11,6 +10,8 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.schema.SchemaMigrator.Result;
+import org.outboxconnect.schema.internal.Namesakes;
+import org.outboxconnect.schema.internal.SchemaPart;
 
 /** Runs the transactions of one call of {@link SchemaMigrator#migrate}, and retries locked ones. */
 final class MigrationRun {
@@ -38,7 +39,7 @@ final class MigrationRun {
   }
 
   Result run() throws SQLException {
-    int latest = part.scripts().size();
+    int latest = SchemaPart.of(part).latest();
     Result step = commitNext(0);
     int from = step.from();
     while (step.to() < latest) {
@@ -73,6 +74,9 @@ final class MigrationRun {
       execute("SELECT pg_catalog.pg_sleep(0.5)");
     }
     if (!missing.isEmpty()) {
+      if (reached == 0) {
+        requireFreeNames(installed);
+      }
       apply(missing.get(0));
     }
     connection.commit();
@@ -84,38 +88,39 @@ final class MigrationRun {
     if (schema != null) {
       execute("SET LOCAL search_path = " + quote(schema));
     }
-    Map<String, Integer> versions = SchemaMigrator.versions(connection, part, false);
-    if (!versions.isEmpty()) {
-      String first = versions.keySet().iterator().next();
-      execute("SET LOCAL search_path = " + quote(first));
-      return versions.getOrDefault(first, 0);
+    Map<String, Integer> versions = SchemaMigrator.versions(connection, part);
+    List<String> path = searchPath();
+    for (String home : path) {
+      if (versions.containsKey(home)) {
+        execute("SET LOCAL search_path = " + quote(home));
+        return versions.get(home);
+      }
     }
-    if (schema != null && !hasCurrentSchema()) {
+    // CREATE SCHEMA IF NOT EXISTS would need a privilege on the database even if it exists.
+    if (schema != null && path.isEmpty()) {
       execute("CREATE SCHEMA " + quote(schema));
     }
     return 0;
   }
 
-  private void apply(MigrationTransaction transaction) throws SQLException {
-    for (int version = transaction.from() + 1; version <= transaction.to(); version++) {
-      try {
-        for (String sql : transaction.statements(version, followUp)) {
-          execute(sql);
-        }
-      } catch (SQLException e) {
-        throw explain(e, part.scripts().get(version - 1).name(), transaction.from());
-      }
+  private void requireFreeNames(int installed) throws SQLException {
+    List<String> path = searchPath();
+    if (!path.isEmpty()) {
+      Namesakes.read(connection, SchemaPart.of(part), path.get(0), installed).requireNoObstacle();
     }
   }
 
-  private static SQLException explain(SQLException cause, String migration, int installed) {
-    String failed =
-        "Migration %s failed, and %s: "
-            .formatted(
-                migration,
-                installed == 0
-                    ? "nothing was changed"
-                    : "the schema stays at version " + installed);
+  private void apply(MigrationTransaction transaction) throws SQLException {
+    try {
+      for (String sql : transaction.statements(followUp)) {
+        execute(sql);
+      }
+    } catch (SQLException e) {
+      throw explain(e, transaction.failure() + ": ");
+    }
+  }
+
+  private static SQLException explain(SQLException cause, String failed) {
     return isLockFailure(cause)
         ? new SQLException(failed + LOCKED, LOCK_NOT_AVAILABLE, cause)
         : new SQLException(failed + cause.getMessage(), cause.getSQLState(), cause);
@@ -125,12 +130,11 @@ final class MigrationRun {
     return LOCK_NOT_AVAILABLE.equals(failure.getSQLState()) || Queries.isCollision(failure);
   }
 
-  /** CREATE SCHEMA IF NOT EXISTS would need a privilege on the database even if it exists. */
-  private boolean hasCurrentSchema() throws SQLException {
-    try (Statement statement = connection.createStatement();
-        ResultSet row = statement.executeQuery("SELECT pg_catalog.current_schema()")) {
-      return row.next() && row.getString(1) != null;
-    }
+  private List<String> searchPath() throws SQLException {
+    return Queries.query(
+        connection,
+        "SELECT pg_catalog.unnest(pg_catalog.current_schemas(false))",
+        row -> row.getString(1));
   }
 
   private void execute(String sql) throws SQLException {

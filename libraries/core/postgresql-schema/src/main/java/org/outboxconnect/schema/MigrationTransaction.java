@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.outboxconnect.schema.internal.SchemaPart;
 
 /**
  * The migrations that commit together, which take the schema from one version to another.
@@ -44,7 +45,7 @@ record MigrationTransaction(SchemaScripts part, int from, int to) {
 
   /** The transactions that a schema of this version lacks, in order. */
   static List<MigrationTransaction> after(int installed, SchemaScripts part) {
-    int latest = part.scripts().size();
+    int latest = SchemaPart.of(part).latest();
     return installed == 0
         ? List.of(new MigrationTransaction(part, 0, latest))
         : IntStream.range(installed, latest)
@@ -52,15 +53,23 @@ record MigrationTransaction(SchemaScripts part, int from, int to) {
             .toList();
   }
 
-  /** The SQL for one of its versions. */
-  List<String> statements(int version, IntFunction<String> followUp) {
-    return Stream.of(
-            version == 1 ? Leftovers.removal(part) : "",
-            from == 0 ? "" : LIMIT_LOCK_WAITS.formatted(tables(version)),
-            part.scripts().get(version - 1).text(),
-            followUp.apply(version))
+  /** Its SQL, and then the follow-up of each version that it reaches. */
+  List<String> statements(IntFunction<String> followUp) {
+    Stream<String> ours =
+        from == 0
+            ? Stream.of(Leftovers.removal(SchemaPart.of(part)), SchemaPart.of(part).installation())
+            : Stream.of(LIMIT_LOCK_WAITS.formatted(tables(to)), part.scripts().get(from).text());
+    return Stream.concat(ours, IntStream.rangeClosed(from + 1, to).mapToObj(followUp))
         .filter(sql -> !sql.isBlank())
         .toList();
+  }
+
+  /** The start of the message for its failure. */
+  String failure() {
+    return from == 0
+        ? "Installing the %s failed, and nothing was changed".formatted(SchemaPart.of(part))
+        : "Migration %s failed, and the schema stays at version %d"
+            .formatted(part.scripts().get(from).name(), from);
   }
 
   private String tables(int version) {

@@ -1,76 +1,22 @@
 package org.outboxconnect.schema;
 
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.schema.internal.SchemaPart;
 import org.outboxconnect.sql.SqlMigrator;
 
 /**
  * Applies the migrations that a database lacks, without Flyway or Liquibase and beside either.
  *
- * <p>It keeps no history table. Each migration creates an object of its own, so the catalog shows
- * the installed version, whichever tool applied it.
+ * <p>It keeps no history table. The catalog shows the installed version, whichever tool applied it.
  */
 public final class SchemaMigrator {
-
-  /** For each migration, a table, function or constraint that it is the first to create. */
-  private static final Map<SchemaScripts, List<String>> MARKERS =
-      Map.of(
-          SchemaScripts.OUTBOX,
-          List.of(
-              "outbox_uuidv7",
-              "outbox_marks",
-              "outbox_partition_ends",
-              "outbox_parked_table",
-              "outbox_registry",
-              "outbox_clear_gap",
-              "outbox_heartbeat",
-              "outbox_recovery_slots",
-              "outbox_adoption_queue",
-              "outbox_replay_queue",
-              "outbox_allow_binary",
-              "outbox_find_problem",
-              "outbox_adoption_held",
-              "outbox_allow_untyped",
-              "outbox_align_owners",
-              "outbox_adoption_warn_order",
-              "outbox_discarded",
-              "outbox_relay_topics",
-              "outbox_held",
-              "outbox_template_refusal",
-              "outbox_copies",
-              "outbox_pending_events",
-              "outbox_merge_constraints"),
-          SchemaScripts.INBOX,
-          List.of(
-              "inbox_consumer_not_blank",
-              "inbox_prune",
-              "inbox_progress",
-              "inbox_first_id",
-              "inbox_record",
-              "inbox_record_local",
-              "inbox_first_time"));
-
-  private static final String INSTALLED =
-      """
-      SELECT nspname, max(version) FROM pg_catalog.unnest(?::name[]) WITH ORDINALITY AS marker (name, version),
-      LATERAL (SELECT relnamespace FROM pg_catalog.pg_class WHERE relname = name
-               UNION ALL SELECT pronamespace FROM pg_catalog.pg_proc WHERE proname = name
-               UNION ALL SELECT connamespace FROM pg_catalog.pg_constraint WHERE conname = name) AS found (oid)
-      JOIN pg_catalog.pg_namespace USING (oid)
-      LEFT JOIN pg_catalog.unnest(pg_catalog.current_schemas(false)) WITH ORDINALITY AS path (nspname, position) USING (nspname)
-      WHERE ? OR position IS NOT NULL GROUP BY found.oid, nspname, position
-      HAVING max(version) < ? OR EXISTS (SELECT FROM pg_catalog.pg_class WHERE relnamespace = found.oid AND relname = ANY (?::name[]))
-      ORDER BY position, nspname
-      """;
 
   private SchemaMigrator() {}
 
@@ -86,10 +32,11 @@ public final class SchemaMigrator {
    * Applies the missing migrations. If none is missing, it needs no privileges. It does not run the
    * files in {@code admin/}. Concurrent calls take turns, and each migration runs once.
    *
-   * <p>A first installation is one transaction. An upgrade commits each migration separately, and
-   * writers can keep running. While another transaction, such as {@code pg_dump}, holds a lock that
-   * a migration needs, the migration is retried for a minute. Each attempt waits 200 ms for a lock
-   * that blocks writers.
+   * <p>It refuses before its first change if a migration would clash with an object of yours, or
+   * change one. A first installation runs the file in {@code install/} in one transaction. An
+   * upgrade commits each migration separately, and writers can keep running. While another
+   * transaction, such as {@code pg_dump}, holds a lock that a migration needs, the migration is
+   * retried for a minute. Each attempt waits 200 ms for a lock that blocks writers.
    *
    * <p>On a database other than PostgreSQL, it calls {@link SqlMigrator} instead.
    *
@@ -102,7 +49,7 @@ public final class SchemaMigrator {
    */
   public static Result migrate(
       DataSource dataSource, SchemaScripts scripts, @Nullable String schema) throws SQLException {
-    markers(scripts);
+    requireMigrations(scripts);
     try (Connection connection = dataSource.getConnection()) {
       if (!SqlMigrator.supports(connection)) {
         return migrate(connection, scripts, schema, version -> "");
@@ -121,7 +68,7 @@ public final class SchemaMigrator {
    * together with each migration, such as an entry in a history table.
    *
    * @param followUp returns the statements to run after the migration with this version, or an
-   *     empty string
+   *     empty string. After a first installation, those of all versions run in order
    */
   public static Result migrate(
       DataSource dataSource,
@@ -129,7 +76,7 @@ public final class SchemaMigrator {
       @Nullable String schema,
       IntFunction<String> followUp)
       throws SQLException {
-    markers(scripts);
+    requireMigrations(scripts);
     try (Connection connection = dataSource.getConnection()) {
       return migrate(connection, scripts, schema, followUp);
     }
@@ -155,18 +102,17 @@ public final class SchemaMigrator {
 
   /**
    * The transactions of {@link #migrate(DataSource, SchemaScripts, String, IntFunction)}, as a
-   * script for psql. It works on the first schema of the search path, and does not retry.
+   * script for psql. It works on the first schema of the search path, does not retry, and does not
+   * look for objects of yours that an upgrade would change.
    *
    * @param installed the version that the schema has; 0 for none
    */
   public static String script(SchemaScripts scripts, int installed, IntFunction<String> followUp) {
-    markers(scripts);
+    requireMigrations(scripts);
     List<String> statements = new ArrayList<>();
     for (MigrationTransaction transaction : MigrationTransaction.after(installed, scripts)) {
       statements.add("BEGIN;");
-      for (int version = transaction.from() + 1; version <= transaction.to(); version++) {
-        statements.addAll(transaction.statements(version, followUp));
-      }
+      statements.addAll(transaction.statements(followUp));
       statements.add("COMMIT;");
     }
     return String.join("\n", statements);
@@ -179,33 +125,10 @@ public final class SchemaMigrator {
    */
   public static Map<String, Integer> versions(Connection connection, SchemaScripts scripts)
       throws SQLException {
-    return versions(connection, scripts, true);
+    return InstalledVersions.read(connection, SchemaPart.of(scripts));
   }
 
-  static Map<String, Integer> versions(
-      Connection connection, SchemaScripts scripts, boolean offPathToo) throws SQLException {
-    List<String> markers = markers(scripts);
-    try (PreparedStatement query = connection.prepareStatement(INSTALLED)) {
-      query.setString(1, "{" + String.join(",", markers) + "}");
-      query.setBoolean(2, offPathToo);
-      query.setInt(3, Leftovers.FIRST_VERSION);
-      query.setString(4, Leftovers.tables(scripts));
-      Map<String, Integer> versions = new LinkedHashMap<>();
-      try (ResultSet rows = query.executeQuery()) {
-        while (rows.next()) {
-          versions.put(rows.getString(1), rows.getInt(2));
-        }
-      }
-      return versions;
-    }
-  }
-
-  private static List<String> markers(SchemaScripts scripts) {
-    List<String> markers = MARKERS.get(scripts);
-    if (markers == null) {
-      throw new IllegalArgumentException(
-          "%s are not migrations. [Hint: call apply(connection) on them]".formatted(scripts));
-    }
-    return markers;
+  private static void requireMigrations(SchemaScripts scripts) {
+    SchemaPart unused = SchemaPart.of(scripts);
   }
 }

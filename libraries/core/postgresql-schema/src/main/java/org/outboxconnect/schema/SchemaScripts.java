@@ -1,13 +1,12 @@
 package org.outboxconnect.schema;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import org.outboxconnect.schema.internal.SchemaFiles;
+import org.outboxconnect.schema.internal.SchemaHistory;
+import org.outboxconnect.schema.internal.SchemaPart;
 
 /**
  * The SQL files of this jar, in the order in which they have to run.
@@ -18,60 +17,28 @@ import java.util.List;
  */
 public enum SchemaScripts {
   /** Table {@code outbox} and its functions; needs the privileges of their owner. */
-  OUTBOX(
-      "migrations/outbox",
-      "V1__outbox.sql",
-      "V2__housekeeping.sql",
-      "V3__partitions.sql",
-      "V4__polling.sql",
-      "V5__registry.sql",
-      "V6__slot_history.sql",
-      "V7__relays.sql",
-      "V8__slot_recovery.sql",
-      "V9__adoption.sql",
-      "V10__replay.sql",
-      "V11__binary_payloads.sql",
-      "V12__delivery_checks.sql",
-      "V13__adoption_checks.sql",
-      "V14__driver_types.sql",
-      "V15__owners.sql",
-      "V16__adoption_order.sql",
-      "V17__discarded_events.sql",
-      "V18__explicit_topics.sql",
-      "V19__held_events.sql",
-      "V20__exact_calls.sql",
-      "V21__safety_copies.sql",
-      "V22__repair_by_cause.sql",
-      "V23__merged_rules.sql"),
+  OUTBOX("migrations/outbox", SchemaHistory.OUTBOX.fileNames()),
 
   /** Table {@code inbox}, its housekeeping and the tables of the consumer, for its database. */
-  INBOX(
-      "migrations/inbox",
-      "V1__inbox.sql",
-      "V2__prune.sql",
-      "V3__consumer.sql",
-      "V4__partitions.sql",
-      "V5__record.sql",
-      "V6__record_checks.sql",
-      "V7__first_time.sql"),
+  INBOX("migrations/inbox", SchemaHistory.INBOX.fileNames()),
 
   /**
    * Roles, publication and replication slot; needs the privileges of a database administrator and
    * runs after {@link #OUTBOX}. Each script may be run again.
    */
-  ADMIN("admin", "1_roles.sql", "2_publication.sql", "3_slot.sql"),
+  ADMIN("admin", List.of("1_roles.sql", "2_publication.sql", "3_slot.sql")),
 
   /** The roles alone, which is all of {@link #ADMIN} that a polling relay needs. */
-  ROLES("admin", "1_roles.sql");
+  ROLES("admin", List.of("1_roles.sql"));
 
   private final String folder;
 
-  @SuppressWarnings("ImmutableEnumChecker") // made by List.of
+  @SuppressWarnings("ImmutableEnumChecker") // made by List.copyOf
   private final List<String> fileNames;
 
-  SchemaScripts(String folder, String... fileNames) {
+  SchemaScripts(String folder, List<String> fileNames) {
     this.folder = folder;
-    this.fileNames = List.of(fileNames);
+    this.fileNames = List.copyOf(fileNames);
   }
 
   /**
@@ -84,12 +51,15 @@ public enum SchemaScripts {
 
   /** Returns the scripts in the order in which they have to run. */
   public List<Script> scripts() {
-    return fileNames.stream().map(name -> new Script(name, read(folder + "/" + name))).toList();
+    return fileNames.stream()
+        .map(name -> new Script(name, SchemaFiles.read(folder + "/" + name)))
+        .toList();
   }
 
   /**
    * Runs the scripts on the first schema of the connection's {@code search_path}, each in a
-   * transaction of its own.
+   * transaction of its own. For {@link #OUTBOX} and {@link #INBOX}, it runs the file in {@code
+   * install/} instead, which has the same result as all their migrations.
    *
    * @param connection open connection with auto-commit on: a replication slot can't be made in a
    *     transaction that has written. Used on the calling thread only, and left open
@@ -106,22 +76,16 @@ public enum SchemaScripts {
     }
     try (Statement statement = connection.createStatement()) {
       statement.setEscapeProcessing(false); // braces in the scripts are JSON and no JDBC escapes
-      for (Script script : scripts()) {
-        statement.execute(script.text());
+      for (String sql : statements()) {
+        statement.execute(sql);
       }
     }
   }
 
-  private static String read(String path) {
-    try (InputStream resource = SchemaScripts.class.getResourceAsStream(path)) {
-      if (resource == null) {
-        throw new IllegalStateException(
-            "Script [%s] is missing beside [%s]. [Hint: the jar is incomplete]"
-                .formatted(path, SchemaScripts.class.getName()));
-      }
-      return new String(resource.readAllBytes(), StandardCharsets.UTF_8);
-    } catch (IOException e) {
-      throw new UncheckedIOException("Cannot read script [%s]".formatted(path), e);
-    }
+  private List<String> statements() {
+    return switch (this) {
+      case OUTBOX, INBOX -> List.of(SchemaPart.of(this).installation());
+      case ADMIN, ROLES -> scripts().stream().map(Script::text).toList();
+    };
   }
 }

@@ -19,7 +19,6 @@ import org.junit.jupiter.api.Test;
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class SchemaMigratorIT {
 
-  /** Also proves that the migrator has a marker for each script. */
   @Test
   void should_recognize_each_outbox_version_that_another_tool_has_installed() throws Exception {
     try (TestDatabase database = TestDatabase.empty(18)) {
@@ -86,9 +85,27 @@ class SchemaMigratorIT {
 
       assertThatThrownBy(
               () -> SchemaMigrator.migrate(dataSource(database), SchemaScripts.INBOX, null))
-          .hasMessageContaining("V3__consumer.sql");
+          .hasMessageContaining("your table inbox_attempt");
       assertThat(database.texts("SELECT tablename FROM pg_tables WHERE schemaname = 'public'"))
           .containsExactly("inbox_attempt");
+    }
+  }
+
+  @Test
+  void should_run_the_follow_up_of_every_version_in_a_first_installation() throws Exception {
+    try (TestDatabase database = TestDatabase.empty(18)) {
+      database.run("CREATE TABLE history (version int)");
+
+      int latest =
+          SchemaMigrator.migrate(
+                  dataSource(database),
+                  SchemaScripts.INBOX,
+                  null,
+                  "INSERT INTO history VALUES (%d)"::formatted)
+              .to();
+
+      assertThat(database.texts("TABLE history"))
+          .isEqualTo(database.texts("SELECT generate_series(1, " + latest + ")"));
     }
   }
 

@@ -110,7 +110,8 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
 
   /** Passes the ID of each event that is held or spilled now, and whether it is parked. */
   void readHeld(BiConsumer<UUID, Boolean> sink) throws SQLException {
-    if (database.holds("SELECT pg_relation_size(to_regclass('outbox_held')) > 0")) {
+    if (database.hasOur("outbox_held")
+        && database.holds("SELECT pg_relation_size('outbox_held') > 0")) {
       database
           .query(
               "SELECT event_id, state = 'parked' FROM outbox_held WHERE outbox_table = ?::regclass",

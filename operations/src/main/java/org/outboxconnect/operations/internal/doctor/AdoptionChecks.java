@@ -11,7 +11,7 @@ record AdoptionChecks(PostgresDatabase database, Report report) {
       "SELECT (pg_identify_object('pg_class'::regclass, source_table, 0)).identity AS name, * FROM outbox_check_adoptions()";
 
   void run() throws Exception {
-    if (!database.holds("SELECT to_regclass('outbox_adoptions') IS NOT NULL")
+    if (!database.hasOur("outbox_adoptions")
         || !database.holds("SELECT true FROM outbox_adoptions")) {
       return;
     }

@@ -44,7 +44,7 @@ record RecordFormat(Context context, Report report, Relay relay) {
 
   private boolean hasAdoption() throws SQLException {
     for (Outbox state : relay.outboxes()) {
-      if (context.database().holds("SELECT to_regclass('outbox_adoptions') IS NOT NULL")
+      if (context.database().hasOur("outbox_adoptions")
           && context.database().holds(ADOPTED, state.table())) {
         return true;
       }

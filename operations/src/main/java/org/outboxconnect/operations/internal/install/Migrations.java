@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.function.IntFunction;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
@@ -20,6 +19,10 @@ import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.schema.internal.NameTakenException;
+import org.outboxconnect.schema.internal.Namesakes;
+import org.outboxconnect.schema.internal.SchemaObject;
+import org.outboxconnect.schema.internal.SchemaPart;
 
 /**
  * The outbox or inbox migrations in one schema.
@@ -36,8 +39,18 @@ record Migrations(SchemaScripts part, String schema, int installed) {
       UPDATE outbox_registry SET possible_gap = 'its slot or publication did not work at the upgrade', possible_gap_at = clock_timestamp()
       WHERE outbox_table = %s::regclass;
       """;
-  private static final Pattern CREATED =
-      Pattern.compile("(?m)^(?:CREATE (?:TABLE|VIEW|FUNCTION|PROCEDURE)|  CONSTRAINT) (\\w+)");
+
+  /** An outbox of the user's choosing can have such a name too. */
+  private static final String SEIZED =
+      """
+      SELECT format('%%s %%I.%%s', kind, nspname, signature) FROM pg_namespace AS home, LATERAL (
+        SELECT 'TABLE', relname::text, relowner FROM pg_class WHERE relnamespace = home.oid AND relkind <> 'i'
+          AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = pg_class.oid AND attname = 'position' AND attidentity <> '')
+        UNION ALL SELECT 'ROUTINE', concat(proname, '(', %s, ')'), proowner FROM pg_proc WHERE pronamespace = home.oid
+      ) AS object (kind, signature, owner)
+      WHERE nspname = ? AND signature = ANY (?::text[]) AND pg_get_userbyid(owner) ~ '^outbox_owner(_|$)' ORDER BY 1
+      """
+          .formatted(SchemaObject.ARGUMENTS);
 
   /** Finds the installation that a command means, or the schema for a new one. */
   static Migrations find(Context context, SchemaScripts part) throws SQLException {
@@ -75,9 +88,9 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     return List.copyOf(SchemaMigrator.versions(database.connection(), part).keySet());
   }
 
-  /** The tables, routines and constraints that a migration creates. */
-  static List<String> objects(SchemaScripts.Script script) {
-    return CREATED.matcher(script.text()).results().map(match -> match.group(1)).toList();
+  /** The objects in the schema that have one of our names. */
+  Namesakes namesakes(PostgresDatabase database) throws SQLException {
+    return Namesakes.read(database.connection(), SchemaPart.of(part), schema, installed);
   }
 
   private static String name(SchemaScripts part) {
@@ -94,6 +107,16 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     return installed >= 7;
   }
 
+  /** Whether the schema lists its objects itself. */
+  boolean hasInventory() {
+    return installed > SchemaPart.of(part).markers().size();
+  }
+
+  /** Whether it has everything that {@code uninstall} uses. */
+  boolean canBeRemoved() {
+    return installed >= (part == SchemaScripts.INBOX ? 3 : 23);
+  }
+
   boolean isCurrent() {
     return installed == part.scripts().size();
   }
@@ -106,7 +129,11 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   /** The missing migrations, without transaction control. */
   List<String> missing(PostgresDatabase database) throws SQLException {
     List<String> statements = createSchema(database);
-    part.scripts().stream().skip(installed).forEach(script -> statements.add(script.text()));
+    if (installed == 0) {
+      statements.add(SchemaPart.of(part).installation());
+    } else {
+      part.scripts().stream().skip(installed).forEach(script -> statements.add(script.text()));
+    }
     return statements;
   }
 
@@ -121,13 +148,9 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   /** Adds the missing migrations, and their entries in the history of Flyway or Liquibase. */
   void plan(Plan plan) throws SQLException {
     PostgresDatabase database = plan.context().database();
-    if (installed == 0
-        && database.holds(
-            "SELECT to_regclass(?) IS NOT NULL", Sql.identifier(schema) + "." + name())) {
-      throw CommandException.refused(
-          "Schema [%s] already has a table named %s".formatted(schema, name()),
-          "choose another one, such as --schema " + SEPARATE_SCHEMA);
-    }
+    Namesakes namesakes = namesakes(database);
+    requireNoObstacle(namesakes);
+    warnOfSeized(plan, namesakes);
     plan.useSchema(schema);
     // An upgrade can stop after any migration, so what belongs to one commits with it.
     Map<Integer, String> followUps = new HashMap<>();
@@ -139,6 +162,31 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     }
     if (!isCurrent()) {
       planMigrations(plan, version -> followUps.getOrDefault(version, ""));
+    }
+  }
+
+  private void requireNoObstacle(Namesakes namesakes) {
+    try {
+      namesakes.requireNoObstacle();
+    } catch (NameTakenException taken) {
+      String other = schema.equals(SEPARATE_SCHEMA) ? "NAME" : SEPARATE_SCHEMA;
+      throw CommandException.refused(
+          taken.problem(),
+          installed == 0 ? "choose another schema with --schema " + other : taken.hint());
+    }
+  }
+
+  /** Nothing has recorded the previous owner, so only the user can give such an object back. */
+  private void warnOfSeized(Plan plan, Namesakes namesakes) throws SQLException {
+    String[] foreign =
+        namesakes.foreign().stream().map(SchemaObject::signature).toArray(String[]::new);
+    for (String object :
+        plan.context().database().query(SEIZED, row -> row.getString(1), schema, foreign)) {
+      plan.context()
+          .output()
+          .warning(
+              "%1$s is not part of the outbox, but belongs to its owner role. An earlier release may have taken it because of its name. [Hint: run `ALTER %1$s OWNER TO your_role`, and grant again what PUBLIC had on it]"
+                  .formatted(object));
     }
   }
 
@@ -173,8 +221,11 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     List<String> printed = createSchema(database);
     printed.add(SchemaMigrator.script(part, installed, followUp));
     plan.sql(
-        "Apply the %s migrations V%d to V%d in schema %s"
-            .formatted(name(), installed + 1, part.scripts().size(), schema),
+        installed == 0
+            ? "Install version %d of the %s in schema %s"
+                .formatted(part.scripts().size(), name(), schema)
+            : "Apply the %s migrations V%d to V%d in schema %s"
+                .formatted(name(), installed + 1, part.scripts().size(), schema),
         printed,
         () -> migrate(plan.context(), followUp));
   }

@@ -98,7 +98,7 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
   /** Every row was written while no relay existed, and none has been published since. */
   private static boolean isFirstInstallation(PostgresDatabase database, Outbox outbox)
       throws SQLException {
-    return database.holds("SELECT to_regclass('outbox_fallback') IS NOT NULL")
+    return database.hasOur("outbox_fallback")
         && database.holds(
             "SELECT NOT EXISTS (SELECT FROM %s AS event WHERE published_at IS NOT NULL OR NOT EXISTS (SELECT FROM outbox_fallback AS flag WHERE flag.outbox_table = %s::regclass AND flag.position = event.position))"
                 .formatted(outbox.table(), Sql.literal(outbox.table())));
@@ -145,7 +145,7 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
 
   private static boolean isOutboxSlot(PostgresDatabase database, String slot, String publication)
       throws SQLException {
-    return database.holds("SELECT to_regclass('outbox_shards') IS NOT NULL")
+    return database.hasOur("outbox_shards")
         && database.holds(
             "SELECT true FROM outbox_shards WHERE slot_name = ? AND publication_name = ? AND outbox_relay_obstacle(outbox_table) IS NULL",
             slot,

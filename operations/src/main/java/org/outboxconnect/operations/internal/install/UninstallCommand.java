@@ -84,7 +84,7 @@ public final class UninstallCommand extends Subcommand {
     plan.useSchema(migrations.schema());
     if (migrations.installed() == 0) {
       plan.note("Schema %s has no %s.".formatted(migrations.schema(), migrations.name()));
-    } else if (inboxOnly ? migrations.installed() < 3 : !migrations.isCurrent()) {
+    } else if (!migrations.canBeRemoved()) {
       throw CommandException.refused(
           "The %s has an older version".formatted(migrations.name()),
           "upgrade it with outboxctl install first");
@@ -116,9 +116,11 @@ public final class UninstallCommand extends Subcommand {
                 discard ? 0 : database.number("SELECT count(*) FROM inbox_parked"),
                 "handle them with outboxctl dead-letters");
     check.run();
+    Removal removal = new Removal(database, migrations);
     plan.step(
-        "Drop the inbox in schema " + migrations.schema(),
-        () -> new Removal(database, migrations).drop(check));
+        "Drop the inbox in schema %s, with its functions and these tables: %s"
+            .formatted(migrations.schema(), String.join(", ", removal.relations())),
+        () -> removal.drop(check));
     plan.warn("Without the inbox, consumers apply redelivered events again.");
   }
 
@@ -149,8 +151,8 @@ public final class UninstallCommand extends Subcommand {
     }
     String tables = outboxes.stream().map(Outbox::table).collect(Collectors.joining(", "));
     plan.step(
-        "End all adoptions, and drop %s with the functions, publications and roles that nothing else uses"
-            .formatted(tables),
+        "End all adoptions, and drop %s with the functions, publications and roles that nothing else uses. These tables and views are dropped: %s"
+            .formatted(tables, String.join(", ", removal.relations())),
         () ->
             removal.drop(
                 () -> {

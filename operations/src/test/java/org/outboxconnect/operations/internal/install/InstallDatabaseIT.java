@@ -56,8 +56,7 @@ class InstallDatabaseIT {
     apply(shop, SchemaScripts.ADMIN.scripts());
   }
 
-  private static void apply(Installation shop, List<SchemaScripts.Script> scripts)
-      throws SQLException {
+  static void apply(Installation shop, List<SchemaScripts.Script> scripts) throws SQLException {
     try (Connection connection = shop.dataSource().getConnection();
         Statement statement = connection.createStatement()) {
       statement.setEscapeProcessing(false);

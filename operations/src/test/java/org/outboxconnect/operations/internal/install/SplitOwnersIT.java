@@ -30,7 +30,7 @@ class SplitOwnersIT {
         FOR object IN
           SELECT 'ROUTINE ' || oid::regprocedure FROM pg_proc WHERE pronamespace = 'public'::regnamespace
           UNION ALL SELECT 'TABLE ' || oid::regclass FROM pg_class
-          WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'v') AND relname NOT IN ('outbox_reads', 'outbox_later')
+          WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'v') AND relname NOT IN ('outbox_reads', 'outbox_copies')
         LOOP
           EXECUTE format('ALTER %s OWNER TO outbox_owner', object);
         END LOOP;
@@ -59,7 +59,6 @@ class SplitOwnersIT {
       sql.execute(
           "CREATE ROLE outbox_owner; CREATE ROLE outbox_writer; CREATE ROLE outbox_relay; CREATE SCHEMA other AUTHORIZATION outbox_owner");
       ctl.run("install", "--yes").exits(0);
-      sql.execute("CREATE TABLE outbox_later (); SELECT outbox_secure_objects('{outbox_later}')");
       sql.execute(SPLIT);
       sql.execute("CREATE TABLE outbox_entry ()"); // the user's, named like one of our functions
       assertThatThrownBy(() -> sql.execute(WRITE)).hasMessageContaining("permission denied");

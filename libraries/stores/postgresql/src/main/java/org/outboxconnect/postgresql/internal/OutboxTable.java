@@ -26,7 +26,7 @@ record OutboxTable(long oid, String name, @Nullable String sequence, String park
       FROM pg_class AS class JOIN pg_namespace AS home ON home.oid = class.relnamespace
       WHERE class.relkind IN ('r', 'p') AND class.oid = (
         SELECT coalesce(to_regclass(convert_from(rtrim(tgargs, '\\x00'), 'UTF8')), named)
-        FROM to_regclass(?) AS named LEFT JOIN pg_trigger ON tgrelid = named AND tgname = 'outbox_forward')
+        FROM to_regclass(?) AS named LEFT JOIN pg_trigger ON tgrelid = named AND tgname = 'outbox_forward' AND tgfoid::regproc::text ~ 'outbox_forward_[0-9a-f]{8}$')
       """;
 
   /** Empty if there is no such table. An adopted table stands for the outbox that it feeds. */

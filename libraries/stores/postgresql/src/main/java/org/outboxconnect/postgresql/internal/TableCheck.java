@@ -69,7 +69,7 @@ final class TableCheck {
       """;
 
   private static final String TRIGGER =
-      "SELECT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = ?::bigint::oid AND tgname = 'outbox_notify')";
+      "SELECT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = ?::bigint::oid AND tgname = 'outbox_notify' AND tgfoid::regproc::text ~ 'outbox_notify_relay$')";
 
   private final Connection connection;
   private final OutboxTable table;

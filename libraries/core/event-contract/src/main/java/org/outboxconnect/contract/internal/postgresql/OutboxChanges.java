@@ -27,7 +27,7 @@ public final class OutboxChanges {
       """
       SELECT EXISTS (
           SELECT FROM pg_trigger JOIN pg_class AS class ON class.oid = tgrelid JOIN pg_namespace AS namespace ON namespace.oid = relnamespace
-          WHERE tgname = 'outbox_forward' AND nspname = ?::name AND relname = ?::name)
+          WHERE tgname = 'outbox_forward' AND tgfoid::regproc::text ~ 'outbox_forward_[0-9a-f]{8}$' AND nspname = ?::name AND relname = ?::name)
         OR NOT ? AND EXISTS (SELECT FROM pg_publication WHERE pubname = ?::name AND puballtables)
       """;
 

@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import javax.sql.DataSource;
+import org.outboxconnect.schema.internal.SchemaHistory;
+import org.outboxconnect.schema.internal.SchemaObject;
 import org.outboxconnect.sql.SqlMigrator;
 import org.outboxconnect.sql.internal.SqlDatabase;
 import org.outboxconnect.sql.internal.UrlDataSource;
@@ -33,7 +35,7 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
       SELECT true FROM pg_class AS class, pg_proc AS list
       WHERE list.oid = to_regprocedure('outbox_object_names()') AND relnamespace = list.pronamespace AND relkind IN ('r', 'v')
         AND relname = ANY (substring(list.prosrc FROM '[{].*[}]')::name[]) AND NOT pg_has_role(list.proowner, relowner, 'USAGE')
-        AND NOT EXISTS (SELECT FROM pg_proc WHERE pronamespace = relnamespace AND proname = relname)
+        AND relname = ANY (?::name[])
       """;
 
   /** The migrations write the schema's name into the functions, as in this declaration. */
@@ -92,7 +94,12 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
 
   /** Whether the functions cannot use some of their tables, which belong to another role. */
   public boolean hasSplitOwners() throws SQLException {
-    return database.holds(HAS_SPLIT_OWNERS);
+    String[] tables =
+        SchemaHistory.OUTBOX.created().stream()
+            .filter(SchemaObject::isTableOrView)
+            .map(SchemaObject::name)
+            .toArray(String[]::new);
+    return database.holds(HAS_SPLIT_OWNERS, (Object) tables);
   }
 
   /** Refuses if {@link #hasSplitOwners}. */

@@ -6,11 +6,14 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.Queries.RowMapper;
+import org.outboxconnect.schema.internal.SchemaHistory;
+import org.outboxconnect.schema.internal.SchemaObject;
 import org.outboxconnect.sql.internal.UrlDataSource;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
@@ -20,7 +23,7 @@ public class PostgresClient implements AutoCloseable {
       """
       SELECT nspname, pg_catalog.pg_table_is_visible(pg_class.oid)
       FROM pg_catalog.pg_class JOIN pg_catalog.pg_namespace ON pg_namespace.oid = relnamespace
-      WHERE relname = ?::name AND relkind IN ('r', 'p') AND nspname = coalesce(?::name, nspname) ORDER BY 1
+      WHERE relname = ?::name AND relkind IN ('r', 'p', 'v') AND nspname = coalesce(?::name, nspname) ORDER BY 1
       """;
 
   /** Statements with a result. */
@@ -103,9 +106,31 @@ public class PostgresClient implements AutoCloseable {
         table);
   }
 
-  /** The schemas that have a table with this name, or the one of {@code --schema}. */
+  /** The schemas that have our table with this name, or the one of {@code --schema}. */
   public List<String> schemasWith(String table) throws SQLException {
-    return query(SCHEMAS_WITH_TABLE, row -> row.getString(1), table, schema);
+    return findOurs(table).stream().map(Found::schema).toList();
+  }
+
+  /** Whether the search path finds a table or view with this name, and it is ours. */
+  public boolean hasOur(String table) throws SQLException {
+    return findOurs(table).stream().anyMatch(Found::visible);
+  }
+
+  private record Found(String schema, boolean visible) {}
+
+  private List<Found> findOurs(String table) throws SQLException {
+    Map<String, List<SchemaObject>> named = SchemaObject.named(connection(), List.of(table));
+    return query(
+            SCHEMAS_WITH_TABLE,
+            row -> new Found(row.getString(1), row.getBoolean(2)),
+            table,
+            schema)
+        .stream()
+        .filter(
+            found ->
+                named.getOrDefault(found.schema(), List.of()).stream()
+                    .anyMatch(SchemaHistory::knows))
+        .toList();
   }
 
   /** The outbox's schema, if {@link #locate} has found it outside the search path. */
@@ -120,13 +145,7 @@ public class PostgresClient implements AutoCloseable {
    * @return the schema; empty if there is no such table
    */
   public Optional<String> locate(String table) throws SQLException {
-    record Found(String schema, boolean visible) {}
-    List<Found> all =
-        query(
-            SCHEMAS_WITH_TABLE,
-            row -> new Found(row.getString(1), row.getBoolean(2)),
-            table,
-            schema);
+    List<Found> all = findOurs(table);
     Optional<String> visible = all.stream().filter(Found::visible).map(Found::schema).findFirst();
     if (all.isEmpty() || visible.isPresent()) {
       return visible;

@@ -95,7 +95,8 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
 
   /** It needs no privilege, which roles of an earlier admin/1_roles.sql lack. */
   private boolean hasHeldEvents() throws SQLException {
-    return database.holds("SELECT pg_relation_size(to_regclass('outbox_held')) > 0");
+    return database.hasOur("outbox_held")
+        && database.holds("SELECT pg_relation_size('outbox_held') > 0");
   }
 
   /** The held copy comes first, because a transient event has no row. */

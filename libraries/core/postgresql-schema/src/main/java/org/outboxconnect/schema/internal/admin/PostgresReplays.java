@@ -114,7 +114,7 @@ public record PostgresReplays(PostgresClient database, String table) implements 
   private long discarded(@Nullable Object[] events) throws SQLException {
     @Nullable Object[] byTheirIds = events.clone();
     byTheirIds[0] = table;
-    return database.holds("SELECT to_regclass('outbox_discarded') IS NULL")
+    return !database.hasOur("outbox_discarded")
         ? 0
         : database.number(
             "SELECT count(*) FROM "

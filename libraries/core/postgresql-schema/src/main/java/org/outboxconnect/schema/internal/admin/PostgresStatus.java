@@ -25,7 +25,8 @@ public record PostgresStatus(PostgresClient database, String table) {
   private static final String HOMES =
       """
       SELECT pronamespace::regnamespace::text FROM pg_catalog.pg_class AS class, pg_catalog.pg_proc AS function
-      WHERE class.oid = pg_catalog.to_regclass(?) AND proname = 'outbox_read_status' AND has_function_privilege(function.oid, 'EXECUTE')
+      WHERE class.oid = pg_catalog.to_regclass(?) AND proname = 'outbox_read_status' AND pronargs = 0 AND 'possible_gap' = ANY (proargnames)
+        AND has_function_privilege(function.oid, 'EXECUTE')
         AND has_schema_privilege(pronamespace, 'USAGE') AND (proowner = relowner OR pg_catalog.pg_function_is_visible(function.oid))
       ORDER BY pronamespace = relnamespace DESC, pg_catalog.pg_function_is_visible(function.oid) DESC
       """;

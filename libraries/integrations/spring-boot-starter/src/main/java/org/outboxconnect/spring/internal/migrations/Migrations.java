@@ -2,15 +2,18 @@ package org.outboxconnect.spring.internal.migrations;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.OutboxMode;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
@@ -26,8 +29,10 @@ public final class Migrations implements InitializingBean {
   private static final Pattern DEFAULT_TABLE =
       Pattern.compile("(?:\"?([^\"]+?)\"?\\.)?\"?outbox\"?");
 
-  /** The starter uses nothing that a later version of the outbox schema has added. */
+  /** The starter uses nothing that a later version of the schema has added. */
   private static final int OLDEST_COMPLETE_OUTBOX = 18;
+
+  private static final int OLDEST_COMPLETE_INBOX = 7;
 
   private final DataSource dataSource;
   private final OutboxProperties properties;
@@ -136,17 +141,17 @@ public final class Migrations implements InitializingBean {
   /** Replacing the starter must not need a DBA. */
   private static boolean worksWithoutUpgrade(
       DataSource database, SchemaScripts scripts, @Nullable String schema) {
-    if (scripts != SchemaScripts.OUTBOX) {
-      return false;
-    }
     try (Connection connection = database.getConnection()) {
       Map<String, Integer> versions = SchemaMigrator.versions(connection, scripts);
-      // The schemas of the search path come first.
-      int installed =
+      List<String> searched =
           schema == null
-              ? versions.values().stream().findFirst().orElse(0)
-              : versions.getOrDefault(schema, 0);
-      return installed >= OLDEST_COMPLETE_OUTBOX;
+              ? Queries.query(
+                  connection, "SELECT unnest(current_schemas(false))", row -> row.getString(1))
+              : List.of(schema);
+      int installed =
+          searched.stream().filter(versions::containsKey).findFirst().map(versions::get).orElse(0);
+      return installed
+          >= (scripts == SchemaScripts.OUTBOX ? OLDEST_COMPLETE_OUTBOX : OLDEST_COMPLETE_INBOX);
     } catch (SQLException unreadable) {
       return false;
     }
@@ -173,6 +178,11 @@ public final class Migrations implements InitializingBean {
         + (properties.getMigrations().isInbox() ? " --inbox --consumer " + role : "");
   }
 
+  private static boolean isNameTaken(SQLException failure) {
+    return Stream.of("42P07", "42710", "42723")
+        .anyMatch(state -> state.equals(failure.getSQLState()));
+  }
+
   /** Returns whether anything was applied. */
   private boolean migrate(
       DataSource database, SchemaScripts scripts, @Nullable String schema, String schemaProperty) {
@@ -187,7 +197,12 @@ public final class Migrations implements InitializingBean {
     } catch (SQLException e) {
       if ("42501".equals(e.getSQLState()) && worksWithoutUpgrade(database, scripts, schema)) {
         LOG.warn(
-            "The role may not upgrade the outbox, which works without that. [Hint: run outboxctl install]");
+            "The role may not upgrade the %s, which works without that. [Hint: run outboxctl install%s]"
+                .formatted(name, scripts == SchemaScripts.INBOX ? " --inbox-only" : ""));
+        return false;
+      } else if (isNameTaken(e) && worksWithoutUpgrade(database, scripts, schema)) {
+        LOG.warn(
+            "Cannot upgrade the %s, which works without that. %s".formatted(name, e.getMessage()));
         return false;
       } else if ("42501".equals(e.getSQLState()) && !isOtherDatabase) {
         throw new IllegalStateException(
@@ -200,8 +215,8 @@ public final class Migrations implements InitializingBean {
             "Cannot migrate the %s. %s".formatted(name, e.getMessage()), e);
       }
       String hint =
-          "42P07".equals(e.getSQLState()) || "42710".equals(e.getSQLState())
-              ? "if that table or type is your own, choose another schema with " + schemaProperty
+          isNameTaken(e)
+              ? "for a new installation, choose another schema with " + schemaProperty
               : "the role must be able to create tables and functions, and the database must be PostgreSQL 14 or later, or one in docs/guides/other-sql-databases.md";
       throw new IllegalStateException(
           "Cannot migrate the %s. %s [Hint: %s; or set outbox.migrations.%s=false]"

@@ -1,0 +1,80 @@
+package org.outboxconnect.schema;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.schema.internal.SchemaHistory;
+import org.outboxconnect.schema.internal.SchemaObject;
+import org.outboxconnect.schema.internal.SchemaPart;
+
+/** Finds the installations in the catalog, which every role may read. */
+final class InstalledVersions {
+
+  /** It reads the function's text, because calling it would need privileges. */
+  private static final String STATED =
+      """
+      SELECT nspname, stated[1]::integer
+      FROM pg_catalog.pg_proc JOIN pg_catalog.pg_namespace ON pg_namespace.oid = pronamespace,
+        pg_catalog.regexp_match(prosrc, 'SELECT ([0-9]{1,9}) -- of Outbox Connect') AS stated
+      WHERE proname = ?::name AND pronargs = 0 AND stated IS NOT NULL
+      """;
+
+  /** A hand-written inbox can have the same three columns, but not this constraint. */
+  private static final String FIRST_INBOX =
+      """
+      SELECT nspname FROM pg_catalog.pg_constraint
+      JOIN pg_catalog.pg_class ON pg_class.oid = conrelid JOIN pg_catalog.pg_namespace ON pg_namespace.oid = relnamespace
+      WHERE conname = ?::name AND relname = 'inbox'
+      """;
+
+  private InstalledVersions() {}
+
+  /** By schema, those on the search path first. A version of a later release counts as our last. */
+  static Map<String, Integer> read(Connection connection, SchemaPart part) throws SQLException {
+    List<String> names =
+        Stream.concat(part.markers().stream(), part.mainTables().stream()).toList();
+    Map<String, List<SchemaObject>> candidates = SchemaObject.named(connection, names);
+    Map<String, Integer> stated = stated(connection, part);
+    List<String> withConstraint =
+        part == SchemaPart.INBOX
+            ? Queries.query(connection, FIRST_INBOX, row -> row.getString(1), part.markers().get(0))
+            : List.of();
+
+    Map<String, Integer> versions = new LinkedHashMap<>();
+    candidates.forEach(
+        (schema, objects) -> {
+          List<SchemaObject> ours = objects.stream().filter(SchemaHistory::knows).toList();
+          // Functions alone are leftovers, and tables alone are somebody's copies.
+          boolean hasTable =
+              ours.stream().map(SchemaObject::name).anyMatch(part.mainTables()::contains);
+          boolean hasFunction = ours.stream().anyMatch(SchemaObject::isRoutine);
+          if (hasTable && (hasFunction || withConstraint.contains(schema))) {
+            int version = stated.getOrDefault(schema, marked(part, ours));
+            versions.put(schema, Math.min(version, part.latest()));
+          }
+        });
+    return versions;
+  }
+
+  private static Map<String, Integer> stated(Connection connection, SchemaPart part)
+      throws SQLException {
+    return Queries.query(
+            connection,
+            STATED,
+            row -> Map.entry(row.getString(1), row.getInt(2)),
+            part + "_installed_version")
+        .stream()
+        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+  }
+
+  private static int marked(SchemaPart part, List<SchemaObject> ours) {
+    return ours.stream()
+        .mapToInt(object -> part.markers().indexOf(object.name()) + 1)
+        .reduce(1, Math::max);
+  }
+}

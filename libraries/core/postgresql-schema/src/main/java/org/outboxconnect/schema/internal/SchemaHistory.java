@@ -1,0 +1,64 @@
+package org.outboxconnect.schema.internal;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The migrations of the outbox or the inbox, with the objects that each creates. It omits the write
+ * functions, which carry a mark in their text. {@code scripts/migration} writes its files.
+ */
+public record SchemaHistory(List<Migration> migrations) {
+
+  /** That of the outbox. */
+  public static final SchemaHistory OUTBOX = parse(SchemaFiles.read("outbox-history.txt"));
+
+  /** That of the inbox. */
+  public static final SchemaHistory INBOX = parse(SchemaFiles.read("inbox-history.txt"));
+
+  /** One file. */
+  public record Migration(String fileName, List<SchemaObject> created) {}
+
+  private static SchemaHistory parse(String text) {
+    List<Migration> migrations = new ArrayList<>();
+    List<SchemaObject> created = new ArrayList<>();
+    for (String line : text.lines().toList()) {
+      if (line.endsWith(".sql")) {
+        created = new ArrayList<>();
+        migrations.add(new Migration(line, created));
+      } else if (line.startsWith(" ")) {
+        String[] fields = line.strip().split("\\|", -1);
+        List<String> shape = fields[3].isEmpty() ? List.of() : List.of(fields[3].split(" ", -1));
+        created.add(
+            new SchemaObject(SchemaObject.Kind.valueOf(fields[0]), fields[1], fields[2], shape));
+      }
+    }
+    return new SchemaHistory(List.copyOf(migrations));
+  }
+
+  /** Whether some migration of either part creates such an object. */
+  public static boolean knows(SchemaObject object) {
+    return Stream.of(OUTBOX, INBOX)
+        .flatMap(history -> history.created().stream())
+        .anyMatch(object::matches);
+  }
+
+  /** In the order of their versions. */
+  public List<String> fileNames() {
+    return migrations.stream().map(Migration::fileName).toList();
+  }
+
+  /** The objects of all versions, including those that a later migration has dropped. */
+  public List<SchemaObject> created() {
+    return created(0, migrations.size());
+  }
+
+  /** The objects that an upgrade from one version to another creates. */
+  public List<SchemaObject> created(int from, int to) {
+    return migrations.stream()
+        .limit(to)
+        .skip(from)
+        .flatMap(migration -> migration.created().stream())
+        .toList();
+  }
+}

@@ -1,0 +1,112 @@
+package org.outboxconnect.schema.internal;
+
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.outboxconnect.contract.internal.Queries;
+
+/**
+ * An object in a schema, described well enough to tell ours from a user's with the same name.
+ *
+ * @param arguments the argument types of a routine, and otherwise empty
+ * @param shape the columns of a table or view, or the result type and parameter names of a routine
+ */
+public record SchemaObject(Kind kind, String name, String arguments, List<String> shape) {
+
+  /** For a row of pg_proc: its {@link #arguments}, whatever the search path is. */
+  public static final String ARGUMENTS =
+      "pg_catalog.replace(pg_catalog.oidvectortypes(proargtypes), pg_catalog.concat(pronamespace::pg_catalog.regnamespace, '.'), '')";
+
+  private static final String NAMED =
+      """
+      SELECT nspname, kind, name, arguments, shape FROM pg_catalog.unnest(?::name[]) AS name, LATERAL (
+        SELECT relnamespace,
+          CASE WHEN relkind IN ('r', 'p') THEN 'TABLE' WHEN relkind = 'v' THEN 'VIEW' WHEN relkind IN ('i', 'I') THEN 'INDEX'
+               WHEN relkind = 'S' THEN 'SEQUENCE' ELSE 'RELATION' END,
+          '', ARRAY(SELECT attname::text FROM pg_catalog.pg_attribute
+                    WHERE attrelid = pg_class.oid AND relkind IN ('r', 'p', 'v') AND attnum > 0 AND NOT attisdropped ORDER BY attnum)
+        FROM pg_catalog.pg_class WHERE relname = name
+        UNION ALL
+        SELECT pronamespace, CASE prokind WHEN 'p' THEN 'PROCEDURE' ELSE 'FUNCTION' END, %s,
+          pg_catalog.array_prepend((SELECT typname::text FROM pg_catalog.pg_type WHERE oid = prorettype), proargnames)
+        FROM pg_catalog.pg_proc WHERE proname = name
+        UNION ALL
+        SELECT typnamespace, 'TYPE', '', '{}' FROM pg_catalog.pg_type WHERE typname = name AND typrelid = 0::oid
+      ) AS found (oid, kind, arguments, shape)
+      JOIN pg_catalog.pg_namespace USING (oid)
+      ORDER BY pg_catalog.array_position(pg_catalog.current_schemas(false), nspname), nspname, name, kind, arguments COLLATE "C"
+      """
+          .formatted(ARGUMENTS);
+
+  /** {@code RELATION} stands for the other kinds of pg_class, such as a materialized view. */
+  public enum Kind {
+    TABLE,
+    VIEW,
+    INDEX,
+    SEQUENCE,
+    RELATION,
+    TYPE,
+    FUNCTION,
+    PROCEDURE
+  }
+
+  /** The objects with these names by schema, those on the search path first. Any role may ask. */
+  public static Map<String, List<SchemaObject>> named(
+      Connection connection, Collection<String> names) throws SQLException {
+    String array = names.stream().distinct().collect(Collectors.joining(",", "{", "}"));
+    return Queries.query(connection, NAMED, row -> Map.entry(row.getString(1), read(row)), array)
+        .stream()
+        .collect(
+            Collectors.groupingBy(
+                Map.Entry::getKey,
+                LinkedHashMap::new,
+                Collectors.mapping(Map.Entry::getValue, Collectors.toList())));
+  }
+
+  private static SchemaObject read(ResultSet row) throws SQLException {
+    return new SchemaObject(
+        Kind.valueOf(row.getString("kind")),
+        row.getString("name"),
+        row.getString("arguments"),
+        List.of((String[]) row.getArray("shape").getArray()));
+  }
+
+  /** Whether it is a function or a procedure. */
+  public boolean isRoutine() {
+    return kind == Kind.FUNCTION || kind == Kind.PROCEDURE;
+  }
+
+  /** Whether it is a table or a view, each of which also occupies the name of a type. */
+  public boolean isTableOrView() {
+    return kind == Kind.TABLE || kind == Kind.VIEW;
+  }
+
+  /** Whether it is the object that a migration has created, perhaps with further columns. */
+  public boolean matches(SchemaObject created) {
+    return kind == created.kind
+        && name.equals(created.name)
+        && arguments.equals(created.arguments)
+        && shape.containsAll(created.shape);
+  }
+
+  /** Whether PostgreSQL refuses to create the other object beside this one. */
+  public boolean blocks(SchemaObject other) {
+    return signature().equals(other.signature()) && (kind != Kind.TYPE || other.isTableOrView());
+  }
+
+  /** Its name as DROP needs it. */
+  public String signature() {
+    return isRoutine() ? name + "(" + arguments + ")" : name;
+  }
+
+  @Override
+  public String toString() {
+    return kind.name().toLowerCase(Locale.ROOT) + " " + signature();
+  }
+}

@@ -1,0 +1,90 @@
+package org.outboxconnect.schema.internal;
+
+import java.util.List;
+import java.util.Locale;
+import org.outboxconnect.schema.SchemaScripts;
+
+/** The two parts that can be installed, each with its own migrations. */
+public enum SchemaPart {
+  OUTBOX,
+  INBOX;
+
+  /** Refuses the {@code admin} files. */
+  public static SchemaPart of(SchemaScripts scripts) {
+    return switch (scripts) {
+      case OUTBOX -> OUTBOX;
+      case INBOX -> INBOX;
+      case ADMIN, ROLES ->
+          throw new IllegalArgumentException(
+              "%s are not migrations. [Hint: call apply(connection) on them]".formatted(scripts));
+    };
+  }
+
+  /** What its migrations create. */
+  public SchemaHistory history() {
+    return this == OUTBOX ? SchemaHistory.OUTBOX : SchemaHistory.INBOX;
+  }
+
+  /** The version of its last migration. */
+  public int latest() {
+    return history().migrations().size();
+  }
+
+  /** The SQL that installs the latest version in a schema that has none. */
+  public String installation() {
+    return SchemaFiles.read("install/" + this + ".sql");
+  }
+
+  /** While one of these tables exists, an installation may have data. */
+  public List<String> mainTables() {
+    return this == OUTBOX
+        ? List.of("outbox", "outbox_marks", "outbox_registry")
+        : List.of("inbox", "inbox_progress", "inbox_attempt", "inbox_parked");
+  }
+
+  /**
+   * For each version that does not state its number, an object that it is the first to create. The
+   * lists are complete. The first one of the inbox is a constraint.
+   */
+  public List<String> markers() {
+    return this == OUTBOX
+        ? List.of(
+            "outbox_create_table",
+            "outbox_marks",
+            "outbox_partition_ends",
+            "outbox_parked_table",
+            "outbox_registry",
+            "outbox_clear_gap",
+            "outbox_heartbeat",
+            "outbox_recovery_slots",
+            "outbox_adoption_queue",
+            "outbox_replay_queue",
+            "outbox_allow_binary",
+            "outbox_find_problem",
+            "outbox_adoption_held",
+            "outbox_allow_untyped",
+            "outbox_align_owners",
+            "outbox_adoption_warn_order",
+            "outbox_discarded",
+            "outbox_relay_topics",
+            "outbox_held",
+            "outbox_template_refusal",
+            "outbox_copies",
+            "outbox_pending_events",
+            "outbox_check_event")
+        : List.of(
+            "inbox_consumer_not_blank",
+            "inbox_prune",
+            "inbox_progress",
+            "inbox_first_id",
+            "inbox_record",
+            "inbox_record_local",
+            "inbox_first_time");
+  }
+
+  /** The prefix of its objects, and the name of its main table. */
+  @Override
+  public String toString() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}

@@ -1,0 +1,701 @@
+-- Installs the latest inbox in the first schema of the search_path, or changes nothing. To upgrade an existing
+-- installation, or with Flyway or Liquibase, use migrations/inbox instead.
+--
+-- scripts/migration assembles this file from schema/src. Do not edit it.
+
+DO $schema$
+DECLARE
+  home CONSTANT text := pg_catalog.quote_ident(pg_catalog.current_schema());
+  checks_bodies CONSTANT text := pg_catalog.current_setting('check_function_bodies');
+BEGIN
+IF home IS NULL THEN
+  RAISE invalid_schema_name USING MESSAGE = 'The search_path has no schema that this role can use.',
+    HINT = 'Create the schema first, or correct search_path.';
+END IF;
+SET LOCAL check_function_bodies = off;
+
+EXECUTE pg_catalog.replace($source$
+CREATE TABLE inbox (
+  consumer    text        NOT NULL,
+  message_id  uuid        NOT NULL,
+  received_at timestamptz NOT NULL DEFAULT now(),
+
+  CONSTRAINT inbox_pkey PRIMARY KEY (consumer, message_id),
+  CONSTRAINT inbox_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]')
+);
+
+-- A plain index: the cheaper BRIN reads the whole table again once freed pages have been reused.
+CREATE INDEX inbox_received_at ON inbox (received_at);
+
+COMMENT ON TABLE inbox IS
+  'The messages that each consumer has applied. A second insert of the same key reveals a duplicate.';
+COMMENT ON COLUMN inbox.consumer IS 'The name of the consumer, unique within this database.';
+COMMENT ON COLUMN inbox.message_id IS 'The event ID, from the header eventId or id.';
+COMMENT ON COLUMN inbox.received_at IS
+  'When the transaction began. Keep rows for longer than Kafka can redeliver their records.';
+
+CREATE TABLE inbox_progress (
+  consumer    text        NOT NULL,
+  topic       text        NOT NULL,
+  partition   integer     NOT NULL,
+  finished_to bigint      NOT NULL,
+  started_to  bigint      NOT NULL,
+  run         uuid        NOT NULL,
+  started_at  timestamptz NOT NULL DEFAULT now(),
+
+  CONSTRAINT inbox_progress_pkey PRIMARY KEY (consumer, topic, partition),
+  CONSTRAINT inbox_progress_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]'),
+  CONSTRAINT inbox_progress_finished_is_started CHECK (finished_to <= started_to)
+) WITH (fillfactor = 50); -- each row is updated twice a batch: on its page, without the index
+
+COMMENT ON TABLE inbox_progress IS
+  'The last batch that InboxConsumer started in each partition. While finished_to is below started_to, the batch is in flight or the process crashed during it.';
+COMMENT ON COLUMN inbox_progress.finished_to IS 'The first offset that is not known to be processed.';
+COMMENT ON COLUMN inbox_progress.started_to IS 'The first offset that was not started.';
+COMMENT ON COLUMN inbox_progress.run IS 'The consumer run that last wrote the row. No other run may finish the batch.';
+
+CREATE TABLE inbox_attempt (
+  consumer      text        NOT NULL,
+  topic         text        NOT NULL,
+  partition     integer     NOT NULL,
+  record_offset bigint      NOT NULL,
+  attempts      integer     NOT NULL,
+  error         text,
+  last_at       timestamptz NOT NULL DEFAULT now(),
+
+  CONSTRAINT inbox_attempt_pkey PRIMARY KEY (consumer, topic, partition, record_offset),
+  CONSTRAINT inbox_attempt_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]'),
+  CONSTRAINT inbox_attempt_at_least_one CHECK (attempts >= 1)
+);
+
+COMMENT ON TABLE inbox_attempt IS
+  'Records that are retried individually because their batch failed. A row is deleted when its record is applied or dead-lettered.';
+COMMENT ON COLUMN inbox_attempt.attempts IS 'Attempts that were started.';
+COMMENT ON COLUMN inbox_attempt.error IS
+  'The exception type and SQLSTATE of the last attempt. NULL while it runs, or if the process crashed during it.';
+
+CREATE TABLE inbox_parked (
+  consumer      text        NOT NULL,
+  topic         text        NOT NULL,
+  partition     integer     NOT NULL,
+  record_offset bigint      NOT NULL,
+  message_key   text,
+  message_id    uuid,
+  reason        text        NOT NULL,
+  error         text,
+  attempts      integer     NOT NULL,
+  parked_at     timestamptz NOT NULL DEFAULT now(),
+  key_hash      bigint      GENERATED ALWAYS AS (hashtextextended(message_key, 0)) STORED,
+  retry         text,
+
+  CONSTRAINT inbox_parked_pkey PRIMARY KEY (consumer, topic, partition, record_offset),
+  CONSTRAINT inbox_parked_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]'),
+  CONSTRAINT inbox_parked_reason CHECK (reason IN ('failed', 'process_ended', 'unreadable', 'waits')),
+  CONSTRAINT inbox_parked_attempts CHECK (attempts >= 0)
+);
+
+-- Finds the first record of a key at once, however many wait behind it. Partial, so that a planner
+-- without statistics never takes it in place of the primary key.
+CREATE INDEX inbox_parked_key ON inbox_parked (key_hash, consumer, topic, partition, record_offset)
+  WHERE key_hash IS NOT NULL;
+
+CREATE INDEX inbox_parked_retry ON inbox_parked (consumer, retry) WHERE retry IS NOT NULL;
+
+COMMENT ON TABLE inbox_parked IS
+  'Dead letters that have not been applied yet. A redrive applies the record and deletes its row. Deleting a row discards the record.';
+COMMENT ON COLUMN inbox_parked.message_key IS
+  'The record key, if it is text. Later records of the key wait if the consumer is configured to keep their order.';
+COMMENT ON COLUMN inbox_parked.message_id IS 'Its id, if it has a valid one.';
+COMMENT ON COLUMN inbox_parked.reason IS
+  'failed (every attempt failed), process_ended (the process crashed during the last attempt), unreadable (no valid ID, or not text) or waits (an earlier record of its key is a dead letter).';
+COMMENT ON COLUMN inbox_parked.error IS
+  'Why the last attempt failed, or what is unreadable. It contains no record data.';
+COMMENT ON COLUMN inbox_parked.key_hash IS 'A hash of the key for the index, whose entries have a size limit.';
+COMMENT ON COLUMN inbox_parked.retry IS
+  'Set it to requested, and the running consumer redrives the record once. It sets running before the attempt, and NULL afterwards.';
+$source$, 'inbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- The table that is there becomes the default partition: no row is moved.
+CREATE FUNCTION inbox_create_partitioned(days_ahead integer DEFAULT 7) RETURNS regclass
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, inbox_home, pg_temp
+AS $function$
+DECLARE
+  old CONSTANT regclass := 'inbox'::regclass;
+  home CONSTANT regnamespace := (SELECT relnamespace FROM pg_class WHERE oid = old);
+  grants text;
+BEGIN
+  IF (SELECT relkind <> 'p' FROM pg_class WHERE oid = old) THEN
+    LOCK TABLE inbox IN ACCESS EXCLUSIVE MODE;
+    ALTER INDEX inbox_pkey RENAME TO inbox_default_pkey;
+    ALTER INDEX inbox_received_at RENAME TO inbox_default_received_at;
+    ALTER TABLE inbox RENAME TO inbox_default;
+    EXECUTE format('CREATE TABLE %s.inbox (LIKE %s INCLUDING CONSTRAINTS INCLUDING DEFAULTS INCLUDING COMMENTS, CONSTRAINT inbox_pkey PRIMARY KEY (consumer, message_id)) PARTITION BY RANGE (message_id)', home, old);
+    EXECUTE format('CREATE INDEX inbox_received_at ON %s.inbox (received_at)', home);
+    EXECUTE format('COMMENT ON TABLE %s.inbox IS %L', home,
+      'The messages that each consumer has applied, partitioned by the day of their IDs. Run inbox_create_partitions daily.');
+    EXECUTE format('ALTER TABLE %s.inbox OWNER TO %s', home, (SELECT relowner::regrole FROM pg_class WHERE oid = old));
+    FOR grants IN
+      SELECT format('GRANT %s ON %s.inbox TO %s%s', privilege_type, home,
+                    CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END, CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END)
+      FROM pg_class, aclexplode(relacl) WHERE oid = old AND grantee <> relowner
+    LOOP
+      EXECUTE grants;
+    END LOOP;
+    EXECUTE format('ALTER TABLE %s.inbox ATTACH PARTITION %s DEFAULT', home, old);
+  END IF;
+  PERFORM inbox_create_partitions(days_ahead);
+  RETURN 'inbox'::regclass;
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_create_partitioned(integer) IS
+  'Partitions the inbox by the day of its UUIDv7 message IDs. The existing table becomes the partition inbox_default. Owner and privileges stay, and the call can be repeated.';
+$source$, 'inbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- A new table that is attached, and not CREATE TABLE … PARTITION OF: that would lock out all consumers.
+CREATE FUNCTION inbox_create_partitions(
+  days_ahead integer DEFAULT 7, first_day date DEFAULT (now() AT TIME ZONE 'UTC')::date
+) RETURNS integer
+LANGUAGE plpgsql VOLATILE
+SET lock_timeout = '100ms'
+SET timezone = 'UTC'
+SET search_path = pg_catalog, inbox_home, pg_temp
+AS $function$
+DECLARE
+  home CONSTANT regnamespace := (SELECT relnamespace FROM pg_class WHERE oid = 'inbox'::regclass);
+  day timestamptz;
+  part text;
+  made integer := 0;
+BEGIN
+  IF (SELECT relkind <> 'p' FROM pg_class WHERE oid = 'inbox'::regclass) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'wrong_object_type',
+      MESSAGE = 'inbox has no partitions. Call inbox_create_partitioned() first.';
+  END IF;
+  IF (days_ahead BETWEEN 0 AND 366 AND isfinite(first_day)) IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('Partitions of the inbox: expected 0 to 366 days ahead of a day, found %s days ahead of %s.',
+                       coalesce(days_ahead::text, 'NULL'), coalesce(first_day::text, 'NULL'));
+  END IF;
+  -- Two calls at once would make the same partitions. Consumers wait neither for this lock nor behind it.
+  LOCK TABLE ONLY inbox IN SHARE UPDATE EXCLUSIVE MODE;
+
+  FOR day IN
+    SELECT candidate FROM generate_series(first_day::timestamptz, first_day::timestamptz + make_interval(days => days_ahead), interval '1 day') AS candidate
+    WHERE NOT EXISTS (SELECT FROM inbox_partitions() WHERE starts < candidate + interval '1 day' AND ends > candidate)
+  LOOP
+    part := format('%s.%I', home, to_char(day, '"inbox_p"YYYYMMDD'));
+    BEGIN
+      EXECUTE format('CREATE TABLE %s (LIKE inbox INCLUDING CONSTRAINTS INCLUDING DEFAULTS)', part);
+      EXECUTE format('ALTER TABLE %s OWNER TO %s', part, (SELECT relowner::regrole FROM pg_class WHERE oid = 'inbox'::regclass));
+      EXECUTE format('ALTER TABLE inbox ATTACH PARTITION %s FOR VALUES FROM (%L) TO (%L)',
+                     part, inbox_first_id(day), inbox_first_id(day + interval '1 day'));
+      made := made + 1;
+    EXCEPTION
+      WHEN check_violation THEN
+        RAISE NOTICE 'No partition for %: inbox_default already holds messages of that day, which stay there.', day::date;
+      WHEN lock_not_available THEN
+        RAISE WARNING 'No partition for % yet: inbox_default is in use.', day::date;
+    END;
+  END LOOP;
+  RETURN made;
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_create_partitions(integer, date) IS
+  'Creates the missing daily (UTC) partitions from first_day to days_ahead days later, and returns their number. Each one locks and scans inbox_default; after waiting 100 ms for that lock, it logs a warning and leaves the day to a later call. Run it daily.';
+$source$, 'inbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE PROCEDURE inbox_drop_partitions(attempts integer DEFAULT 20)
+LANGUAGE plpgsql
+AS $procedure$
+DECLARE
+  empty CONSTANT regclass[] := ARRAY(SELECT partition FROM inbox_home.inbox_partitions() WHERE ends <= pg_catalog.now() - interval '24 hours');
+  names CONSTANT text[] := empty;
+  attempts_left integer := attempts;
+  kept_because text;
+BEGIN
+  FOR nr IN 1 .. pg_catalog.cardinality(empty) LOOP
+    LOOP
+      COMMIT;
+      SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+      kept_because := inbox_home.inbox_drop_partition(empty[nr]);
+      COMMIT;
+      EXIT WHEN kept_because IS NULL OR kept_because = 'it holds messages';
+      attempts_left := attempts_left - 1;
+      EXIT WHEN attempts_left < 1;
+      PERFORM pg_catalog.pg_sleep(0.5); -- holds no lock
+    END LOOP;
+    IF kept_because IS NULL THEN
+      RAISE NOTICE 'Dropped partition %.', names[nr];
+    ELSIF kept_because <> 'it holds messages' THEN
+      RAISE WARNING 'Kept empty partition %: %.', names[nr], kept_because;
+    END IF;
+  END LOOP;
+END
+$procedure$;
+
+COMMENT ON PROCEDURE inbox_drop_partitions(integer) IS
+  'Drops the empty partitions of past days. It locks the inbox briefly, with attempts half a second apart. It commits after each step, so CALL it outside a transaction block. Run it daily.';
+
+-- One attempt in one transaction. Never waits for long: all consumers wait behind a waiting lock.
+CREATE FUNCTION inbox_drop_partition(candidate regclass) RETURNS text
+LANGUAGE plpgsql VOLATILE
+SET lock_timeout = '100ms'
+SET search_path = pg_catalog, inbox_home, pg_temp
+AS $function$
+DECLARE
+  used boolean;
+BEGIN
+  EXECUTE format('SELECT EXISTS (SELECT FROM %s)', candidate) INTO used;
+  IF used THEN
+    RETURN 'it holds messages';
+  END IF;
+  -- Whoever has used the inbox for a second may go on for an hour.
+  PERFORM FROM pg_locks LEFT JOIN pg_stat_activity AS activity USING (pid)
+  WHERE locktype = 'relation' AND granted AND relation IN (SELECT 'inbox'::regclass UNION SELECT candidate UNION SELECT partition FROM inbox_partitions() WHERE starts IS NULL)
+    AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
+    AND pid IS DISTINCT FROM pg_backend_pid()
+    AND (xact_start < clock_timestamp() - interval '1 second') IS NOT FALSE;
+  IF FOUND THEN
+    RETURN 'a transaction that is older than a second uses the inbox';
+  END IF;
+  BEGIN
+    LOCK TABLE ONLY inbox IN ACCESS EXCLUSIVE MODE;
+    EXECUTE format('LOCK TABLE %s IN ACCESS EXCLUSIVE MODE', candidate);
+    EXECUTE format('SELECT EXISTS (SELECT FROM %s)', candidate) INTO used;
+    IF NOT used THEN
+      EXECUTE format('DROP TABLE %s', candidate);
+    END IF;
+    RETURN CASE WHEN used THEN 'it holds messages' END;
+  EXCEPTION
+    WHEN lock_not_available THEN
+      RETURN 'other transactions are using the inbox continuously';
+  END;
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_drop_partition(regclass) IS 'Part of inbox_drop_partitions.';
+$source$, 'inbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION inbox_first_id(moment timestamptz) RETURNS uuid
+LANGUAGE sql STABLE STRICT
+SET search_path = pg_catalog, inbox_home, pg_temp
+AS $function$
+  SELECT rpad(lpad(to_hex(floor(extract(epoch FROM moment) * 1000)::bigint), 12, '0'), 32, '0')::uuid
+$function$;
+
+COMMENT ON FUNCTION inbox_first_id(timestamp with time zone) IS 'Returns the smallest UUIDv7 with this timestamp.';
+$source$, 'inbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION inbox_first_time(consumer text, message_id uuid) RETURNS boolean
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, inbox_home, pg_temp
+AS $function$
+BEGIN
+  RETURN (SELECT count(*) = 0 FROM inbox_record(consumer, ARRAY[message_id]));
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_first_time(text, uuid) IS
+  'Records that the consumer applies this message. Returns true the first time, and false for a duplicate. Call it in the transaction that applies the message.';
+$source$, 'inbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION inbox_id_time(id uuid) RETURNS timestamptz
+LANGUAGE sql STABLE STRICT
+SET search_path = pg_catalog, inbox_home, pg_temp
+AS $function$
+  SELECT to_timestamp(('x' || left(replace(id::text, '-', ''), 12))::bit(48)::bigint / 1000.0)
+$function$;
+
+COMMENT ON FUNCTION inbox_id_time(uuid) IS 'Returns the timestamp of a UUIDv7.';
+$source$, 'inbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- scripts/migration writes the list. It is not a table, because tests truncate tables and a dump can omit their rows.
+CREATE FUNCTION inbox_installed_objects()
+RETURNS TABLE (kind text, name name, arguments text, relation regclass, routine regprocedure)
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  WITH listed (kind, name, arguments) AS (VALUES
+    ('table', 'inbox', NULL),
+    ('table', 'inbox_attempt', NULL),
+    ('function', 'inbox_create_partitioned', 'integer'),
+    ('function', 'inbox_create_partitions', 'integer, date'),
+    ('function', 'inbox_delete_rows', 'regclass, timestamp with time zone, timestamp with time zone, integer'),
+    ('function', 'inbox_drop_partition', 'regclass'),
+    ('procedure', 'inbox_drop_partitions', 'integer'),
+    ('function', 'inbox_empty_partition', 'timestamp with time zone'),
+    ('function', 'inbox_first_id', 'timestamp with time zone'),
+    ('function', 'inbox_first_time', 'text, uuid'),
+    ('function', 'inbox_id_time', 'uuid'),
+    ('function', 'inbox_installed_objects', ''),
+    ('function', 'inbox_installed_version', ''),
+    ('table', 'inbox_parked', NULL),
+    ('function', 'inbox_partitions', ''),
+    ('table', 'inbox_progress', NULL),
+    ('function', 'inbox_prune', 'interval, integer'),
+    ('function', 'inbox_prune_until', 'timestamp with time zone, timestamp with time zone, integer'),
+    ('function', 'inbox_record', 'text, uuid[]'),
+    ('function', 'inbox_record_local', 'text, uuid[]'),
+    ('function', 'inbox_unpark_applied', 'timestamp with time zone')
+  ), home AS (SELECT $name$inbox_home$name$::regnamespace AS schema)
+  SELECT kind, name::name, arguments,
+    (SELECT oid::regclass FROM pg_class
+     WHERE relnamespace = schema AND relname = name::name
+       AND (kind = 'table' AND relkind IN ('r', 'p') OR kind = 'view' AND relkind = 'v')),
+    (SELECT oid::regprocedure FROM pg_proc
+     WHERE pronamespace = schema AND proname = name::name AND replace(oidvectortypes(proargtypes), schema || '.', '') = arguments)
+  FROM listed, home
+$function$;
+
+COMMENT ON FUNCTION inbox_installed_objects() IS
+  'Lists the tables and routines of the inbox, with the argument types of each routine. relation and routine are NULL if the object is missing.';
+$source$, 'inbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- scripts/migration sets the number. Roles without privileges read it from pg_proc, so that line must keep its form.
+CREATE FUNCTION inbox_installed_version() RETURNS integer
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT 8 -- of Outbox Connect
+$function$;
+
+COMMENT ON FUNCTION inbox_installed_version() IS 'Returns the number of the last inbox migration that this schema has.';
+$source$, 'inbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION inbox_partitions(OUT partition regclass, OUT starts timestamptz, OUT ends timestamptz) RETURNS SETOF record
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, inbox_home, pg_temp
+AS $function$
+  SELECT inhrelid::regclass, inbox_id_time(bound[1]::uuid) AS lower_bound, inbox_id_time(bound[2]::uuid)
+  FROM pg_inherits,
+       LATERAL (SELECT pg_get_expr(relpartbound, oid) FROM pg_class WHERE oid = inhrelid) AS bounds (text),
+       LATERAL (SELECT regexp_match(bounds.text, '^FOR VALUES FROM \(''(.+)''\) TO \(''(.+)''\)$')) AS match (bound)
+  WHERE inhparent = 'inbox'::regclass AND bounds.text IS NOT NULL -- as it is for a table that has just been dropped
+  ORDER BY lower_bound
+$function$;
+
+COMMENT ON FUNCTION inbox_partitions() IS
+  'Lists the partitions of the inbox by the timestamps of their IDs. `starts` is inclusive and `ends` exclusive; both are NULL for the default partition.';
+$source$, 'inbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION inbox_prune(keep interval, batch integer DEFAULT 10000) RETURNS integer
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, inbox_home, pg_temp
+AS $function$
+DECLARE
+  cutoff CONSTANT timestamptz := now() - keep;
+BEGIN
+  -- Not keep itself: '1 month -29 days' is positive and ends in the future from a February on.
+  IF (cutoff <= now()) IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('inbox_prune: expected a retention period for applied messages, found %s.', coalesce(keep::text, 'NULL')),
+      HINT = 'For example inbox_prune(''30 days''): longer than the broker can redeliver.';
+  END IF;
+  RETURN (inbox_prune_until(cutoff, '-infinity', batch)).deleted;
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_prune(interval, integer) IS
+  'Deletes up to `batch` messages that were applied more than `keep` ago, oldest first, or truncates one daily partition. Returns their number. Repeat until it returns 0. It also deletes the inbox_parked rows of applied messages, and waits if a redrive has locked one. It does not check Kafka''s retention.';
+$source$, 'inbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION inbox_prune_until(
+  until timestamptz, after timestamptz DEFAULT '-infinity', batch integer DEFAULT 10000,
+  OUT deleted integer, OUT reached timestamptz
+)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, inbox_home, pg_temp
+AS $function$
+DECLARE
+  part regclass;
+  is_default boolean;
+BEGIN
+  IF (until <= now() AND after IS NOT NULL) IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('inbox_prune_until: expected a past timestamp for until and a timestamp for after, found %s and %s.',
+                       coalesce(until::text, 'NULL'), coalesce(after::text, 'NULL'));
+  END IF;
+  IF (batch >= 1) IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('inbox_prune: expected a batch of at least 1 row, found %s.', coalesce(batch::text, 'NULL')),
+      HINT = 'The batch is the maximum number of rows per call. Omit it to use the default.';
+  END IF;
+
+  IF after = '-infinity' THEN -- once for a run: it reads all that is set aside
+    PERFORM inbox_unpark_applied(until);
+  END IF;
+
+  IF (SELECT relkind <> 'p' FROM pg_class WHERE oid = 'inbox'::regclass) THEN
+    SELECT * INTO deleted, reached FROM inbox_delete_rows('inbox', until, after, batch);
+    RETURN;
+  END IF;
+
+  IF current_setting('transaction_isolation') <> 'read committed' THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'active_sql_transaction',
+      MESSAGE = 'inbox_prune: expected READ COMMITTED, because it checks the rows after taking the lock.',
+      HINT = 'Prune a partitioned inbox in a READ COMMITTED transaction.';
+  END IF;
+  reached := after;
+  deleted := inbox_empty_partition(until);
+  IF deleted = 0 THEN
+    -- Row by row where that is the only way: days that a late message keeps, and what fits into no day.
+    FOR part, is_default IN
+      SELECT partition, starts IS NULL FROM inbox_partitions() WHERE starts IS NULL OR ends <= until - interval '24 hours'
+    LOOP
+      SELECT * INTO deleted, reached
+      FROM inbox_delete_rows(part, until, CASE WHEN is_default THEN after ELSE '-infinity' END, batch);
+      reached := CASE WHEN is_default THEN reached ELSE after END;
+      EXIT WHEN deleted > 0;
+    END LOOP;
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_prune_until(timestamp with time zone, timestamp with time zone, integer) IS
+  'Like inbox_prune, for messages that were applied before `until`. Pass the previous `reached` as `after`, to skip the dead rows that earlier calls left. Repeat until `deleted` is 0.';
+
+-- A message can be set aside at one offset and applied at another. Its dead letter outlives every
+-- retention of the source topic, and a redrive would apply it again once the inbox has forgotten it.
+CREATE FUNCTION inbox_unpark_applied(until timestamptz) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, inbox_home, pg_temp
+AS $function$
+BEGIN
+  IF EXISTS (SELECT FROM inbox_parked) THEN -- or all partitions of the inbox would be locked for nothing
+    DELETE FROM inbox_parked AS parked WHERE until > (
+      SELECT received_at FROM inbox WHERE inbox.consumer = parked.consumer AND inbox.message_id = parked.message_id);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_unpark_applied(timestamp with time zone) IS 'Part of inbox_prune.';
+
+-- From "after" on, because whoever begins at the oldest row each time steps over all that it has deleted
+-- until vacuum comes.
+CREATE FUNCTION inbox_delete_rows(
+  part regclass, until timestamptz, after timestamptz, batch integer, OUT deleted integer, OUT reached timestamptz
+)
+LANGUAGE plpgsql VOLATILE
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET search_path = pg_catalog, inbox_home, pg_temp
+AS $function$
+BEGIN
+  EXECUTE format($delete$
+    WITH gone AS (
+      DELETE FROM ONLY %1$s AS inbox WHERE inbox.ctid = ANY (ARRAY(
+        SELECT old.ctid FROM ONLY %1$s AS old
+        WHERE old.received_at >= $1 AND old.received_at < $2
+        ORDER BY old.received_at LIMIT $3
+        FOR UPDATE SKIP LOCKED))
+      RETURNING inbox.received_at)
+    SELECT count(*), coalesce(max(received_at), $1) FROM gone $delete$, part)
+  INTO deleted, reached USING after, until, batch;
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_delete_rows(regclass, timestamp with time zone, timestamp with time zone, integer) IS
+  'Part of inbox_prune.';
+
+-- Empties the oldest partition that holds nothing but old messages. Only that table is locked, and those
+-- who want it wait for a moment: nobody but a consumer of messages as old as it.
+CREATE FUNCTION inbox_empty_partition(until timestamptz) RETURNS integer
+LANGUAGE plpgsql VOLATILE
+SET lock_timeout = '100ms'
+SET search_path = pg_catalog, inbox_home, pg_temp
+AS $function$
+DECLARE
+  part regclass;
+  held integer;
+  young boolean;
+BEGIN
+  FOR part IN SELECT partition FROM inbox_partitions() WHERE ends <= until LOOP
+    EXECUTE format('SELECT count(*) FILTER (WHERE old), bool_or(NOT old) FROM (
+      (SELECT true AS old FROM %1$s WHERE received_at < $1 LIMIT 1) UNION ALL
+      (SELECT false FROM %1$s WHERE received_at >= $1 LIMIT 1)) AS found', part)
+    INTO held, young USING until;
+    CONTINUE WHEN held = 0 OR young;
+    BEGIN
+      EXECUTE format('SELECT count(*) FROM %s', part) INTO held;
+      EXECUTE format('LOCK TABLE %s IN ACCESS EXCLUSIVE MODE', part);
+      EXECUTE format('SELECT EXISTS (SELECT FROM %s WHERE received_at >= $1)', part) INTO young USING until;
+      IF NOT young THEN
+        EXECUTE format('TRUNCATE %s', part);
+        RETURN held;
+      END IF;
+    EXCEPTION
+      WHEN lock_not_available OR undefined_table THEN
+        RAISE NOTICE 'Partition % is in use; a later run empties it.', part;
+    END;
+  END LOOP;
+  RETURN 0;
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_empty_partition(timestamp with time zone) IS 'Part of inbox_prune.';
+$source$, 'inbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Repeats are rare, and ON CONFLICT makes each row pay for them: it searches the index once more, takes a
+-- lock and writes a second WAL record. So a plain insert comes first. Little is lost when that fails: repeats
+-- are older than the rest, and ids of version 7 sort by age.
+--
+-- Both insert in the order of the ids, or two batches that overlap could wait for each other.
+--
+-- No search_path of its own: it finds the inbox that an INSERT of its caller finds, and has no more rights.
+CREATE FUNCTION inbox_record(consumer text, message_ids uuid[]) RETURNS SETOF uuid
+LANGUAGE plpgsql VOLATILE
+AS $function$
+#variable_conflict use_column
+BEGIN
+  -- The caller commits a Kafka offset after this transaction.
+  IF pg_catalog.current_setting('synchronous_commit') = 'off' THEN
+    PERFORM pg_catalog.set_config('synchronous_commit', 'on', true);
+  END IF;
+  BEGIN
+    -- Inserts nothing, but needs the key and the privilege to read it.
+    INSERT INTO inbox (consumer, message_id) SELECT NULL, NULL WHERE false ON CONFLICT (consumer, message_id) DO NOTHING;
+    -- V5 explains why a plain insert comes first, and why both are ordered.
+    INSERT INTO inbox (consumer, message_id)
+    SELECT inbox_record.consumer, id FROM pg_catalog.unnest(message_ids) AS id ORDER BY id;
+  EXCEPTION
+    WHEN invalid_column_reference THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'invalid_column_reference',
+        MESSAGE = 'Table inbox cannot detect duplicates, because it has no unique key on (consumer, message_id).',
+        HINT = 'Give it PRIMARY KEY (consumer, message_id), and drop any other key on message_id.';
+    WHEN unique_violation THEN
+      -- A conflict on any other index is an error, not a duplicate.
+      RETURN QUERY
+        WITH inserted AS (
+          INSERT INTO inbox (consumer, message_id)
+          SELECT inbox_record.consumer, id FROM pg_catalog.unnest(message_ids) AS id ORDER BY id
+          ON CONFLICT (consumer, message_id) DO NOTHING RETURNING message_id)
+        SELECT pg_catalog.unnest(message_ids) EXCEPT SELECT message_id FROM inserted;
+  END;
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_record(text, uuid[]) IS
+  'Records that the consumer applies these messages, and returns the IDs that were already recorded: skip those. Call it in the transaction that applies the others.';
+$source$, 'inbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION inbox_record_local(consumer text, message_ids uuid[]) RETURNS SETOF uuid
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, inbox_home, pg_temp
+AS $function$
+BEGIN
+  RETURN QUERY SELECT inbox_record(consumer, message_ids);
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_record_local(text, uuid[]) IS
+  'Like inbox_record, but always uses the inbox in the schema of this function.';
+$source$, 'inbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- PostgreSQL accepts two routines that differ only in optional arguments, but then rejects calls as ambiguous.
+DO $block$
+DECLARE
+  callers_path CONSTANT text := pg_catalog.current_setting('search_path');
+  new_names CONSTANT name[] := ARRAY(SELECT name FROM inbox_installed_objects());
+  ambiguous text;
+BEGIN
+  SET LOCAL search_path = pg_catalog, pg_temp;
+  SELECT string_agg(other.oid::regprocedure::text, ', ' ORDER BY other.proname) INTO ambiguous
+  FROM inbox_home.inbox_installed_objects() AS object
+  JOIN pg_proc AS ours ON ours.oid = object.routine
+  JOIN pg_proc AS other ON (other.pronamespace, other.proname) = (ours.pronamespace, ours.proname) AND other.oid <> ours.oid,
+  greatest(ours.pronargs - ours.pronargdefaults, other.pronargs - other.pronargdefaults) AS required
+  WHERE object.name = ANY (new_names) AND required <= least(ours.pronargs, other.pronargs)
+    AND ours.proargtypes[0 : required - 1] = other.proargtypes[0 : required - 1];
+  IF ambiguous IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'duplicate_function',
+      MESSAGE = format('Calls of your %s would become ambiguous, because the inbox has a routine with the same name.', ambiguous),
+      HINT = 'Rename yours, or choose another schema for a new installation, such as outbox_connect.';
+  END IF;
+  PERFORM set_config('search_path', callers_path, true);
+END
+$block$;
+$source$, 'inbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- The owner and the privileges of new objects. Every routine of the inbox runs with its caller's privileges.
+DO $block$
+DECLARE
+  callers_path CONSTANT text := pg_catalog.current_setting('search_path');
+  new_names CONSTANT name[] := ARRAY(SELECT name FROM inbox_installed_objects());
+  for_everyone CONSTANT name[] := '{
+    inbox_record, inbox_record_local, inbox_first_time, inbox_installed_version, inbox_installed_objects}';
+  keeps_default_privileges CONSTANT name[] := '{
+    inbox, inbox_progress, inbox_attempt, inbox_parked, inbox_first_id, inbox_id_time, inbox_partitions,
+    inbox_prune_until, inbox_delete_rows, inbox_empty_partition, inbox_unpark_applied}';
+  owner regrole;
+  object record;
+BEGIN
+  SET LOCAL search_path = pg_catalog, pg_temp;
+  SELECT relowner INTO STRICT owner FROM pg_class WHERE oid = $name$inbox_home.inbox$name$::regclass;
+  FOR object IN
+    SELECT name, coalesce('TABLE ' || relation, 'ROUTINE ' || routine) AS identity
+    FROM inbox_home.inbox_installed_objects() WHERE name = ANY (new_names)
+  LOOP
+    IF object.name = ANY (for_everyone) THEN
+      EXECUTE format('GRANT EXECUTE ON %s TO PUBLIC', object.identity);
+    ELSIF object.name <> ALL (keeps_default_privileges) THEN
+      EXECUTE format('REVOKE ALL ON %s FROM PUBLIC', object.identity);
+    END IF;
+    EXECUTE format('ALTER %s OWNER TO %s', object.identity, owner);
+  END LOOP;
+  PERFORM set_config('search_path', callers_path, true);
+END
+$block$;
+$source$, 'inbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- The consumer looks up the key of every record, and would fail at one that the encoding cannot represent.
+DO $block$
+BEGIN
+  IF pg_catalog.getdatabaseencoding() <> 'UTF8' THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'feature_not_supported',
+      MESSAGE = pg_catalog.format('Tables of the consumer: expected a database in UTF8, found %s.', pg_catalog.getdatabaseencoding()),
+      HINT = 'Inbox alone needs only V1 and V2 of migrations/inbox, and V5 for lists. Run those files by hand.';
+  END IF;
+END
+$block$;
+
+-- Neither keys nor IDs. Without USAGE on the schema, a grant on the table has no effect.
+GRANT SELECT (consumer, reason, parked_at) ON inbox_parked TO pg_monitor;
+DO $block$
+BEGIN
+  IF NOT pg_catalog.has_schema_privilege('pg_monitor', pg_catalog.current_schema(), 'USAGE') THEN
+    EXECUTE pg_catalog.format('GRANT USAGE ON SCHEMA %I TO pg_monitor', pg_catalog.current_schema());
+  END IF;
+END
+$block$;
+$source$, 'inbox_home', home);
+
+PERFORM pg_catalog.set_config('check_function_bodies', checks_bodies, true);
+END
+$schema$;

@@ -1,0 +1,9796 @@
+-- Installs the latest outbox in the first schema of the search_path, or changes nothing. To upgrade an existing
+-- installation, or with Flyway or Liquibase, use migrations/outbox instead.
+--
+-- scripts/migration assembles this file from schema/src. Do not edit it.
+
+DO $schema$
+DECLARE
+  home CONSTANT text := pg_catalog.quote_ident(pg_catalog.current_schema());
+  checks_bodies CONSTANT text := pg_catalog.current_setting('check_function_bodies');
+BEGIN
+IF home IS NULL THEN
+  RAISE invalid_schema_name USING MESSAGE = 'The search_path has no schema that this role can use.',
+    HINT = 'Create the schema first, or correct search_path.';
+END IF;
+SET LOCAL check_function_bodies = off;
+
+EXECUTE pg_catalog.replace($source$
+-- At the end of an installation, outbox_merge_constraints hands these checks to outbox_check_event.
+CREATE TABLE outbox (
+  id             uuid        NOT NULL,
+  aggregate_type text        NOT NULL,
+  aggregate_id   text        NOT NULL,
+  event_type     text        NOT NULL,
+  payload        jsonb       NOT NULL,
+  headers        jsonb       NOT NULL DEFAULT '{}',
+  created_at     timestamptz NOT NULL DEFAULT now(),
+  published_at   timestamptz,
+  position       bigint      GENERATED ALWAYS AS IDENTITY,
+
+  CONSTRAINT outbox_pkey PRIMARY KEY (id),
+
+  -- What the relay could never deliver is refused here: further on, one bad row stops all the others.
+  -- COLLATE "C" keeps the meaning of a-z and of a blank apart from the database's locale. PostgreSQL
+  -- parses the conditions anew for each INSERT, so long ones cost more than long values.
+  CONSTRAINT outbox_aggregate_type_topic_characters CHECK (
+    aggregate_type COLLATE "C" !~ '[^a-zA-Z0-9._-]|^\.{0,2}$'),
+  -- Kafka allows 249 characters, '.events' takes 7.
+  CONSTRAINT outbox_aggregate_type_topic_length CHECK (length(aggregate_type) <= 242),
+  CONSTRAINT outbox_aggregate_id_not_blank CHECK (aggregate_id COLLATE "C" ~ '[^[:space:]]'),
+  CONSTRAINT outbox_event_type_not_blank CHECK (event_type COLLATE "C" ~ '[^[:space:]]'),
+  CONSTRAINT outbox_headers_object CHECK (jsonb_typeof(headers) = 'object'),
+  -- The relay sets these itself, and stops at a row that does, too.
+  CONSTRAINT outbox_headers_not_reserved CHECK (NOT jsonb_path_exists(
+    headers,
+    '$.keyvalue().key ? (@ like_regex "^(id|eventId|eventType|createdAt)$|^__debezium|^__connect" && @ != "__connect.outbox.payload")',
+    silent => true)),
+  -- Both together stay below the 1 MiB that Kafka's producer and broker accept by default. The text
+  -- is measured, not the stored form: 1e131071 is stored in a few bytes and sent in 131,072.
+  -- A binary payload is stored as Base64, which is a third longer.
+  CONSTRAINT outbox_payload_size CHECK (
+    octet_length(payload::text) <= CASE WHEN headers ? '__connect.outbox.payload' THEN 1200002 ELSE 900000 END),
+  CONSTRAINT outbox_key_and_headers_size CHECK (
+    octet_length(aggregate_id) + octet_length(event_type) + octet_length(headers::text) <= 65536)
+);
+
+-- Transient rows are born with published_at set, so they never touch this index.
+CREATE INDEX outbox_unpublished ON outbox (position) WHERE published_at IS NULL;
+
+-- A transient table consists of dead rows. The default of 20 % counts from a table that is empty, and
+-- the cost delay lets it grow faster than it is cleaned. How often the launcher looks at all is
+-- autovacuum_naptime, a setting of the server.
+ALTER TABLE outbox SET (
+  autovacuum_vacuum_scale_factor = 0,
+  autovacuum_vacuum_threshold = 1000,
+  autovacuum_vacuum_cost_delay = 0,
+  toast.autovacuum_vacuum_scale_factor = 0,
+  toast.autovacuum_vacuum_threshold = 1000,
+  toast.autovacuum_vacuum_cost_delay = 0
+);
+
+-- Finds what outbox_cleanup deletes. Transient rows are born with published_at = created_at, the now() of
+-- one transaction; rows that are published later differ. So a transient insert never touches this index.
+-- See docs/development/rationale.md#why-does-the-index-of-cleanup-compare-two-columns.
+CREATE INDEX outbox_published ON outbox (published_at) WHERE published_at <> created_at;
+
+COMMENT ON TABLE outbox IS
+  'Events to publish to Kafka. Write them in the business transaction, with the functions <table>_write, <table>_append or <table>_emit.';
+COMMENT ON COLUMN outbox.id IS
+  'The event ID, by default a UUIDv7. Consumers detect duplicates by it. Sent as the headers `id` and `eventId`.';
+COMMENT ON COLUMN outbox.aggregate_type IS 'The kind of entity that changed, such as `order`. It selects the topic.';
+COMMENT ON COLUMN outbox.aggregate_id IS 'The entity that changed. Sent as the record key.';
+COMMENT ON COLUMN outbox.event_type IS 'What happened, such as OrderPlaced. Sent as the header eventType.';
+COMMENT ON COLUMN outbox.payload IS 'The record value, sent as jsonb text output.';
+COMMENT ON COLUMN outbox.headers IS
+  'A JSON object with one member per record header. Values other than strings are sent as JSON text, and null is omitted.';
+COMMENT ON COLUMN outbox.created_at IS 'When the transaction began, by the database clock.';
+COMMENT ON COLUMN outbox.published_at IS
+  'NULL until the event is known to be published. A transient row that is deleted at once has it set on insert.';
+COMMENT ON COLUMN outbox.position IS 'Insertion order, with gaps. It can differ from commit order.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE TABLE outbox_adoptions (
+  source_table     regclass NOT NULL,
+  outbox_table     regclass NOT NULL,
+  id               uuid     NOT NULL,
+  columns          jsonb    NOT NULL,
+  constants        jsonb    NOT NULL,
+  header_columns   jsonb    NOT NULL,
+  backlog          text     NOT NULL CHECK (backlog IN ('table', 'slot', 'none')),
+  slot_name        text,
+  publication_name text,
+  state            text     NOT NULL CHECK (state IN ('queueing', 'draining', 'done')),
+  source_schema    name,
+  source_name      name,
+  waiting          text,
+  waiting_columns  text[],
+  order_by         text,
+  send_updates     boolean,
+  send_early       boolean,
+  tracking         text     CHECK (tracking IN ('marker', 'list', 'none')),
+  presumed_sent    text,
+  has_gap          boolean,
+  is_salted        boolean  DEFAULT false,
+  trigger_version  integer  DEFAULT 1,
+
+  CONSTRAINT outbox_adoptions_pkey PRIMARY KEY (source_table)
+);
+
+COMMENT ON TABLE outbox_adoptions IS
+  'One row per table whose inserts are forwarded to an outbox. Change it with outbox_adopt.';
+COMMENT ON COLUMN outbox_adoptions.id IS
+  'Names the trigger function, and is the namespace of the UUIDs that are derived from other IDs.';
+COMMENT ON COLUMN outbox_adoptions.columns IS 'The column of source_table for each field of an event.';
+COMMENT ON COLUMN outbox_adoptions.constants IS 'The value of each field that has no column.';
+COMMENT ON COLUMN outbox_adoptions.header_columns IS 'The column for each additional header.';
+COMMENT ON COLUMN outbox_adoptions.backlog IS 'Where the events were that the previous relay had not published.';
+COMMENT ON COLUMN outbox_adoptions.source_name IS
+  'With source_schema, the name of source_table at the last call of outbox_adopt. It reveals a replaced table.';
+COMMENT ON COLUMN outbox_adoptions.waiting IS
+  'The condition for rows that are to be sent. NULL: unmarked rows, and every insert.';
+COMMENT ON COLUMN outbox_adoptions.waiting_columns IS 'Private: the columns that waiting reads.';
+COMMENT ON COLUMN outbox_adoptions.tracking IS
+  'What shows that a row has been forwarded: its marker column, a list in outbox_adoption_rows, or none.';
+COMMENT ON COLUMN outbox_adoptions.presumed_sent IS
+  'Private: the condition for rows that an unfinished adoption lists without sending them.';
+COMMENT ON COLUMN outbox_adoptions.has_gap IS
+  'Private: whether an unfinished adoption repairs a lost trigger, so that a listed ID may have been reused.';
+COMMENT ON COLUMN outbox_adoptions.is_salted IS
+  'Private: whether derived UUIDs also depend on the row, so that a reused ID gets another one.';
+COMMENT ON COLUMN outbox_adoptions.trigger_version IS 'Private: 1 for a trigger from before V13.';
+
+-- It has the constraints of an outbox, but not the columns by which relays recognise one.
+CREATE TABLE outbox_adoption_queue (
+  LIKE outbox INCLUDING CONSTRAINTS INCLUDING DEFAULTS,
+  adoption_id uuid   NOT NULL,
+  queue_order bigint GENERATED BY DEFAULT AS IDENTITY,
+
+  CONSTRAINT outbox_adoption_queue_pkey PRIMARY KEY (adoption_id, queue_order),
+  CONSTRAINT outbox_adoption_queue_event UNIQUE (adoption_id, id)
+);
+ALTER TABLE outbox_adoption_queue DROP COLUMN position, DROP COLUMN created_at, DROP COLUMN published_at;
+ALTER TABLE outbox_adoption_queue RENAME COLUMN id TO event_id;
+
+COMMENT ON TABLE outbox_adoption_queue IS 'Private: the events of a table whose adoption has not finished.';
+
+CREATE TABLE outbox_adoption_rows (
+  adoption_id uuid NOT NULL,
+  source_id   text COLLATE "C" NOT NULL,
+  fingerprint bigint[],
+  listed_at   timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
+  PRIMARY KEY (adoption_id, source_id)
+);
+
+CREATE INDEX outbox_adoption_rows_newest ON outbox_adoption_rows (adoption_id, listed_at);
+
+COMMENT ON TABLE outbox_adoption_rows IS
+  'Private: the forwarded rows of adopted tables that are not marked. An entry is deleted with its row.';
+COMMENT ON COLUMN outbox_adoption_rows.fingerprint IS
+  'Hashes of the row''s key and type, creation time, and payload, which reveal a reused ID. NULL if the row was inserted, but was not waiting.';
+
+CREATE TABLE outbox_adoption_held (
+  adoption_id uuid NOT NULL,
+  held_order  bigint GENERATED ALWAYS AS IDENTITY,
+  is_update   boolean NOT NULL,
+  source_row  json NOT NULL,
+  PRIMARY KEY (adoption_id, held_order)
+);
+
+COMMENT ON TABLE outbox_adoption_held IS
+  'Rows of adopted tables that wait for outbox_adopt: inserts that no longer fit the mapping, and updates that changed an event.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE TABLE outbox_slots (
+  slot_name         text NOT NULL,
+  decodable_with    oid,
+  undecodable_at    pg_lsn,
+  in_repair         boolean NOT NULL DEFAULT false,
+  relay_publication text,
+  relay_cluster     text,
+  relay_lsn         pg_lsn,
+
+  CONSTRAINT outbox_slots_pkey PRIMARY KEY (slot_name)
+);
+
+COMMENT ON TABLE outbox_slots IS 'Private: what is known about each replication slot of an outbox.';
+COMMENT ON COLUMN outbox_slots.decodable_with IS
+  'The publication that is known to be older than every change in the slot.';
+COMMENT ON COLUMN outbox_slots.undecodable_at IS
+  'The confirmed_flush_lsn from which decoding failed. Void once the slot has moved.';
+COMMENT ON COLUMN outbox_slots.in_repair IS
+  'Keeps writers and OutboxCdcSource away until recovery/repair_slot.sql has finished.';
+COMMENT ON COLUMN outbox_slots.relay_publication IS 'The publication with which OutboxCdcSource reads the slot.';
+COMMENT ON COLUMN outbox_slots.relay_cluster IS 'outbox_cluster() at the relay''s last check.';
+COMMENT ON COLUMN outbox_slots.relay_lsn IS
+  'The highest LSN that OutboxCdcSource has confirmed. It is written first, so a slot beyond it was recreated or advanced by something else.';
+
+-- A table of its own, so that neither the outbox tables nor the transient write path change.
+CREATE TABLE outbox_fallback (
+  outbox_table      regclass NOT NULL,
+  lsn               pg_lsn   NOT NULL,
+  position          bigint   NOT NULL,
+  id                uuid     NOT NULL,
+  shard_hash        bigint   NOT NULL,
+  system_identifier bigint   NOT NULL,
+  retained          boolean  NOT NULL DEFAULT false,
+
+  CONSTRAINT outbox_fallback_pkey PRIMARY KEY (outbox_table, position, id)
+);
+
+CREATE INDEX outbox_fallback_order ON outbox_fallback (outbox_table, lsn, position);
+
+COMMENT ON TABLE outbox_fallback IS
+  'Private: flags the fallback rows, which are events that stayed in an outbox table because no working slot existed. OutboxCdcSource publishes and deletes them.';
+COMMENT ON COLUMN outbox_fallback.lsn IS
+  'The WAL position just after the insert. The row is published before any change from there on.';
+COMMENT ON COLUMN outbox_fallback.system_identifier IS 'The cluster that the LSN belongs to.';
+COMMENT ON COLUMN outbox_fallback.retained IS
+  'A RETAINED row that a retired or repaired slot did not deliver. It is marked as published instead of deleted.';
+
+CREATE TABLE outbox_heartbeat (
+  slot_name         text        NOT NULL,
+  beat_at           timestamptz NOT NULL,
+  lsn               bigint      NOT NULL, -- Debezium logs a warning for each pg_lsn column
+  system_identifier bigint      NOT NULL,
+  acknowledged      timestamptz,
+
+  CONSTRAINT outbox_heartbeat_pkey PRIMARY KEY (slot_name, beat_at, lsn)
+);
+
+COMMENT ON TABLE outbox_heartbeat IS
+  'Private: published rows that let a slot advance while its outboxes are idle. A slot that has confirmed lsn has been read up to beat_at.';
+COMMENT ON COLUMN outbox_heartbeat.acknowledged IS
+  'The beat_at of an earlier heartbeat up to which Kafka had acknowledged every record. Only outbox_status may rely on it.';
+
+CREATE TABLE outbox_reads (
+  slot_name    text NOT NULL,
+  outbox_table regclass NOT NULL,
+  relay_lsn    pg_lsn,
+  read_lsn     pg_lsn NOT NULL,
+  lost_lsn     pg_lsn,
+  PRIMARY KEY (slot_name, outbox_table)
+);
+
+-- The link only makes it change owner, and be dropped, with the other objects.
+CREATE SEQUENCE outbox_separator OWNED BY outbox_reads.read_lsn;
+COMMENT ON SEQUENCE outbox_separator IS
+  'Private: <table>_emit sets it to write a WAL record. Its value has no meaning.';
+
+-- Liquibase's drop-first drops a table and then its sequence, which fails, unless the default of the owning column
+-- names the sequence. Every insert supplies this column, so the default is never evaluated.
+ALTER TABLE outbox_reads ALTER read_lsn SET DEFAULT '0/0'::pg_catalog.pg_lsn + pg_catalog.nextval('outbox_separator');
+
+COMMENT ON TABLE outbox_reads IS 'Private: what OutboxCdcSource has read from each outbox.';
+COMMENT ON COLUMN outbox_reads.relay_lsn IS
+  'A copy of outbox_slots.relay_lsn. The row does not apply if they differ, because a relay without probes has taken over.';
+COMMENT ON COLUMN outbox_reads.read_lsn IS 'The LSN of the newest row or probe that has arrived from this outbox.';
+COMMENT ON COLUMN outbox_reads.lost_lsn IS 'Set when a probe did not arrive, until a later row does.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE TABLE outbox_copies (
+  lsn pg_lsn NOT NULL,
+  written_at timestamptz NOT NULL,
+  outbox_table regclass NOT NULL,
+  shards integer NOT NULL,
+  shard integer NOT NULL,
+  tiebreaker integer NOT NULL,
+  event_id uuid NOT NULL,
+  event json NOT NULL,
+  PRIMARY KEY (outbox_table, shards, shard, lsn, tiebreaker)
+) WITH (autovacuum_vacuum_scale_factor = 0.05);
+
+COMMENT ON TABLE outbox_copies IS 'Private: safety copies of transient events that a slot may not have delivered.';
+COMMENT ON COLUMN outbox_copies.lsn IS 'Not before the event''s own WAL record, and before its commit.';
+COMMENT ON COLUMN outbox_copies.shards IS
+  'The outbox''s number of shards when shard was computed. 0 for an event that recovery is moving out of a slot.';
+COMMENT ON COLUMN outbox_copies.tiebreaker IS
+  'The writer''s process ID, because two can see one LSN. Negative for a copy by outboxctl spill.';
+COMMENT ON COLUMN outbox_copies.event IS 'The row by column name. A column that is missing gets its default.';
+
+CREATE TABLE outbox_copying (
+  slot_name text PRIMARY KEY,
+  system_identifier bigint NOT NULL,
+  read_from pg_lsn,
+  healthy_age interval,
+  relay_cluster text,
+  enabled_at timestamptz,
+  acknowledged_at timestamptz,
+  forced_at timestamptz,
+  spilled_at timestamptz,
+  copied_lsn pg_lsn
+);
+
+COMMENT ON TABLE outbox_copying IS
+  'Private: for each slot, when writers store safety copies, and which of them the slot cannot deliver.';
+COMMENT ON COLUMN outbox_copying.system_identifier IS 'The cluster that the LSNs of the copies belong to.';
+COMMENT ON COLUMN outbox_copying.read_from IS
+  'The slot has skipped nothing since this LSN, so only earlier copies are restored. NULL until a connector has taken the slot.';
+COMMENT ON COLUMN outbox_copying.healthy_age IS
+  'How old acknowledged_at gets while the connector is healthy. NULL unless it deletes copies, and then writers store none.';
+COMMENT ON COLUMN outbox_copying.relay_cluster IS
+  'outbox_cluster() at the last heartbeat. Copies do not help against commits that a promotion has undone.';
+COMMENT ON COLUMN outbox_copying.enabled_at IS 'When the rule for copying last changed.';
+COMMENT ON COLUMN outbox_copying.forced_at IS
+  'outboxctl spill could not release the slot, so writers copy from this time until Kafka acknowledges something newer.';
+COMMENT ON COLUMN outbox_copying.spilled_at IS
+  'outboxctl spill has moved or copied every event that was written before this time.';
+COMMENT ON COLUMN outbox_copying.copied_lsn IS
+  'outboxctl spill has copied every transaction that committed before this LSN.';
+
+-- Not columns of outbox_registry: on PostgreSQL 18, sessions that have called outbox_entry would fail once its type changes.
+CREATE TABLE outbox_copy_times (
+  outbox_table regclass PRIMARY KEY,
+  copy_after interval
+);
+
+COMMENT ON TABLE outbox_copy_times IS 'Private: what outbox_set_copy_after has set, unless that is the default.';
+COMMENT ON COLUMN outbox_copy_times.copy_after IS 'NULL for never.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- No column is named aggregate_type, by which readers of a publication of all tables recognize an outbox.
+CREATE TABLE outbox_held (
+  slot_name text NOT NULL,
+  place bigint NOT NULL,
+  outbox_table regclass NOT NULL,
+  event_id uuid NOT NULL,
+  lsn pg_lsn,
+  committed_at timestamptz NOT NULL,
+  aggregate_hash bigint,
+  topic text NOT NULL,
+  state text NOT NULL CHECK (state IN ('parked', 'queued', 'topic_denied', 'topic_missing', 'spilled')),
+  reason text,
+  attempts integer NOT NULL,
+  first_at timestamptz NOT NULL DEFAULT now(),
+  last_at timestamptz NOT NULL DEFAULT now(),
+  is_refused boolean NOT NULL DEFAULT false,
+  holds_topic boolean NOT NULL DEFAULT false,
+  column_names text[] NOT NULL,
+  column_types text[] NOT NULL,
+  column_texts text[] NOT NULL,
+  bytes bigint NOT NULL,
+  transaction_id bigint,
+  relation bytea,
+  change bytea,
+  PRIMARY KEY (slot_name, place)
+);
+
+CREATE INDEX outbox_held_aggregate ON outbox_held (aggregate_hash, slot_name, place) WHERE aggregate_hash IS NOT NULL;
+
+CREATE INDEX outbox_held_fallback ON outbox_held (aggregate_hash, place) WHERE lsn IS NULL;
+
+CREATE INDEX outbox_held_event ON outbox_held (event_id);
+
+CREATE INDEX outbox_held_state ON outbox_held (outbox_table, state, committed_at);
+
+COMMENT ON TABLE outbox_held IS
+  'Private: the events that a slot has passed and Kafka has not acknowledged. OutboxCdcSource maintains the rows; operators call outbox_release, outbox_correct or outbox_discard.';
+COMMENT ON COLUMN outbox_held.place IS
+  'Rises in the order of the slot. Spilled events have their own, negative sequence.';
+COMMENT ON COLUMN outbox_held.event_id IS 'A substitute for a message that holds no event.';
+COMMENT ON COLUMN outbox_held.lsn IS 'Recognizes the event when the slot repeats it. NULL for a fallback row.';
+COMMENT ON COLUMN outbox_held.aggregate_hash IS
+  'Of the original aggregate type and ID. Events with the same hash leave in the order of place. NULL for a spilled event.';
+COMMENT ON COLUMN outbox_held.state IS
+  'parked waits for an operator; topic_denied and topic_missing wait for the topic; queued waits for an earlier event, or for the relay; spilled has not been read by the relay.';
+COMMENT ON COLUMN outbox_held.reason IS
+  'For a parked event, the violated rule or the class of the error. It contains no event data.';
+COMMENT ON COLUMN outbox_held.is_refused IS
+  'Kafka refused it although the relay had predicted otherwise, which cost a task restart.';
+COMMENT ON COLUMN outbox_held.holds_topic IS
+  'It was the second such event of its topic within ten minutes, so the topic waits while it is parked.';
+COMMENT ON COLUMN outbox_held.column_texts IS
+  'The published columns. A message that holds no event has prefix and content instead.';
+COMMENT ON COLUMN outbox_held.change IS
+  'For a spilled event, the Insert or Message of pgoutput, protocol version 1, in UTF-8 and UTC. An insert has its Relation message in relation. Heartbeats are spilled too, because an offset can name one.';
+
+CREATE TABLE outbox_held_slots (
+  slot_name text PRIMARY KEY,
+  relay_session uuid NOT NULL,
+  is_served boolean NOT NULL DEFAULT true,
+  last_place bigint NOT NULL DEFAULT 0,
+  session_place bigint NOT NULL DEFAULT 0,
+  operator_changes bigint NOT NULL DEFAULT 0
+);
+
+COMMENT ON TABLE outbox_held_slots IS 'Private: the slots whose connectors have used on.violation=park.';
+COMMENT ON COLUMN outbox_held_slots.is_served IS
+  'Whether the connector that wrote the latest heartbeat releases held events.';
+COMMENT ON COLUMN outbox_held_slots.session_place IS 'last_place when relay_session began.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Small and hot for outbox_mark_published, and tells a slot's rows from those of the slot before it.
+CREATE TABLE outbox_marks (
+  outbox_table      regclass NOT NULL,
+  system_identifier bigint   NOT NULL,
+  slot_name         name     NOT NULL,
+  shards            integer  NOT NULL,
+  publication_entry text     NOT NULL,
+  baseline          bigint   NOT NULL,
+  noted_positions   bigint[],
+  noted_lsn         pg_lsn,
+
+  CONSTRAINT outbox_marks_pkey PRIMARY KEY (outbox_table)
+);
+
+COMMENT ON TABLE outbox_marks IS 'Private: the state of outbox_mark_published, one row per outbox.';
+COMMENT ON COLUMN outbox_marks.system_identifier IS
+  'The server: in one that a dump was restored to, the rest means nothing.';
+COMMENT ON COLUMN outbox_marks.slot_name IS 'The slot that the rest of the row speaks of.';
+COMMENT ON COLUMN outbox_marks.shards IS
+  'How many slots share the rows, each with this number and its own in the name.';
+COMMENT ON COLUMN outbox_marks.publication_entry IS
+  'The rows of the catalog by which the publication had the table, with their versions: when it is taken out and put in again, or the publication altered, they are others, and rows in between may not have been published.';
+COMMENT ON COLUMN outbox_marks.baseline IS
+  'Last position handed out when the slot was there. Rows up to it may have been committed before the slot and are never marked.';
+COMMENT ON COLUMN outbox_marks.noted_positions IS 'Rows that were visible, and not marked, before noted_lsn was read.';
+COMMENT ON COLUMN outbox_marks.noted_lsn IS
+  'All commits of the noted rows lie before it. They are published once the slot has confirmed it.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- WAL position at which a partition had all rows that it will ever get. A slot that has confirmed this
+-- position has confirmed them all.
+CREATE TABLE outbox_partition_ends (
+  partition regclass    NOT NULL,
+  ends      timestamptz NOT NULL,
+  cluster   text        NOT NULL,
+  lsn       pg_lsn      NOT NULL,
+  noted_at  timestamptz NOT NULL DEFAULT now(),
+
+  CONSTRAINT outbox_partition_ends_pkey PRIMARY KEY (partition)
+);
+
+COMMENT ON TABLE outbox_partition_ends IS
+  'Private: for outbox_drop_partitions, the LSN after the last row of each partition whose day has ended.';
+COMMENT ON COLUMN outbox_partition_ends.ends IS 'Upper bound of the partition, exclusive.';
+COMMENT ON COLUMN outbox_partition_ends.cluster IS
+  'System identifier and timeline to which the position belongs; after a restore or a failover it is noted anew.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE TABLE outbox_discarded (
+  outbox_table regclass NOT NULL,
+  id uuid NOT NULL,
+  PRIMARY KEY (outbox_table, id)
+);
+
+COMMENT ON TABLE outbox_discarded IS
+  'Private: the events that outbox_discard has marked as published without sending them.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Not a column of the registry: that would break the cached plans of open sessions, and wait for pg_dump.
+CREATE TABLE outbox_gap_starts (
+  outbox_table regclass PRIMARY KEY,
+  since        timestamptz NOT NULL,
+  until        timestamptz,
+  noted_at     timestamptz
+);
+
+COMMENT ON TABLE outbox_gap_starts IS
+  'Private: for a possible gap, the time up to which every event had been delivered.';
+COMMENT ON COLUMN outbox_gap_starts.until IS
+  'Later events are not missing. It applies while noted_at equals the registry''s possible_gap_at.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE TABLE outbox_registry (
+  outbox_table        regclass    NOT NULL,
+  slot_name           text        NOT NULL,
+  publication_name    text        NOT NULL,
+  shards              integer     NOT NULL,
+  relay               text        NOT NULL DEFAULT 'unknown',
+  relay_since         timestamptz NOT NULL DEFAULT now(),
+  messages_until      timestamptz NOT NULL DEFAULT '-infinity',
+  publication_entry   text,
+  retired_after       bigint,
+  possible_gap        text,
+  possible_gap_at     timestamptz,
+  adopted_publication text,
+  publish_errors      bigint      NOT NULL DEFAULT 0,
+  publish_error       text,
+  publish_error_at    timestamptz,
+  quarantined_events  bigint      NOT NULL DEFAULT 0,
+  binary_payloads     boolean     NOT NULL DEFAULT false,
+  text_only_relays    text[]      NOT NULL DEFAULT '{}',
+
+  CONSTRAINT outbox_registry_pkey PRIMARY KEY (outbox_table),
+  CONSTRAINT outbox_registry_relay CHECK (relay IN ('unknown', 'cdc', 'polling', 'switching'))
+);
+
+COMMENT ON TABLE outbox_registry IS
+  'One row per outbox. Change it with outbox_create and outbox_set_relay, which regenerate the write functions.';
+COMMENT ON COLUMN outbox_registry.relay IS
+  'cdc or polling once such a connector has registered, switching once both have, otherwise unknown.';
+COMMENT ON COLUMN outbox_registry.messages_until IS
+  'infinity while the relay reads logical decoding messages, so that <table>_emit writes them. Otherwise the latest commit time of a message that the relay still accepts.';
+COMMENT ON COLUMN outbox_registry.publication_entry IS
+  'Private: outbox_publication_entry at the CDC relay''s last check.';
+COMMENT ON COLUMN outbox_registry.retired_after IS
+  'Private: set from recovery/retire_slot.sql until admin/3_slot.sql, while writers keep and flag every row. The last position before that.';
+COMMENT ON COLUMN outbox_registry.possible_gap IS
+  'The latest reason why events may have been skipped. outbox_clear_gap resets it.';
+COMMENT ON COLUMN outbox_registry.adopted_publication IS
+  'Private: the publication that outbox_adopt took over with a slot. Others may need its updates and deletes.';
+COMMENT ON COLUMN outbox_registry.binary_payloads IS
+  'A relay, or outbox_allow_binary, has declared that binary payloads and tombstones are carried.';
+COMMENT ON COLUMN outbox_registry.text_only_relays IS
+  'The relays that have declared that they cannot carry them: slot names, and "polling relay". Only current relays count.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE TABLE outbox_replays (
+  id           uuid        NOT NULL,
+  outbox_table regclass    NOT NULL,
+  label        text,
+  for_consumer text,
+  events       bigint      NOT NULL DEFAULT 0,
+  sent         bigint      NOT NULL DEFAULT 0,
+  state        text        NOT NULL DEFAULT 'running' CHECK (state IN ('running', 'completed', 'cancelled')),
+  started_by   name        NOT NULL DEFAULT session_user,
+  started_at   timestamptz NOT NULL DEFAULT now(),
+  ended_at     timestamptz,
+  rate         integer     CHECK (rate >= 0),
+
+  CONSTRAINT outbox_replays_pkey PRIMARY KEY (id)
+);
+
+-- Two replays at once would interleave the events of an aggregate.
+CREATE UNIQUE INDEX outbox_replays_running ON outbox_replays (outbox_table) WHERE state = 'running';
+
+COMMENT ON TABLE outbox_replays IS
+  'One row per call of outbox_replay_start. Its id is the record header outboxReplayId.';
+COMMENT ON COLUMN outbox_replays.sent IS
+  'Events handed to the relay. In a completed replay, the others were deleted before their turn.';
+COMMENT ON COLUMN outbox_replays.rate IS
+  'The events per second at which outboxctl resumes it; 0 for no limit, NULL for the default. The SQL functions ignore it.';
+
+CREATE TABLE outbox_replay_queue (
+  outbox_table regclass    NOT NULL,
+  position     bigint      NOT NULL,
+  id           uuid        NOT NULL,
+  created_at   timestamptz NOT NULL,
+
+  CONSTRAINT outbox_replay_queue_pkey PRIMARY KEY (outbox_table, position, id)
+);
+
+COMMENT ON TABLE outbox_replay_queue IS 'Private: the rows that the running replay of each outbox has yet to send.';
+
+CREATE UNLOGGED TABLE outbox_unmarked (LIKE outbox_replay_queue INCLUDING INDEXES);
+
+COMMENT ON TABLE outbox_unmarked IS
+  'Private: the rows whose published_at an open transaction has set to NULL. Emptied before it commits.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE TABLE outbox_spills (
+  slot_name text PRIMARY KEY,
+  relay_session uuid,
+  is_served boolean NOT NULL DEFAULT true,
+  obstacle text,
+  checked_at timestamptz,
+  last_place bigint NOT NULL DEFAULT -4611686018427387904,
+  last_lsn bigint NOT NULL DEFAULT 0,
+  last_transaction bigint NOT NULL DEFAULT 0,
+  last_micros bigint NOT NULL DEFAULT 0,
+  offset_micros bigint,
+  system_identifier bigint,
+  inherited_place bigint NOT NULL DEFAULT -4611686018427387904
+);
+
+COMMENT ON TABLE outbox_spills IS 'Private: the slots whose connectors can send spilled events.';
+COMMENT ON COLUMN outbox_spills.relay_session IS
+  'The only session that may read them. A spill resets it, because that session''s stream lacks or repeats them.';
+COMMENT ON COLUMN outbox_spills.is_served IS
+  'Whether the connector that wrote the latest heartbeat sends spilled events.';
+COMMENT ON COLUMN outbox_spills.obstacle IS 'Why the connector wants none.';
+COMMENT ON COLUMN outbox_spills.checked_at IS 'When outboxctl spill last looked at the slot.';
+COMMENT ON COLUMN outbox_spills.last_lsn IS
+  'Where the last spilled transaction ends. After a crash, the slot can still have it. Only last_transaction and last_micros prove that.';
+COMMENT ON COLUMN outbox_spills.offset_micros IS
+  'The commit time in the offset that was stored when spilled events were read. That offset must not move the slot.';
+COMMENT ON COLUMN outbox_spills.inherited_place IS
+  'The LSNs up to this place belong to another cluster, and say nothing about the order of fallback rows.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE TABLE outbox_quarantine_resolved (
+  record      text        NOT NULL,
+  outcome     text        NOT NULL CHECK (outcome IN ('retried', 'discarded')),
+  resolved_at timestamptz NOT NULL DEFAULT now(),
+
+  CONSTRAINT outbox_quarantine_resolved_pkey PRIMARY KEY (record)
+);
+
+COMMENT ON TABLE outbox_quarantine_resolved IS
+  'Private: the records of the quarantine topic that outboxctl has retried or discarded. A topic cannot delete single records.';
+
+CREATE TABLE outbox_quarantined (
+  table_name text NOT NULL,
+  event_id uuid NOT NULL,
+  column_texts jsonb NOT NULL,
+  PRIMARY KEY (table_name, event_id)
+);
+
+COMMENT ON TABLE outbox_quarantined IS
+  'Private: the events whose quarantine records omit a column, until outboxctl retries or discards them.';
+COMMENT ON COLUMN outbox_quarantined.table_name IS 'schema.table, as the record names it.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE TABLE outbox_relay_topics (
+  outbox_table regclass NOT NULL,
+  relay_name text NOT NULL,
+  topics text[] NOT NULL,
+  declared_at timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp()
+);
+
+-- A long list would not fit into a key.
+ALTER TABLE outbox_relay_topics REPLICA IDENTITY FULL;
+
+COMMENT ON TABLE outbox_relay_topics IS 'Private: the explicit.topics that each relay has declared.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_accepts_binary(entry outbox_registry) RETURNS boolean
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT entry.binary_payloads
+    AND NOT (entry.relay IN ('polling', 'switching') AND 'polling relay' = ANY (entry.text_only_relays))
+    AND NOT EXISTS (
+      SELECT FROM outbox_home.outbox_shards
+      WHERE outbox_table = entry.outbox_table AND relay <> 'polling' AND slot_name = ANY (entry.text_only_relays))
+$function$;
+
+COMMENT ON FUNCTION outbox_accepts_binary(outbox_registry) IS
+  'Private: whether the write functions accept binary payloads and tombstones.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_allow_binary(outbox regclass DEFAULT 'outbox') RETURNS boolean
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  PERFORM outbox_home.outbox_check_arguments('outbox_allow_binary'::text, 1, outbox);
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  UPDATE outbox_home.outbox_registry SET binary_payloads = true WHERE outbox_table = outbox;
+  PERFORM outbox_home.outbox_regenerate(outbox);
+  RETURN outbox_home.outbox_accepts_binary(outbox_home.outbox_entry(outbox));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_allow_binary(regclass) IS
+  'Accepts binary payloads and tombstones before a connector with OutboxConverter has started. Returns false if a registered relay has declared that it cannot carry them.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Six untyped arguments fit the row form and the array form equally well. Only a form that takes text throughout wins
+-- against both, and it also wins if just one of the first three is typed. A driver would then infer text for the last
+-- three, and could no longer pass an object or a UUID. So this form exists only on request.
+CREATE FUNCTION outbox_allow_untyped(outbox regclass DEFAULT 'outbox') RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  mode text;
+BEGIN
+  PERFORM outbox_home.outbox_check_arguments('outbox_allow_untyped'::text, 1, outbox);
+  PERFORM outbox_home.outbox_regenerate(outbox);
+  FOREACH mode IN ARRAY '{_write, _append, _emit}'::text[] LOOP
+    -- Without names, so that no call in named notation finds it.
+    PERFORM outbox_home.outbox_create_overload(
+      outbox, mode, 'text, text, text, jsonb, jsonb, uuid'::text, 'text, text, text, text, text, text'::text,
+      'text, text, text, text, text, text'::text, '$1, $2, $3, $4::jsonb, $5::jsonb, $6::uuid'::text,
+      'The row form for six untyped arguments.'::text);
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_allow_untyped(regclass) IS
+  'Lets the write functions of an outbox take six positional arguments without any cast. Afterwards, a call that casts none of the last three passes them as text, which matters to drivers that encode by the inferred type.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- PostgreSQL prepares a constraint again for each statement, but keeps the plans of a function.
+CREATE FUNCTION outbox_check_event(
+  outbox oid, aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb, published_at timestamptz)
+RETURNS boolean
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  results boolean[];
+  broken name;
+  relation text[];
+BEGIN
+  -- CDC sends every inserted row, so the time alone does not prove a mark. A row is checked again when it is unmarked.
+  IF published_at > now() THEN
+    IF current_setting('outbox.marking', true) = 'on' AND has_column_privilege(outbox, 'published_at', 'UPDATE') THEN
+      RETURN true;
+    END IF;
+  END IF;
+
+  results := ARRAY[
+    aggregate_id COLLATE "C" ~ '[^[:space:]]',
+    aggregate_type COLLATE "C" !~ $regex$[^a-zA-Z0-9._-]|^\.{0,2}$$regex$,
+    length(aggregate_type) <= 242,
+    event_type COLLATE "C" ~ '[^[:space:]]',
+    NOT headers @? '$.keyvalue().key ? (@ like_regex "^(id|eventId|eventType|createdAt)$|^__debezium|^__connect" && @ != "__connect.outbox.payload")',
+    jsonb_typeof(headers) = 'object',
+    octet_length(aggregate_id) + octet_length(event_type) + octet_length(headers::text) <= 65536,
+    octet_length(payload::text) <= CASE WHEN headers ? '__connect.outbox.payload' THEN 1200002 ELSE 900000 END];
+
+  IF false = ANY (results) THEN
+    -- A rule ends when the owner drops or replaces its constraint. Nothing proves that once one was renamed,
+    -- or in a snapshot from before the merge.
+    SELECT min(name) INTO broken
+    FROM CAST('{outbox_aggregate_id_not_blank, outbox_aggregate_type_topic_characters,
+      outbox_aggregate_type_topic_length, outbox_event_type_not_blank, outbox_headers_not_reserved, outbox_headers_object,
+      outbox_key_and_headers_size, outbox_payload_size}' AS name[]) AS names, unnest(results, names) AS rule (is_met, name)
+    WHERE NOT is_met AND (
+      EXISTS (SELECT FROM pg_constraint WHERE conrelid = outbox AND contype = 'c' AND conkey IS NULL AND (conname = name OR conname <> ALL (names)))
+      OR NOT EXISTS (SELECT FROM pg_constraint WHERE conrelid = outbox AND conname = 'merged_event_rules'));
+    -- A subscription's worker gives no table, and its publisher has checked the row.
+    IF broken IS NOT NULL AND outbox <> 0 THEN
+      relation := (pg_identify_object_as_address('pg_class'::regclass, outbox, 0)).object_names;
+      RAISE check_violation USING SCHEMA = relation[1], TABLE = relation[2], CONSTRAINT = broken,
+        MESSAGE = format('new row for relation "%s" violates check constraint "%s"', relation[2], broken);
+    END IF;
+  END IF;
+  RETURN true;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_check_event(oid, text, text, text, jsonb, jsonb, timestamp with time zone) IS
+  'Private: checks each rule whose constraint on the table is CHECK (true).';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_create_overload(
+  outbox regclass, mode text, wrapped_types text, parameters text, types text, arguments text, purpose text) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  made_here CONSTANT text := '-- Made by outbox_create; a change is lost when it is called again.';
+  name CONSTANT text := (SELECT format('%s.%I', relnamespace::regnamespace, relname || mode) FROM pg_class WHERE oid = outbox);
+  signature CONSTANT text := format('%s(%s)', name, types);
+  wrapped CONSTANT pg_proc := (
+    SELECT pg_proc FROM pg_proc WHERE oid = to_regprocedure(format('%s(%s)', name, wrapped_types)) AND starts_with(prosrc, made_here));
+  grantee text;
+BEGIN
+  IF wrapped.oid IS NULL OR to_regprocedure(signature) IS NOT NULL THEN
+    RETURN; -- it only forwards, so it never has to be replaced
+  END IF;
+
+  EXECUTE format(
+    'CREATE FUNCTION %s(%s) RETURNS %s LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS %L',
+    name, parameters, wrapped.prorettype::regtype, format(E'%s\nBEGIN\n  RETURN %s(%s);\nEND\n', made_here, name, arguments));
+  EXECUTE format('COMMENT ON FUNCTION %s IS %L', signature, purpose);
+  EXECUTE format('ALTER FUNCTION %s OWNER TO %s', signature, wrapped.proowner::regrole);
+  FOR grantee IN
+    SELECT CASE privilege.grantee WHEN 0 THEN 'PUBLIC' ELSE privilege.grantee::regrole::text END
+    FROM pg_proc, aclexplode(coalesce(proacl, acldefault('f', proowner))) AS privilege
+    WHERE oid = signature::regprocedure AND privilege.grantee <> proowner
+  LOOP
+    EXECUTE format('REVOKE ALL ON FUNCTION %s FROM %s', signature, grantee);
+  END LOOP;
+  FOR grantee IN
+    SELECT CASE privilege.grantee WHEN 0 THEN 'PUBLIC' ELSE privilege.grantee::regrole::text END FROM aclexplode(wrapped.proacl) AS privilege
+  LOOP
+    EXECUTE format('GRANT EXECUTE ON FUNCTION %s TO %s', signature, grantee);
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_create_overload(regclass, text, text, text, text, text, text) IS
+  'Private: part of outbox_regenerate.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- The qualified name of the function that writes to an outbox in the given mode.
+CREATE FUNCTION outbox_function_name(outbox regclass, suffix text) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT format('%s.%I', relnamespace::regnamespace, relname || CASE WHEN relkind = 'p' AND suffix = '_write' THEN '_append' ELSE suffix END)
+  FROM pg_class WHERE oid = outbox
+$function$;
+
+COMMENT ON FUNCTION outbox_function_name(regclass, text) IS 'Private: part of outbox_adopt.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_generate_functions(entry outbox_registry) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  mode text;
+  id_type text;
+  routed CONSTANT text :=
+    $sql$coalesce(headers, '{}') || jsonb_build_object('__connect.outbox.payload', 'bytes', '__connect.outbox.topic', coalesce(topic, ''))$sql$;
+BEGIN
+  -- First, because <table>_emit copies the constraints.
+  PERFORM outbox_home.outbox_relax_constraints(entry.outbox_table);
+  PERFORM outbox_home.outbox_generate_writers(entry);
+  PERFORM outbox_home.outbox_create_replay_trigger(entry.outbox_table);
+  FOREACH mode IN ARRAY '{_write, _append, _emit}'::text[] LOOP
+    PERFORM outbox_home.outbox_create_wrapper(
+      entry.outbox_table, mode, '_bytes'::text,
+      $sql$payload bytea, headers jsonb DEFAULT '{}', id uuid DEFAULT NULL, content_type text DEFAULT NULL$sql$::text,
+      $sql$to_jsonb(replace(encode(payload, 'base64'), chr(10), '')),
+    '{"content-type": "application/octet-stream"}' || coalesce(headers, '{}')
+      || jsonb_strip_nulls(jsonb_build_object('content-type', content_type, '__connect.outbox.payload', 'bytes'))$sql$::text,
+      'Writes one event whose record value is exactly these bytes, with the header content-type: the argument, else the member of headers, else application/octet-stream.'::text);
+    PERFORM outbox_home.outbox_create_wrapper(
+      entry.outbox_table, mode, '_tombstone'::text,
+      $sql$headers jsonb DEFAULT '{}', id uuid DEFAULT NULL$sql$::text,
+      $sql$'null'::jsonb, coalesce(headers, '{}') || '{"__connect.outbox.payload": "tombstone"}'$sql$::text,
+      'Writes one event whose record value is null.'::text);
+    PERFORM outbox_home.outbox_create_wrapper(
+      entry.outbox_table, mode, '_to'::text,
+      $sql$payload jsonb, topic text, headers jsonb DEFAULT '{}', id uuid DEFAULT NULL$sql$::text,
+      $sql$CASE WHEN payload IS NOT NULL THEN jsonb_build_object('topic', topic, 'json', payload) END, $sql$ || routed,
+      'Writes one event for a topic in the relay''s explicit.topics.'::text);
+    PERFORM outbox_home.outbox_create_wrapper(
+      entry.outbox_table, mode, '_bytes_to'::text,
+      $sql$payload bytea, topic text, headers jsonb DEFAULT '{}', id uuid DEFAULT NULL, content_type text DEFAULT NULL$sql$::text,
+      $sql$CASE WHEN payload IS NOT NULL THEN jsonb_build_object('topic', topic, 'value', replace(encode(payload, 'base64'), chr(10), '')) END,
+    '{"content-type": "application/octet-stream"}' || $sql$ || routed || $sql$ || jsonb_strip_nulls(jsonb_build_object('content-type', content_type))$sql$,
+      'Writes one event with exact bytes for a topic in the relay''s explicit.topics.'::text);
+    PERFORM outbox_home.outbox_create_wrapper(
+      entry.outbox_table, mode, '_tombstone_to'::text,
+      $sql$topic text, headers jsonb DEFAULT '{}', id uuid DEFAULT NULL$sql$::text,
+      $sql$jsonb_build_object('topic', topic, 'value', NULL), $sql$ || routed,
+      'Writes one event with a null value for a topic in the relay''s explicit.topics.'::text);
+    FOREACH id_type IN ARRAY '{bigint, uuid}'::text[] LOOP
+      PERFORM outbox_home.outbox_create_overload(
+        entry.outbox_table, mode, 'text, text, text, jsonb, jsonb, uuid'::text,
+        format($sql$aggregate_type text, aggregate_id %s, event_type text, payload jsonb, headers jsonb DEFAULT '{}', id uuid DEFAULT NULL$sql$, id_type),
+        format('text, %s, text, jsonb, jsonb, uuid', id_type),
+        'aggregate_type, aggregate_id::text, event_type, payload, headers, id'::text,
+        'The same with an aggregate ID that is converted to text.'::text);
+    END LOOP;
+    -- With varchar, a call that leaves only the IDs untyped still fits the form with uuid[] better.
+    PERFORM outbox_home.outbox_create_overload(
+      entry.outbox_table, mode, 'uuid[], text[], text[], text[], text[], text[]'::text,
+      'ids text[], aggregate_types varchar[], aggregate_ids varchar[], event_types varchar[], payloads varchar[], headers varchar[]'::text,
+      'text[], varchar[], varchar[], varchar[], varchar[], varchar[]'::text,
+      'ids::uuid[], aggregate_types::text[], aggregate_ids::text[], event_types::text[], payloads::text[], headers::text[]'::text,
+      'The array form with IDs as text.'::text);
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_generate_functions(outbox_registry) IS 'Private: part of outbox_regenerate.';
+
+-- It edits the existing conditions, so a size limit that was changed stays. Every row meets the new conditions, so
+-- NOT VALID only saves the scan.
+CREATE FUNCTION outbox_relax_constraints(outbox regclass) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET lock_timeout = '3s'
+AS $function$
+DECLARE
+  no_scan CONSTANT text := (SELECT ' NOT VALID' FROM pg_class WHERE oid = outbox AND (relkind = 'p' OR pg_relation_size(oid) > 0));
+  changes CONSTANT text := (
+    SELECT string_agg(format('DROP CONSTRAINT %1$I, ADD CONSTRAINT %1$I CHECK (%2$s)%3$s', conname, relaxed, no_scan), ', ' ORDER BY conname)
+    FROM pg_constraint, pg_get_expr(conbin, conrelid) AS condition,
+    LATERAL (SELECT substring(condition FROM '^\(octet_length\(\(payload\)::text\) <= (\d{1,9})\)$')::integer) AS size (bytes),
+    LATERAL (SELECT CASE conname
+      WHEN 'outbox_headers_not_reserved' THEN replace(condition, '|^__connect")', '|^__connect" && @ != "__connect.outbox.payload")')
+      WHEN 'outbox_payload_size' THEN
+        'octet_length(payload::text) <= CASE WHEN headers ? ''__connect.outbox.payload'' THEN ' || bytes / 3 * 4 + 2 || ' ELSE ' || bytes || ' END'
+    END) AS new (relaxed)
+    WHERE conrelid = outbox AND contype = 'c' AND relaxed <> condition);
+BEGIN
+  IF changes IS NOT NULL THEN
+    -- This lock lets writers pass while it waits for autovacuum to yield. They queue behind the next one.
+    EXECUTE format('LOCK TABLE %s IN SHARE UPDATE EXCLUSIVE MODE', outbox);
+    SET LOCAL lock_timeout = '200ms';
+    EXECUTE format('ALTER TABLE %s %s', outbox, changes);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_relax_constraints(regclass) IS 'Private: part of outbox_regenerate.';
+
+-- Creates a function that calls <table><mode>. It starts with the owner and the privileges of that function.
+CREATE FUNCTION outbox_create_wrapper(outbox regclass, mode text, suffix text, parameters text, arguments text, purpose text) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  made_here CONSTANT text := '-- Made by outbox_create; a change is lost when it is called again.';
+  wrapped CONSTANT pg_proc := (
+    SELECT pg_proc FROM pg_proc JOIN pg_class AS class ON pronamespace = relnamespace AND proname = relname || mode
+    WHERE class.oid = outbox AND oidvectortypes(proargtypes) = 'text, text, text, jsonb, jsonb, uuid');
+  plain_name CONSTANT text := wrapped.proname || suffix;
+  name text;
+  is_ours boolean;
+  grantee text;
+BEGIN
+  IF wrapped.oid IS NULL THEN
+    RETURN;
+  END IF;
+  name := format('%s.%I', wrapped.pronamespace::regnamespace, plain_name);
+  SELECT bool_and(starts_with(prosrc, made_here) AND proowner = wrapped.proowner) INTO is_ours
+  FROM pg_proc WHERE pronamespace = wrapped.pronamespace AND proname = plain_name;
+  IF octet_length(plain_name) > 63 OR NOT is_ours THEN
+    RAISE NOTICE 'Function % is not created, because its name is taken or longer than 63 bytes.', name
+      USING HINT = 'OutboxWriter does not need it.';
+    RETURN;
+  END IF;
+
+  EXECUTE format(
+    'CREATE OR REPLACE FUNCTION %s(aggregate_type text, aggregate_id text, event_type text, %s) RETURNS %s
+     LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS %L',
+    name, parameters, wrapped.prorettype::regtype,
+    format(E'%s\nBEGIN\n  RETURN %s.%I(aggregate_type, aggregate_id, event_type,\n    %s, id);\nEND\n',
+           made_here, wrapped.pronamespace::regnamespace, wrapped.proname, arguments));
+  IF is_ours IS NULL THEN
+    EXECUTE format('COMMENT ON FUNCTION %s IS %L', name, format('%s Otherwise it is the same as %s.', purpose, wrapped.proname));
+    EXECUTE format('ALTER FUNCTION %s OWNER TO %s', name, wrapped.proowner::regrole);
+    FOR grantee IN
+      SELECT CASE privilege.grantee WHEN 0 THEN 'PUBLIC' ELSE privilege.grantee::regrole::text END
+      FROM pg_proc, aclexplode(coalesce(proacl, acldefault('f', proowner))) AS privilege
+      WHERE pronamespace = wrapped.pronamespace AND proname = plain_name AND privilege.grantee <> proowner
+    LOOP
+      EXECUTE format('REVOKE ALL ON FUNCTION %s FROM %s', name, grantee);
+    END LOOP;
+    FOR grantee IN
+      SELECT CASE privilege.grantee WHEN 0 THEN 'PUBLIC' ELSE privilege.grantee::regrole::text END FROM aclexplode(wrapped.proacl) AS privilege
+    LOOP
+      EXECUTE format('GRANT EXECUTE ON FUNCTION %s TO %s', name, grantee);
+    END LOOP;
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_create_wrapper(regclass, text, text, text, text, text) IS
+  'Private: part of outbox_regenerate.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- A write mode is a preference: if the relay would not see that form of event, the function writes one that it sees.
+CREATE FUNCTION outbox_generate_writers(entry outbox_registry) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  outbox CONSTANT regclass := entry.outbox_table;
+  -- A partitioned outbox has no _write, because ctid is not unique across partitions.
+  has_write CONSTANT boolean := (SELECT relkind = 'r' FROM pg_class WHERE oid = outbox);
+  new_id CONSTANT regprocedure := $name$outbox_home.outbox_uuidv7()$name$;
+  refuse_trigger CONSTANT regproc := $name$outbox_home.outbox_refuse_trigger(text, bigint, bigint)$name$::regprocedure;
+  events CONSTANT text := outbox_home.outbox_template_events();
+  generic_plans CONSTANT text := 'SET plan_cache_mode = force_generic_plan';
+  -- Otherwise a long transaction keeps seeing the slot's statistics as it first read them.
+  settings CONSTANT text := generic_plans
+    || CASE WHEN current_setting('server_version_num')::integer >= 150000 THEN ' SET stats_fetch_consistency = none' ELSE '' END;
+  defaults CONSTANT text := ' A NULL ID becomes a UUIDv7, and NULL headers become {}.';
+  keep_row CONSTANT text := format(E'  PERFORM %s;\n  RETURN ids;', outbox_home.outbox_template_call(outbox, '_append'::text));
+  refuse_binary CONSTANT text := CASE WHEN outbox_home.outbox_accepts_binary(entry) THEN '' ELSE format($template$
+  IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
+    IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
+      RAISE EXCEPTION USING ERRCODE = 'feature_not_supported', MESSAGE = %L, HINT = %L;
+    END IF;
+  END IF;
+$template$,
+    format('%s does not accept binary payloads or tombstones, because its relay has not declared that it carries them.', outbox),
+    'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.') END;
+  checks CONSTANT text := outbox_home.outbox_template_topics(outbox) || refuse_binary;
+  known text := 'true';
+  slot_check text := '';
+  append_body text := outbox_home.outbox_template_append(outbox, events, refuse_trigger);
+  write_body text;
+  emit_body text;
+BEGIN
+  IF entry.relay = 'polling' THEN
+    write_body := keep_row;
+  ELSIF entry.relay = 'switching' OR entry.retired_after IS NOT NULL THEN
+    write_body := format(E'  %s\n  RETURN ids;', outbox_home.outbox_template_fallback(outbox));
+    IF entry.retired_after IS NOT NULL THEN
+      append_body := replace(append_body, '    RETURN positions;', format(
+        E'    PERFORM %s(%L::regclass, positions, ids, aggregate_ids, true);\n    RETURN positions;',
+        $name$outbox_home.outbox_flag_fallback$name$, outbox));
+    END IF;
+  ELSE
+    SELECT template.known, template.look INTO STRICT known, slot_check
+    FROM (
+      SELECT array_agg(slot_name ORDER BY shard) AS slots, array_agg(publication_name ORDER BY shard) AS publications,
+             array_agg(row_filter ORDER BY shard) AS filters
+      FROM outbox_home.outbox_shards WHERE outbox_table = outbox
+    ) AS shards, outbox_home.outbox_template_relay(outbox, slots, publications, filters) AS template;
+    write_body := CASE WHEN has_write THEN outbox_home.outbox_template_write(outbox, events, refuse_trigger) ELSE keep_row END;
+    -- Every shard would send every message, and a message cannot be checked against columns that it lacks.
+    IF entry.messages_until = 'infinity' AND entry.shards = 1 AND outbox_home.outbox_template_emit_refusal(outbox) IS NULL THEN
+      emit_body := outbox_home.outbox_template_emit(
+        outbox, events, $name$outbox_home.outbox_refuse_null(text, text, text)$name$::regprocedure::regproc,
+        $name$outbox_home.outbox_refuse(text, text, text)$name$::regprocedure::regproc);
+    END IF;
+  END IF;
+
+  PERFORM outbox_home.outbox_create_function(
+    outbox, '_append'::text, 'bigint'::regtype, generic_plans, 'true'::text, ''::text, checks || append_body, new_id,
+    'RETAINED: the row stays. Returns the position, or an array of positions.' || defaults);
+  IF has_write THEN
+    PERFORM outbox_home.outbox_create_function(
+      outbox, '_write'::text, 'uuid'::regtype, 'SET enable_seqscan = off ' || settings, known, slot_check, checks || write_body, new_id,
+      'TRANSIENT: the row is deleted at once if a CDC relay will read it from the WAL, and stays otherwise. Returns the event ID, or an array of IDs.' || defaults);
+    IF emit_body IS NULL THEN
+      known := 'true';
+      slot_check := '';
+      emit_body := format('  RETURN %s;', outbox_home.outbox_template_call(outbox, '_write'::text));
+    END IF;
+  END IF;
+  PERFORM outbox_home.outbox_create_function(
+    outbox, '_emit'::text, 'uuid'::regtype, settings, known, slot_check, checks || coalesce(emit_body, write_body), new_id,
+    'WAL_MESSAGE: a logical decoding message if the relay reads them, the outbox has one shard and its constraints use only the standard columns. Otherwise a row, which stays if the outbox is partitioned. Returns the event ID, or an array of IDs. A message is not checked for a duplicate ID.' || defaults);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_generate_writers(outbox_registry) IS 'Private: part of outbox_regenerate.';
+
+-- A query for the templates: the events in array order. Several unnest in one list run in step, and
+-- cheaper than the same in FROM.
+CREATE FUNCTION outbox_template_events() RETURNS text
+LANGUAGE sql IMMUTABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT $template$
+        SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
+               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
+        FROM (
+          SELECT unnest(ids) AS id, unnest(aggregate_types) AS aggregate_type, unnest(aggregate_ids) AS aggregate_id,
+                 unnest(event_types) AS event_type, unnest(payloads) AS payload, unnest(headers) AS headers
+        ) AS given$template$
+$function$;
+
+COMMENT ON FUNCTION outbox_template_events() IS 'Part of outbox_create.';
+
+-- RETAINED: the rows stay until housekeeping removes them.
+CREATE FUNCTION outbox_template_append(outbox regclass, events text, refuse_trigger regproc) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT format($template$
+  DECLARE
+    positions bigint[];
+  BEGIN
+    WITH inserted AS (
+      INSERT INTO %1$s AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers)
+      %2$s
+      RETURNING outbox.position)
+    SELECT coalesce(array_agg(inserted.position), '{}') INTO positions FROM inserted;
+
+    IF cardinality(positions) <> cardinality(ids) THEN
+      %3$s
+    END IF;
+    RETURN positions;
+  END;$template$, outbox, events, outbox_home.outbox_template_refusal(outbox, refuse_trigger, 'cardinality(positions)'::text))
+$function$;
+
+COMMENT ON FUNCTION outbox_template_append(regclass, text, regproc) IS 'Part of outbox_create.';
+
+-- The statement that refuses every message, if there is a rule that a message can't be held to; otherwise NULL.
+CREATE FUNCTION outbox_template_emit_refusal(outbox regclass) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT format(
+    'RAISE EXCEPTION USING ERRCODE = ''feature_not_supported'', MESSAGE = %L, HINT = %L;',
+    format('%s can''t emit: constraint %I uses columns that no event has.', outbox, min(conname)),
+    'Write rows instead, or drop the constraint and call outbox_create again.')
+  FROM pg_constraint
+  WHERE conrelid = outbox AND contype = 'c' AND conname <> 'merged_event_rules' AND (EXISTS (
+    SELECT FROM unnest(conkey) AS used (attnum)
+    LEFT JOIN pg_attribute AS known ON attrelid = outbox AND known.attnum = used.attnum AND attname IN (
+      'id', 'aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers', 'created_at', 'published_at', 'position')
+    WHERE attname IS NULL)
+    OR conname IN (SELECT name FROM outbox_home.outbox_rules(outbox) WHERE condition = 'true')) -- a merged one that was renamed
+  HAVING count(*) > 0
+$function$;
+
+COMMENT ON FUNCTION outbox_template_emit_refusal(regclass) IS 'Part of outbox_create.';
+
+-- What PostgreSQL says when it refuses a row, with the same fields, but nothing of the event. Strict: when
+-- no column is null and no rule broken, they are not called, and give the NULL that coalesce passes over.
+CREATE FUNCTION outbox_refuse_null(schema_name text, table_name text, null_column text) RETURNS pg_lsn
+LANGUAGE plpgsql STRICT
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  RAISE EXCEPTION USING
+    ERRCODE = 'not_null_violation', SCHEMA = schema_name, TABLE = table_name, COLUMN = null_column,
+    MESSAGE = format('null value in column "%s" of relation "%s" violates not-null constraint', null_column, table_name);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_refuse_null(text, text, text) IS 'Private: part of the write functions.';
+
+CREATE FUNCTION outbox_refuse(schema_name text, table_name text, broken_rule text) RETURNS pg_lsn
+LANGUAGE plpgsql STRICT
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  RAISE EXCEPTION USING
+    ERRCODE = 'check_violation', SCHEMA = schema_name, TABLE = table_name, CONSTRAINT = broken_rule,
+    MESSAGE = format('new row for relation "%s" violates check constraint "%s"', table_name, broken_rule);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_refuse(text, text, text) IS 'Private: part of the write functions.';
+
+-- Makes <table><suffix> in its two forms. The body sees the six arrays, all of one length, and no NULL
+-- among the ids; before it, the relay is looked for unless it is known. The first condition is all that a
+-- good call evaluates, because each one costs microseconds.
+CREATE FUNCTION outbox_create_function(
+  outbox regclass, suffix text, element_type regtype, settings text, relay_known text, relay_look text, body text,
+  new_id regprocedure, purpose text
+) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  made_here CONSTANT text := '-- Made by outbox_create; a change is lost when it is called again.';
+  array_form CONSTANT text :=
+    '(ids uuid[], aggregate_types text[], aggregate_ids text[], event_types text[], payloads text[], headers text[])';
+  row_form CONSTANT text :=
+    '(aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb DEFAULT ''{}'', id uuid DEFAULT NULL)';
+  array_types CONSTANT text := '(uuid[], text[], text[], text[], text[], text[])';
+  row_types CONSTANT text := '(text, text, text, jsonb, jsonb, uuid)';
+  -- A NULL array counts as a difference.
+  same_length CONSTANT text :=
+    'cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])';
+  home regnamespace;
+  plain_name text;
+  owner regrole;
+  name text;
+  stranger regprocedure;
+  is_new boolean;
+BEGIN
+  SELECT relnamespace::regnamespace, relname || suffix, relowner::regrole INTO STRICT home, plain_name, owner
+  FROM pg_class WHERE oid = outbox;
+  name := format('%s.%I', home, plain_name);
+  is_new := to_regprocedure(name || array_types) IS NULL; -- otherwise rights that were given stay
+
+  -- Also one of other types would be called in place of ours, if it fits a caller's arguments better. And
+  -- one of ours that belongs to somebody else would stay theirs.
+  SELECT oid::regprocedure INTO stranger
+  FROM pg_proc
+  WHERE pronamespace = home AND proname = plain_name AND (position(made_here IN prosrc) = 0 OR proowner <> owner)
+  LIMIT 1;
+  IF FOUND THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'duplicate_function',
+      MESSAGE = format('Function %s exists, and was not created by outbox_create or does not belong to %s.', stranger, owner),
+      HINT = format('Outbox %s needs that name: choose another name for the table, or rename that function.', outbox);
+  END IF;
+
+  EXECUTE format(
+    'CREATE OR REPLACE FUNCTION %s%s RETURNS %s[] LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp %s AS %L',
+    name, array_form, element_type, settings,
+    made_here || format($body$
+#variable_conflict use_column
+BEGIN
+  IF (%2$s AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND %5$s) IS NOT TRUE THEN
+    -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
+    IF current_setting('transaction_read_only') = 'on' THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'read_only_sql_transaction',
+        MESSAGE = concat('cannot execute ', %1$L, ' in a read-only transaction'),
+        HINT = 'Use the primary, and a transaction that may write.';
+    END IF;
+    IF (%2$s) IS NOT TRUE THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'invalid_parameter_value',
+        MESSAGE = concat(
+          %1$L, ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
+          ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
+          ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
+          ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
+          ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
+          ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
+        HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
+    END IF;
+    ids := ARRAY(SELECT coalesce(given.id, %3$s) FROM unnest(ids) AS given (id));
+%6$s
+  END IF;
+%4$s
+END
+$body$, plain_name, same_length, new_id, body, relay_known, relay_look));
+
+  -- The parameters are named as the columns, so that they can be given by name.
+  EXECUTE format(
+    'CREATE OR REPLACE FUNCTION %s%s RETURNS %s LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS %L',
+    name, row_form, element_type,
+    made_here || format($body$
+BEGIN
+  RETURN (%1$s(
+    ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text],
+    ARRAY[headers::text]))[1];
+END
+$body$, name));
+
+  EXECUTE format('COMMENT ON FUNCTION %s%s IS %L', name, array_types, 'Writes events in array order. ' || purpose);
+  EXECUTE format('COMMENT ON FUNCTION %s%s IS %L', name, row_types, 'Writes one event. ' || purpose);
+  IF is_new THEN
+    IF owner NOT IN (SELECT oid FROM pg_roles WHERE rolname = current_user) THEN
+      EXECUTE format('ALTER FUNCTION %s%s OWNER TO %s', name, array_types, owner);
+      EXECUTE format('ALTER FUNCTION %s%s OWNER TO %s', name, row_types, owner);
+    END IF;
+    EXECUTE format('REVOKE ALL ON FUNCTION %s%s, %s%s FROM PUBLIC', name, array_types, name, row_types);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_create_function(regclass, text, regtype, text, text, text, text, regprocedure, text) IS
+  'Part of outbox_create.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_merge_constraints() RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET lock_timeout = '3s'
+AS $function$
+DECLARE
+  outboxes regclass[];
+  changes text;
+BEGIN
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  -- The names stay, so that a script which drops or replaces one of these constraints keeps its meaning.
+  SELECT array_agg(outbox_table), string_agg(format(
+    'ALTER TABLE %s %s, ADD CONSTRAINT merged_event_rules CHECK (%s(tableoid, aggregate_type, aggregate_id, event_type, payload, headers, published_at))%s',
+    outbox_table, replacements, $name$outbox_home.outbox_check_event$name$, no_scan), '; ')
+  INTO outboxes, changes
+  FROM outbox_home.outbox_registry JOIN pg_class AS class ON class.oid = outbox_table,
+  LATERAL (SELECT CASE WHEN pg_relation_size(class.oid) > 0 THEN ' NOT VALID' END) AS size (no_scan),
+  LATERAL (
+    SELECT string_agg(format('DROP CONSTRAINT %1$I, ADD CONSTRAINT %1$I CHECK (true)%2$s', name, no_scan), ', '), count(*)
+    FROM outbox_home.outbox_rules(outbox_table) WHERE is_standard
+  ) AS unchanged (replacements, total)
+  -- On a partitioned table, a constraint that is NOT VALID can deadlock a parallel pg_restore.
+  WHERE total = 8 AND relkind = 'r' AND pg_has_role(relowner, 'USAGE')
+    AND NOT EXISTS (SELECT FROM pg_constraint WHERE conrelid = class.oid AND conname = 'merged_event_rules');
+
+  IF changes IS NOT NULL THEN
+    -- This lock lets writers pass while it waits for autovacuum to yield. They queue behind the next one.
+    EXECUTE format('LOCK TABLE %s IN SHARE UPDATE EXCLUSIVE MODE', array_to_string(outboxes, ', '));
+    PERFORM set_config('lock_timeout', greatest(200 / cardinality(outboxes), 10)::text, true);
+    EXECUTE changes;
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_merge_constraints() IS
+  'Makes writes cheaper: the constraint merged_event_rules takes over the eight standard constraints, which remain as CHECK (true). Dropping or replacing one of those still ends its rule. It skips an outbox that is partitioned or on which you have changed one, adds the constraints as NOT VALID unless the table is empty, and fails if it cannot lock the others within 200 ms.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_note_payloads(outbox regclass, relay_name text, carries_bytes boolean) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
+BEGIN
+  IF carries_bytes = (relay_name = ANY (entry.text_only_relays)) OR carries_bytes AND NOT entry.binary_payloads THEN
+    PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+    UPDATE outbox_home.outbox_registry
+    SET binary_payloads = binary_payloads OR carries_bytes,
+        text_only_relays = array_remove(text_only_relays, relay_name) || CASE WHEN NOT carries_bytes THEN ARRAY[relay_name] END
+    WHERE outbox_table = outbox;
+    PERFORM outbox_home.outbox_regenerate(outbox);
+  END IF;
+  PERFORM outbox_home.outbox_note_topics(
+    outbox, relay_name, string_to_array(coalesce(current_setting('outbox.explicit_topics', true), ''), ','));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_note_payloads(regclass, text, boolean) IS
+  'Private: records whether a relay carries binary payloads and tombstones, unless that is NULL, and the topics in its setting outbox.explicit_topics.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_refuse_trigger(outbox text, given bigint, seen bigint) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  RAISE EXCEPTION USING
+    ERRCODE = 'triggered_data_change_violation',
+    MESSAGE = format('Outbox %s was given %s events, but only %s were inserted (and deleted, if transient).', outbox, given, seen),
+    HINT = 'Look for a trigger or rule on the table that skips or changes rows.';
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_refuse_trigger(text, bigint, bigint) IS 'Private: part of the write functions.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_regenerate(outbox regclass DEFAULT NULL) RETURNS integer
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  entry outbox_home.outbox_registry;
+  regenerated integer := 0;
+BEGIN
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  IF outbox IS NOT NULL AND outbox_home.outbox_entry(outbox) IS NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'wrong_object_type',
+      MESSAGE = format('%s is not a registered outbox.', outbox),
+      HINT = 'outbox_create registers an outbox. outbox_status lists the registered ones.';
+  END IF;
+  -- The OID of a dropped table could be reused.
+  WITH dropped AS (
+    DELETE FROM outbox_home.outbox_registry WHERE NOT EXISTS (SELECT FROM pg_class WHERE oid = outbox_table)
+    RETURNING outbox_table),
+  copies AS (DELETE FROM outbox_home.outbox_copies WHERE outbox_table = ANY (ARRAY(SELECT outbox_table FROM dropped))),
+  times AS (DELETE FROM outbox_home.outbox_copy_times WHERE outbox_table IN (SELECT outbox_table FROM dropped))
+  DELETE FROM outbox_home.outbox_fallback WHERE outbox_table IN (SELECT outbox_table FROM dropped);
+
+  FOR entry IN
+    SELECT * FROM outbox_home.outbox_registry
+    WHERE outbox_table = outbox OR outbox IS NULL AND outbox_home.outbox_is_outbox(outbox_table)
+  LOOP
+    IF outbox IS NULL AND NOT (SELECT pg_has_role(relowner, 'USAGE') FROM pg_class WHERE oid = entry.outbox_table) THEN
+      RAISE WARNING 'The functions of % were not regenerated, because it belongs to another role.', entry.outbox_table
+        USING HINT = 'Run SELECT outbox_regenerate() as its owner.';
+    ELSE
+      PERFORM outbox_home.outbox_generate_functions(entry);
+      regenerated := regenerated + 1;
+    END IF;
+  END LOOP;
+  RETURN regenerated;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_regenerate(regclass) IS
+  'Generates the write functions of an outbox, or of all outboxes, from the registry. Call it after a major upgrade of PostgreSQL and after changing the constraints of an outbox. Returns the number of outboxes.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_rules(outbox regclass) RETURNS TABLE (name name, condition text, is_standard boolean)
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT conname, CASE WHEN conkey IS NULL THEN coalesce(standard.condition, own) ELSE own END,
+         standard.condition IS NOT NULL AND regexp_replace(own, '[[:space:]]+', ' ', 'g') IN (standard.condition, 'true')
+  FROM pg_constraint CROSS JOIN pg_get_expr(conbin, conrelid) AS own LEFT JOIN (VALUES
+    ('outbox_aggregate_id_not_blank', $sql$((aggregate_id COLLATE "C") ~ '[^[:space:]]'::text)$sql$),
+    ('outbox_aggregate_type_topic_characters', $sql$((aggregate_type COLLATE "C") !~ '[^a-zA-Z0-9._-]|^\.{0,2}$'::text)$sql$),
+    ('outbox_aggregate_type_topic_length', $sql$(length(aggregate_type) <= 242)$sql$),
+    ('outbox_event_type_not_blank', $sql$((event_type COLLATE "C") ~ '[^[:space:]]'::text)$sql$),
+    ('outbox_headers_not_reserved', $sql$(NOT jsonb_path_exists(headers, '$.keyvalue()."key"?(@ like_regex "^(id|eventId|eventType|createdAt)$|^__debezium|^__connect" && @ != "__connect.outbox.payload")'::jsonpath, silent => true))$sql$),
+    ('outbox_headers_object', $sql$(jsonb_typeof(headers) = 'object'::text)$sql$),
+    ('outbox_key_and_headers_size', $sql$(((octet_length(aggregate_id) + octet_length(event_type)) + octet_length((headers)::text)) <= 65536)$sql$),
+    ('outbox_payload_size', $sql$(octet_length((payload)::text) <= CASE WHEN (headers ? '__connect.outbox.payload'::text) THEN 1200002 ELSE 900000 END)$sql$)
+  ) AS standard (name, condition) ON standard.name = conname
+  WHERE conrelid = outbox AND contype = 'c' AND conname <> 'merged_event_rules'
+$function$;
+
+COMMENT ON FUNCTION outbox_rules(regclass) IS
+  'Private: the check constraints of an outbox, as they would read if they were not merged.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_template_call(outbox regclass, suffix text) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT format('%s.%I(ids, aggregate_types, aggregate_ids, event_types, payloads, headers)', relnamespace::regnamespace, relname || suffix)
+  FROM pg_class WHERE oid = outbox
+$function$;
+
+COMMENT ON FUNCTION outbox_template_call(regclass, text) IS 'Private: part of outbox_regenerate.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- WAL_MESSAGE: no row, only a message in the WAL. The rules are those of the table, read from the
+-- catalog when the function is made, and applied in PostgreSQL's order: columns that must not be null,
+-- then constraints by name.
+--
+-- Nothing but the slot keeps a message. While no relay would see it, the event becomes a row.
+CREATE FUNCTION outbox_template_emit(outbox regclass, events text, refuse_null regproc, refuse regproc) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT format($template$
+  BEGIN
+    PERFORM coalesce(
+      %1$s(%3$L, %4$L, CASE
+        %5$s
+      END),
+      %2$s(%3$L, %4$L, CASE
+        %6$s
+      END),
+      pg_logical_emit_message(true, %7$L, concat(
+        '{"id":"', id, '","aggregate_type":', to_json(aggregate_type),
+        ',"aggregate_id":', to_json(aggregate_id), ',"event_type":', to_json(event_type),
+        ',"headers":', headers, ',"payload":', payload, '}')))
+    FROM (
+      SELECT event.*, now() AS created_at, NULL::timestamptz AS published_at, NULL::bigint AS position
+      FROM (%8$s) AS event
+      OFFSET 0 -- parses each payload once, and not once for each rule
+    ) AS event;
+    -- A message has the LSN at which it ends, and a row the LSN at which it starts. Across a savepoint, PostgreSQL
+    -- decodes equal LSNs in any order. This writes a WAL record between the two, which no slot decodes.
+    PERFORM setval(%9$L, 1);%10$s
+
+    RETURN ids;
+  END;$template$,
+    refuse_null, refuse, home.nspname, class.relname,
+    (SELECT coalesce(string_agg(format('WHEN %I IS NULL THEN %L', attname, attname), E'\n        ' ORDER BY attnum), 'WHEN false THEN ''''')
+     FROM pg_attribute
+     WHERE attrelid = outbox AND attnotnull AND attname IN ('aggregate_type', 'aggregate_id', 'event_type', 'payload')),
+    (SELECT coalesce(string_agg(format('WHEN (%s) IS FALSE THEN %L', condition, name),
+                                E'\n        ' ORDER BY name), 'WHEN false THEN ''''')
+     FROM outbox_home.outbox_rules(outbox)),
+    concat('outbox.', home.nspname, '.', class.relname),
+    events, $name$outbox_home.outbox_separator$name$,
+    (SELECT format(
+       E'\n    IF current_setting(%L, true) = ''true'' THEN\n      %s;\n    END IF;', setting,
+       outbox_home.outbox_template_copy(outbox, format(
+         '(SELECT id, aggregate_id, to_json(message.*) AS event FROM (SELECT event.*, now() AS created_at FROM (%s) AS event) AS message)', events)))
+     FROM outbox_home.outbox_template_copy_setting(outbox) AS setting WHERE setting IS NOT NULL))
+  FROM pg_class AS class JOIN pg_namespace AS home ON home.oid = class.relnamespace
+  WHERE class.oid = outbox
+$function$;
+
+COMMENT ON FUNCTION outbox_template_emit(regclass, text, regproc, regproc) IS 'Part of outbox_create.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_template_fallback(outbox regclass) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT format('PERFORM %s(%L::regclass, %s, ids, aggregate_ids, false);',
+                $name$outbox_home.outbox_flag_fallback$name$, outbox, outbox_home.outbox_template_call(outbox, '_append'::text))
+$function$;
+
+COMMENT ON FUNCTION outbox_template_fallback(regclass) IS 'Private: part of outbox_regenerate.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_template_refusal(outbox regclass, refuse_trigger regproc, seen text) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT format('PERFORM %s(%L::text, cardinality(ids)::bigint, %s::bigint);', refuse_trigger, outbox, seen)
+$function$;
+
+COMMENT ON FUNCTION outbox_template_refusal(regclass, regproc, text) IS 'Private: part of outbox_regenerate.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- A session caches a successful check for at most a second: "known" tests the cache, "look" checks and fills it.
+-- See docs/development/rationale.md#why-is-the-check-of-the-slot-remembered-for-a-second. PostgreSQL 14 reads the slot's
+-- statistics from a file, so functions generated there cache nothing.
+CREATE FUNCTION outbox_template_relay(outbox regclass, slot_names text[], publication_names text[], filters text[], OUT known text, OUT look text)
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  copy_setting CONSTANT text := outbox_home.outbox_template_copy_setting(outbox);
+  cache CONSTANT text := 'outbox.relay_' || to_hex(hashtextextended(
+    concat_ws(' ', outbox, array_to_string(slot_names || publication_names, ' '), copy_setting), 0));
+  -- The first 5 bytes of an LSN change every 16 MB, and the first 6 every 64 kB: at least once per WAL segment.
+  moment text := format(
+    $sql$concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, %s))$sql$,
+    CASE WHEN pg_size_bytes(current_setting('wal_segment_size')) >= pg_size_bytes('16MB') THEN 5 ELSE 6 END);
+  slots_are_read text;
+  check_fails text;
+BEGIN
+  SELECT string_agg(format('(pg_stat_get_replication_slot(%L)).total_txns > 0', slot), ' AND '),
+         string_agg(format('%s(%L::regclass, %L::text, %L::text, %L::text) IS NOT NULL',
+                           $name$outbox_home.outbox_slot_check$name$, outbox, slot, publication, filter), E'\n         OR ')
+  INTO slots_are_read, check_fails
+  FROM unnest(slot_names, publication_names, filters) AS shard (slot, publication, filter);
+
+  known := 'false';
+  look := format($template$
+      IF %s THEN
+        %s
+        RETURN ids;
+      END IF;$template$, check_fails, outbox_home.outbox_template_fallback(outbox));
+  IF copy_setting IS NOT NULL THEN
+    look := look || format(
+      E'\n      PERFORM set_config(%L, %s(%L::text[], make_interval(secs => %L))::text, false);',
+      copy_setting, $name$outbox_home.outbox_needs_copies$name$, slot_names,
+      (SELECT extract(epoch FROM copy_after)::float8 FROM outbox_home.outbox_copy_times WHERE outbox_table = outbox));
+  END IF;
+
+  IF current_setting('server_version_num')::integer >= 150000 THEN
+    -- Aurora has no current LSN without logical replication. A slot that has decoded a transaction proves that it is on.
+    moment := format('(CASE WHEN %s THEN %s END)', slots_are_read, moment);
+    known := format('current_setting(%L, true) = %s', cache, moment);
+    look := format($template$
+    IF (%s) IS NOT TRUE THEN DECLARE
+      moment CONSTANT text := %s;
+    BEGIN%s
+      IF moment IS NOT NULL AND %s AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
+        PERFORM set_config(%L, moment, false) FROM pg_replication_slots
+        WHERE slot_name = ANY (%L) HAVING bool_and(wal_status IN ('reserved', 'extended'));
+      END IF;
+    END; END IF;$template$, known, moment, look, slots_are_read, cache, slot_names);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_template_relay(regclass, text[], text[], text[]) IS 'Part of outbox_create.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- TRANSIENT: inserts and deletes in one call. The relay reads the insert from the WAL, so the table
+-- stays empty.
+--
+-- SERIALIZABLE: deleting by id makes concurrent writers fail, by an index page or, on an empty table,
+-- by a lock on the whole table. Deleting by ctid touches own rows only; sequential scans are off
+-- (outbox_create says so) because the planner prefers one on an empty table. See
+-- docs/development/rationale.md#why-a-function-and-not-two-statements-from-the-client.
+CREATE FUNCTION outbox_template_write(outbox regclass, events text, refuse_trigger regproc) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT format($template$
+  DECLARE
+    inserted_rows tid[];
+    deleted bigint;
+  BEGIN
+    -- A DELETE of its own each time: inside the first statement the rows would not be visible.
+    %4$sIF current_setting('transaction_isolation') <> 'serializable' THEN
+      INSERT INTO %1$s AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
+      SELECT event.*, now()
+      FROM (%2$s) AS event;
+
+      -- The way through the index makes PostgreSQL throw out what has been deleted in the page before it
+      -- is full: the next insert goes to the same page, not to a new one.
+      DELETE FROM %1$s AS outbox WHERE outbox.id = ANY (ids);
+    ELSE
+      WITH inserted AS (
+        INSERT INTO %1$s AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
+        SELECT event.*, now()
+        FROM (%2$s) AS event
+        RETURNING outbox.ctid AS row)
+      SELECT array_agg(inserted.row) INTO inserted_rows FROM inserted;
+
+      DELETE FROM %1$s AS outbox WHERE outbox.ctid = ANY (inserted_rows);
+    END IF;
+
+    GET DIAGNOSTICS deleted = ROW_COUNT;
+    IF deleted <> cardinality(ids) THEN
+      %3$s
+    END IF;
+    RETURN ids;
+  END;$template$, outbox, events, outbox_home.outbox_template_refusal(outbox, refuse_trigger, 'deleted'::text), (
+    SELECT format($template$IF current_setting(%4$L, true) = 'true' THEN
+      WITH inserted AS (
+        INSERT INTO %1$s AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
+        SELECT event.*, now()
+        FROM (%2$s) AS event
+        RETURNING outbox.ctid AS row, outbox.id, outbox.aggregate_id, to_json(outbox.*) AS event),
+      stored AS (
+        %3$s)
+      SELECT array_agg(inserted.row) INTO inserted_rows FROM inserted;
+
+      DELETE FROM %1$s AS outbox WHERE outbox.ctid = ANY (inserted_rows);
+    ELS$template$, outbox, events, outbox_home.outbox_template_copy(outbox, 'inserted'::text), setting)
+    FROM outbox_home.outbox_template_copy_setting(outbox) AS setting WHERE setting IS NOT NULL))
+$function$;
+
+COMMENT ON FUNCTION outbox_template_write(regclass, text, regproc) IS 'Part of outbox_create.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- One implementation for all versions, although 18 has uuidv7(): a dump can be restored anywhere.
+-- Milliseconds, then 12 bits of the fraction of one, then random bits (RFC 9562, method 3).
+CREATE FUNCTION outbox_uuidv7() RETURNS uuid
+LANGUAGE sql VOLATILE PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT encode(
+           overlay(uuid_send(gen_random_uuid())
+                   PLACING int8send(micros / 1000 << 16 | 28672 | micros % 1000 * 4096 / 1000)
+                   FROM 1 FOR 8),
+           'hex')::uuid
+  FROM (SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint AS micros) AS now
+$function$;
+
+COMMENT ON FUNCTION outbox_uuidv7() IS 'Returns a new event ID: a UUIDv7 with microsecond resolution.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- A procedure that commits can have no SET clause, so the work is in functions.
+CREATE PROCEDURE outbox_adopt(
+  source_table regclass, aggregate_type text DEFAULT NULL, event_type text DEFAULT NULL, columns jsonb DEFAULT NULL,
+  header_columns text[] DEFAULT NULL, slot_name text DEFAULT NULL, publication_name text DEFAULT NULL, send_unpublished boolean DEFAULT NULL,
+  outbox regclass DEFAULT NULL, sample_rows integer DEFAULT 1000, max_pause interval DEFAULT '500 ms', timeout interval DEFAULT '1 min',
+  waiting text DEFAULT NULL, order_by text DEFAULT NULL, send_updates boolean DEFAULT NULL, send_early boolean DEFAULT NULL,
+  dry_run boolean DEFAULT false)
+LANGUAGE plpgsql
+AS $function$
+DECLARE
+  adoption outbox_home.outbox_adoptions;
+  commits boolean;
+  deadline timestamptz;
+  step text;
+  result record;
+  hint text;
+BEGIN
+  PERFORM pg_catalog.set_config('outbox.callers_path', pg_catalog.current_setting('search_path'), true);
+  BEGIN
+    adoption := outbox_home.outbox_map_adoption(
+      source_table, outbox, pg_catalog.jsonb_strip_nulls(pg_catalog.jsonb_build_object('aggregate_type', aggregate_type, 'event_type', event_type)),
+      columns, header_columns, waiting, order_by);
+    adoption.send_updates := coalesce(send_updates, adoption.send_updates);
+    adoption.send_early := coalesce(send_early, adoption.send_early);
+    adoption := outbox_home.outbox_plan_adoption(adoption, slot_name, publication_name, send_unpublished);
+    adoption := outbox_home.outbox_try_adoption(adoption, sample_rows, max_pause, timeout);
+  EXCEPTION WHEN object_not_in_prerequisite_state THEN -- raised again, so that no call stack hides the message
+    GET STACKED DIAGNOSTICS hint = PG_EXCEPTION_HINT;
+    RAISE EXCEPTION USING ERRCODE = SQLSTATE, MESSAGE = SQLERRM, HINT = hint;
+  END;
+  IF dry_run THEN
+    RAISE NOTICE '% can be adopted.', source_table USING DETAIL = outbox_home.outbox_describe_adoption(adoption);
+    RETURN;
+  END IF;
+  -- Changing the mapping of an adopted table takes one step, which can be part of a migration's transaction.
+  step := CASE adoption.state WHEN 'done' THEN 'finish' WHEN 'draining' THEN 'drain' ELSE 'start' END;
+  commits := step <> 'finish';
+  IF commits THEN
+    CALL outbox_home.outbox_adopt_must_be_called_outside_a_transaction_block();
+  END IF;
+  WHILE step <> 'done' LOOP
+    IF commits THEN
+      COMMIT;
+      SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+    END IF;
+    deadline := coalesce(deadline, pg_catalog.clock_timestamp() + timeout);
+    result := outbox_home.outbox_adoption_step(adoption, step, max_pause, deadline);
+    deadline := CASE WHEN result.step = step AND step <> 'drain' THEN deadline END;
+    adoption := result.adoption;
+    step := result.step;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON PROCEDURE outbox_adopt(regclass, text, text, jsonb, text[], text, text, boolean, regclass, integer, interval, interval, text, text, boolean, boolean, boolean) IS
+  'Forwards the inserts of an existing table to an outbox, starting with its waiting rows. It inspects the table and rehearses first, and refuses with a question where the table leaves doubt; dry_run stops after that. waiting is an SQL condition for the rows to send, and order_by lists the columns that order existing rows. send_updates says whether an update of a waiting row is an event. send_early accepts that scheduled rows are sent at once. aggregate_type and event_type are constants for a table without such columns. publication_name defaults to the table''s only publication. The waiting rows and sample_rows others must be valid events. Writers wait at most max_pause behind each attempt to lock the table, and each of the three locks is retried for `timeout`. The caller must also be a member of the table''s owner. It commits, so CALL it outside a transaction block. Call it again to resume, or to change the mapping; omitted arguments keep their values. Several tables can share an outbox.';
+
+-- Finds what would fail later, and rolls its changes back. The end of a table usually has its newest rows.
+CREATE FUNCTION outbox_try_adoption(INOUT adoption outbox_adoptions, sample_rows integer, max_pause interval, timeout interval)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET row_security = off
+AS $function$
+DECLARE
+  source CONSTANT regclass := adoption.source_table;
+  tracking CONSTANT text := adoption.tracking;
+  sent bigint;
+  rows record;
+BEGIN
+  IF adoption.state = 'draining' THEN
+    RETURN;
+  END IF;
+  BEGIN
+    PERFORM outbox_home.outbox_queue_rows(
+      adoption,
+      format('%s AS new WHERE new.ctid >= ''(%s,0)'' %s LIMIT %s', source,
+             greatest(pg_relation_size(source) / current_setting('block_size')::integer - sample_rows, 0),
+             CASE WHEN pg_relation_size(source) > 0 THEN 'ORDER BY new.ctid DESC' END, sample_rows),
+      'After adoption, inserting such a row fails. Correct the mapping or the writer. If no writer produces such rows any more, give sample_rows => 0.');
+    RAISE SQLSTATE 'OB001';
+  EXCEPTION WHEN SQLSTATE 'OB001' THEN
+    NULL;
+  END;
+  IF adoption.state = 'done' THEN
+    RETURN;
+  END IF;
+  BEGIN
+    sent := outbox_home.outbox_queue_backlog(adoption);
+    RAISE SQLSTATE 'OB001';
+  EXCEPTION WHEN SQLSTATE 'OB001' THEN
+    rows := outbox_home.outbox_count_unsent(adoption);
+  END;
+  IF sent > 1 THEN
+    PERFORM outbox_home.outbox_adoption_warn_order(adoption);
+  END IF;
+  IF NOT outbox_home.outbox_is_forwarded(source) THEN
+    adoption := outbox_home.outbox_adoption_trial(adoption, sample_rows > 0, max_pause, clock_timestamp() + timeout);
+    -- Without marking, other rules apply.
+    PERFORM outbox_home.outbox_refuse_adoption(source, problem, hint) FROM outbox_home.outbox_adoption_findings(adoption, false)
+    WHERE adoption.tracking <> tracking AND rule IN ('waiting-index', 'updates');
+  END IF;
+  RAISE NOTICE '%', CASE adoption.backlog
+    WHEN 'slot' THEN format('Events of %s in slot "%s": %s to send. Rows in the table: %s to skip.', source, adoption.slot_name, sent, rows.total)
+    ELSE format('Rows of %s: %s to send, %s to skip.%s', source, sent, rows.total - rows.unsent,
+                CASE WHEN sent > 1 THEN format(' They are sent in the order of %s.', coalesce(outbox_home.outbox_template_order(adoption), 'their transactions')) END) END
+    USING DETAIL = concat(
+      coalesce('From then on, rows are sent when they meet the condition ' || adoption.waiting || '.', 'From then on, every insert is sent.'),
+      CASE WHEN adoption.send_updates THEN ' So is every update of a waiting row.' END,
+      CASE adoption.tracking WHEN 'marker' THEN format(' Column "%s" is set when a row is forwarded.', adoption.columns ->> 'published_at')
+                             ELSE ' Nothing is written to the table.' END,
+      CASE adoption.tracking WHEN 'list' THEN ' Forwarded rows still look unpublished; outboxctl cleanup --adopted deletes them.' END);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_try_adoption(outbox_adoptions, integer, interval, interval) IS
+  'Private: rehearses an adoption, reports what it will do, and changes nothing.';
+
+CREATE FUNCTION outbox_adoption_warn_order(adoption outbox_adoptions) RETURNS void
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+SET row_security = off
+AS $function$
+DECLARE
+  columns CONSTANT text := outbox_home.outbox_template_order(adoption);
+  aggregates bigint;
+BEGIN
+  -- A committed update changes xmin, so that alone proves nothing. One that was rolled back overwrites cmin, and sets xmax.
+  -- Only their addresses order the rows of one statement, but a small row can go to an earlier page, and CLUSTER moves all.
+  EXECUTE format(
+    $sql$SELECT count(DISTINCT aggregate) FROM (
+      SELECT aggregate FROM (
+        SELECT concat_ws(' ', %s, %s) AS aggregate, dense_rank() OVER (ORDER BY %s) AS tie, new.xmin::text AS inserter,
+               new.xmax::text <> '0' AS is_touched, new.cmin::text::bigint AS command, new.ctid AS address,
+               concat_ws(' ', new.tableoid, CASE WHEN %L THEN new.ctid::text ELSE split_part(new.ctid::text, ',', 1) END) AS page
+        FROM %s AS new WHERE %s) AS waiting
+      GROUP BY aggregate, tie
+      HAVING min(inserter) <> max(inserter) OR count(DISTINCT (command, page)) > count(DISTINCT command)
+          OR bool_or(is_touched) AND array_agg(address ORDER BY command, address) <> array_agg(address ORDER BY address)) AS unordered$sql$,
+    coalesce(quote_ident(adoption.columns ->> 'aggregate_type'), 'NULL'), coalesce(quote_ident(adoption.columns ->> 'aggregate_id'), 'NULL'),
+    coalesce(columns, 'new.xmin::text'),
+    EXISTS (SELECT FROM pg_index WHERE indrelid = ANY (outbox_home.outbox_adoption_tables(adoption.source_table)) AND indisclustered),
+    adoption.source_table, outbox_home.outbox_template_unsent(adoption))
+  INTO aggregates;
+  IF aggregates > 0 THEN
+    RAISE WARNING 'The order of the waiting rows of % is unknown for % of its aggregates: rows have the same %, and the table does not prove which was inserted first.',
+      adoption.source_table, aggregates, coalesce(columns, 'transaction')
+      USING HINT = 'If a column shows the order, name it with order_by. Otherwise let the previous relay deliver these rows first.';
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_warn_order(outbox_adoptions) IS
+  'Private: warns if neither the columns nor the storage of a table order the waiting rows of an aggregate.';
+
+-- PL/pgSQL cannot catch the error of a COMMIT in a transaction block, but that error shows this name.
+CREATE PROCEDURE outbox_adopt_must_be_called_outside_a_transaction_block()
+LANGUAGE plpgsql
+AS $procedure$
+BEGIN
+  COMMIT;
+END
+$procedure$;
+
+COMMENT ON PROCEDURE outbox_adopt_must_be_called_outside_a_transaction_block() IS 'Private: part of outbox_adopt.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_adoption_bypass(source regclass) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT format('rule "%s" redirects its inserts', rulename) FROM pg_rewrite WHERE ev_class = source AND ev_type = '3' AND is_instead AND ev_enabled <> 'D'
+  UNION ALL
+  SELECT format('%s inherits from it, and inserts into that table are not forwarded', oid::regclass)
+  FROM pg_inherits JOIN pg_class ON oid = inhrelid WHERE inhparent = source AND NOT relispartition
+  LIMIT 1
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_bypass(regclass) IS
+  'Private: how events can miss the trigger of a table. NULL if they cannot.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_adoption_columns(adoption outbox_adoptions) RETURNS text[]
+LANGUAGE sql IMMUTABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT array_agg(DISTINCT name) FROM (
+    SELECT value FROM jsonb_each_text(adoption.columns) UNION ALL SELECT value FROM jsonb_each_text(adoption.header_columns)
+    UNION ALL SELECT unnest(adoption.waiting_columns)) AS used (name)
+  WHERE name IS NOT NULL
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_columns(outbox_adoptions) IS
+  'Private: the columns that the trigger of an adoption reads.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_adoption_fault(adoption outbox_adoptions, OUT code text, OUT message text)
+LANGUAGE plpgsql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  named CONSTANT regclass := outbox_home.outbox_adoption_named(adoption);
+  source regclass := adoption.source_table;
+  has_only_updates CONSTANT boolean := (
+    SELECT bool_and(is_update) FROM (SELECT is_update FROM outbox_home.outbox_adoption_held WHERE adoption_id = adoption.id LIMIT 1000) AS held);
+  reason text;
+  arguments text := '';
+BEGIN
+  IF named <> source AND NOT EXISTS (SELECT FROM outbox_home.outbox_adoptions WHERE source_table = named) THEN
+    SELECT 'adoption_table_replaced', 'the adopted table was replaced by another one', named INTO code, reason, source;
+  ELSIF NOT EXISTS (SELECT FROM pg_class WHERE oid = source) THEN
+    IF adoption.state <> 'done' OR has_only_updates IS NOT NULL THEN
+      code := 'adoption_unfinished';
+      message := format('Events of a dropped table, %I, are still queued. Run `SELECT %s(%L)` (docs/guides/existing-tables.md).',
+                        coalesce(adoption.source_name, source::text), $name$outbox_home.outbox_end_adoption$name$, source);
+    END IF;
+    RETURN;
+  ELSIF adoption.state <> 'done' THEN
+    SELECT 'adoption_unfinished', 'its adoption has not finished' INTO code, reason;
+  ELSIF NOT outbox_home.outbox_adoption_has_triggers(adoption) THEN
+    code := 'adoption_trigger_missing';
+    reason := CASE WHEN outbox_home.outbox_is_forwarded(source) THEN 'its trigger was disabled for a while' ELSE 'its trigger is missing or disabled' END;
+  ELSE
+    code := 'adoption_table_changed';
+    reason := coalesce(
+      (SELECT format('its column "%s" was renamed or dropped', name) FROM unnest(outbox_home.outbox_adoption_columns(adoption)) AS name
+       WHERE outbox_home.outbox_column_type(source, name) IS NULL LIMIT 1),
+      CASE WHEN NOT has_only_updates THEN 'inserted rows no longer fit its column mapping, and are held' END,
+      outbox_home.outbox_adoption_bypass(source),
+      CASE WHEN adoption.tracking = 'marker' AND adoption.trigger_version > 1
+           THEN 'marking a row can now fail: ' || outbox_home.outbox_marker_obstacle(adoption) END,
+      CASE WHEN adoption.send_updates IS NOT TRUE
+           THEN 'forwarded rows stay in unique index ' || outbox_home.outbox_adoption_waiting_index(adoption) END);
+    IF reason IS NOT NULL THEN
+      arguments := CASE WHEN starts_with(reason, 'its column') OR NOT has_only_updates THEN ' with the new columns or waiting' ELSE '' END;
+    ELSIF has_only_updates THEN
+      code := 'adoption_updates_held';
+      reason := 'updates have changed events that were already forwarded';
+      arguments := ' with send_updates => true to send updates, or send_updates => false to ignore them';
+    ELSIF (
+      SELECT bool_and(fingerprint IS NULL) FROM (
+        SELECT fingerprint FROM outbox_home.outbox_adoption_rows WHERE adoption_id = adoption.id ORDER BY listed_at DESC LIMIT 50) AS newest)
+    THEN
+      code := 'adoption_nothing_waiting';
+      reason := format('none of the latest inserts has met the condition %s', adoption.waiting);
+      arguments := ' with a corrected argument waiting, or without arguments if the condition is right';
+    END IF;
+  END IF;
+  message := 'Events of ' || source || CASE code WHEN 'adoption_unfinished' THEN ' are not being published' ELSE ' may not be published' END
+    || ', because ' || reason || format('. Run `CALL %s(%L)`%s (docs/guides/existing-tables.md).', $name$outbox_home.outbox_adopt$name$, source, arguments);
+  code := CASE WHEN message IS NOT NULL THEN code END;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_fault(outbox_adoptions) IS
+  'Private: the problem of one adoption, as outbox_status shows it.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_adoption_findings(adoption outbox_adoptions, reads_rows boolean) RETURNS TABLE (rule text, problem text, hint text)
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  source CONSTANT regclass := adoption.source_table;
+  ordering CONSTANT text[] := ARRAY(SELECT outbox_home.outbox_adoption_order_columns(adoption));
+  waiting_index CONSTANT regclass := outbox_home.outbox_adoption_waiting_index(adoption);
+BEGIN
+  RETURN QUERY
+  SELECT 'bypass', reason, 'Remove that, or adopt the table that receives the rows.' FROM outbox_home.outbox_adoption_bypass(source) AS reason WHERE reason IS NOT NULL
+  UNION ALL
+  SELECT 'bypass', 'a subscription writes its rows', 'Adopt the table in the publisher''s database.'
+  WHERE EXISTS (SELECT FROM pg_subscription_rel WHERE srrelid = ANY (outbox_home.outbox_adoption_tables(source)))
+  UNION ALL
+  SELECT 'id', reason || ', and consumers would discard events as duplicates', 'Name a unique column with columns => ''{"id": "<column>"}'', or add one.'
+  FROM outbox_home.outbox_adoption_id_problem(adoption, reads_rows) AS reason WHERE reason IS NOT NULL;
+
+  IF adoption.backlog = 'table' AND adoption.waiting IS NULL THEN
+    RETURN QUERY
+    SELECT 'waiting', format('%s may decide which rows are waiting', string_agg('column ' || description, ' and ')),
+           format('Give the condition by which the previous relay selects rows. Compare this sample with its query: waiting => $$%s$$.', concat_ws(' AND ',
+             nullif((outbox_home.outbox_template_marker(adoption)).unpublished, 'true'),
+             coalesce(string_agg(example, ' AND ') FILTER (WHERE is_likely), '<further condition, if any>')))
+    FROM outbox_home.outbox_adoption_state_columns(adoption, reads_rows) HAVING count(*) > 0;
+  END IF;
+
+  IF adoption.backlog = 'table' AND adoption.order_by IS NULL THEN
+    RETURN QUERY
+    SELECT 'order', format('column "%s" may decide the order of its rows', array_to_string(ordering, '" or "')),
+           format('Give the columns by which the previous relay sorts, such as order_by => ''%s''%s.', ordering[1],
+                  ' or order_by => ''' || outbox_home.outbox_template_order(adoption) || '''')
+    WHERE ordering <> '{}'
+    UNION ALL
+    SELECT 'order', 'each session caches values of its ID sequence, so the IDs do not show the order of its rows',
+           format('Give the columns by which the previous relay sorts, such as order_by => ''%s''.', coalesce(adoption.columns ->> 'created_at', adoption.columns ->> 'id'))
+    FROM pg_sequence WHERE seqrelid = to_regclass(pg_get_serial_sequence(source::text, adoption.columns ->> 'id')) AND seqcache > 1;
+  END IF;
+
+  IF adoption.slot_name IS NULL AND adoption.send_early IS NOT TRUE THEN
+    RETURN QUERY
+    SELECT 'schedule', format('column "%s" may delay events, but a forwarded event is sent at once', name), 'If that is acceptable, give send_early => true.'
+    FROM outbox_home.outbox_adoption_other_columns(adoption) WHERE kind = 'time' AND outbox_home.outbox_adoption_is_schedule(words) LIMIT 1;
+  END IF;
+
+  IF waiting_index IS NOT NULL AND adoption.send_updates IS NOT TRUE THEN
+    RETURN QUERY SELECT 'waiting-index', format('forwarded rows would stay in unique index %s, so later events would conflict with them', waiting_index),
+      'If the writer updates the row on a conflict, give send_updates => true. If it fails or does nothing, drop the index first.';
+  ELSIF adoption.send_updates IS NULL THEN
+    RETURN QUERY
+    SELECT 'updates', format('unique index %s lets a writer update a row instead of inserting an event', index),
+           'If a writer does that, give send_updates => true. If two different events never conflict, give send_updates => false.'
+    FROM outbox_home.outbox_adoption_unique_keys(adoption)
+    WHERE NOT (needs_unmarked AND adoption.tracking = 'marker')
+      AND NOT keys && (ordering || (adoption.columns ->> 'created_at')
+                       || nullif(adoption.columns ->> 'id', adoption.columns ->> 'aggregate_id'))
+    LIMIT 1;
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_findings(outbox_adoptions, boolean) IS
+  'Private: what makes an adoption unsafe, or needs an answer.';
+
+CREATE FUNCTION outbox_adoption_order_columns(adoption outbox_adoptions) RETURNS SETOF text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT name FROM outbox_home.outbox_adoption_other_columns(adoption)
+  WHERE is_counter
+     OR kind = 'number' AND words !~ 'schema|payload|format|contract|api|attempt|retr|tries|partition|(^|_)id$'
+        AND words ~ 'seq|ordinal|serial|position|offset|version|revision|counter|(^|_)(pos|order|ordering|sort|index|idx|rank|number|num|no|nr|lsn)$'
+     OR kind = 'time' AND NOT is_optional AND outbox_home.outbox_template_order(adoption) IS NULL
+  ORDER BY is_counter DESC, number
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_order_columns(outbox_adoptions) IS
+  'Private: the other columns that may decide the order of rows.';
+
+CREATE FUNCTION outbox_adoption_id_problem(adoption outbox_adoptions, reads_rows boolean) RETURNS text
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  source CONSTANT regclass := adoption.source_table;
+  id CONSTANT text := adoption.columns ->> 'id';
+  duplicate text;
+BEGIN
+  IF EXISTS (SELECT FROM outbox_home.outbox_adoption_unique_keys(adoption) WHERE keys = ARRAY[id] AND NOT is_partial) THEN
+    RETURN NULL;
+  ELSIF reads_rows THEN
+    EXECUTE format('SELECT %2$I::text FROM %1$s WHERE %2$I IS NOT NULL GROUP BY %2$I HAVING count(*) > 1 LIMIT 1', source, id) INTO duplicate;
+  END IF;
+  RETURN coalesce(
+    'several rows have the ID ' || quote_literal(duplicate),
+    -- A number that the application assigns per aggregate or tenant.
+    (SELECT format('index %s makes column "%s" unique only together with other columns', index, id)
+     FROM outbox_home.outbox_adoption_unique_keys(adoption), pg_attribute
+     WHERE attrelid = source AND attname = id AND NOT atthasdef AND attidentity = '' AND id = ANY (keys)
+       AND outbox_home.outbox_column_type(source, id) = ANY ('{int4, int8, numeric}'::regtype[])
+       AND EXISTS (
+         SELECT FROM pg_attribute AS key JOIN pg_type ON pg_type.oid = key.atttypid
+         WHERE key.attrelid = source AND key.attname = ANY (keys) AND key.attname <> id AND typcategory <> 'D'
+           AND key.attname <> ALL (coalesce(adoption.waiting_columns, '{}')))
+     LIMIT 1));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_id_problem(outbox_adoptions, boolean) IS
+  'Private: why the IDs of a table may not be unique. NULL if nothing suggests that.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_adoption_forward(INOUT adoption outbox_adoptions, OUT forwarded integer)
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET row_security = off
+AS $function$
+DECLARE
+  ids CONSTANT text[] := outbox_home.outbox_drain_queue(adoption);
+  marker CONSTANT record := outbox_home.outbox_template_marker(adoption);
+  selected CONSTANT text := format('new.%I IN (SELECT unnest($1)::%s)', adoption.columns ->> 'id',
+    format_type(outbox_home.outbox_column_type(adoption.source_table, adoption.columns ->> 'id'), -1));
+  unmarked bigint;
+BEGIN
+  forwarded := cardinality(ids);
+  IF forwarded > 0 AND adoption.tracking = 'marker' THEN
+    BEGIN
+      SET CONSTRAINTS ALL IMMEDIATE;
+      EXECUTE format('UPDATE %s AS new SET %s WHERE %s AND %s', adoption.source_table, marker.mark, marker.unpublished, selected) USING ids;
+      EXECUTE format('SELECT count(*) FROM %s AS new WHERE %s AND %s', adoption.source_table, marker.unpublished, selected) INTO unmarked USING ids;
+      IF unmarked > 0 THEN
+        RAISE EXCEPTION 'a trigger or rule prevents it';
+      END IF;
+    EXCEPTION
+      WHEN lock_not_available OR deadlock_detected THEN
+        RAISE;
+      WHEN OTHERS THEN
+        adoption := outbox_home.outbox_adoption_unmarked(adoption, 'updating it failed: ' || SQLERRM);
+    END;
+  END IF;
+  IF forwarded > 0 AND adoption.tracking = 'list' THEN
+    PERFORM outbox_home.outbox_list_adopted(adoption, selected, ids);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_forward(outbox_adoptions) IS
+  'Private: forwards queued events, and marks or lists their rows. If marking fails, the adoption stops marking.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_adoption_has_marker(adoption outbox_adoptions) RETURNS boolean
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT EXISTS (
+    SELECT FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
+    WHERE attrelid = adoption.source_table AND attname = adoption.columns ->> 'published_at'
+      AND CASE outbox_home.outbox_column_type(attrelid::regclass, attname::text)
+        WHEN 'bool'::regtype THEN attgenerated <> '' OR pg_get_expr(adbin, 0) IS DISTINCT FROM 'true'
+        ELSE NOT attnotnull AND (adbin IS NULL OR attgenerated <> '' OR starts_with(pg_get_expr(adbin, 0), 'NULL')) END)
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_has_marker(outbox_adoptions) IS
+  'Private: whether the column for published_at exists, and is unset in a new row.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_adoption_has_triggers(adoption outbox_adoptions) RETURNS boolean
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  -- ENABLE TRIGGER replaces ENABLE ALWAYS, so a trigger that was disabled for a while is noticed too.
+  SELECT bool_and(coalesce(tgenabled = 'A' OR tgenabled = 'O' AND adoption.trigger_version = 1, false))
+  FROM unnest(outbox_home.outbox_adoption_tables(adoption.source_table)) AS member
+  CROSS JOIN (VALUES ('outbox_forward', true), ('outbox_forward_mark', adoption.tracking = 'marker')) AS expected (name, is_needed)
+  LEFT JOIN pg_trigger ON tgrelid = member AND tgname = name
+  WHERE is_needed
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_has_triggers(outbox_adoptions) IS
+  'Private: whether the triggers of an adoption are as outbox_adopt left them.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_adoption_is_schedule(words text) RETURNS boolean
+LANGUAGE sql IMMUTABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT words ~ 'schedul|availab|visib|not_?before|delay|(^|_)due(_|$)|(^|_)(deliver|delivery|send|publish|process|dispatch|execute|run|release)_?(at|after|on|time)$'
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_is_schedule(text) IS
+  'Private: whether a column is named like the time at which a row is due.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_adoption_mentions(code text, name text) RETURNS boolean
+LANGUAGE sql IMMUTABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT coalesce(code ~* ('(^|\W)' || regexp_replace(name, '(\W)', '\\\1', 'g') || '(\W|$)'), false)
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_mentions(text, text) IS 'Private: part of outbox_adopt.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_adoption_named(adoption outbox_adoptions) RETURNS regclass
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT pg_class.oid::regclass FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
+  WHERE nspname = adoption.source_schema AND relname = adoption.source_name AND relkind IN ('r', 'p')
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_named(outbox_adoptions) IS
+  'Private: the table that now has the name of an adopted table.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_adoption_of(source regclass) RETURNS outbox_adoptions
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT * FROM outbox_home.outbox_adoptions AS adoption WHERE source IN (source_table, outbox_home.outbox_adoption_named(adoption))
+  ORDER BY source_table = source DESC LIMIT 1
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_of(regclass) IS
+  'Private: the adoption of a table, or of the table that it has replaced.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_adoption_other_columns(adoption outbox_adoptions)
+RETURNS TABLE (name text, number smallint, words text, kind text, is_optional boolean, is_header boolean, is_counter boolean, default_value text)
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT attname::text, attnum, lower(regexp_replace(attname, '([a-z0-9])([A-Z])', '\1_\2', 'g')),
+         CASE typcategory WHEN 'B' THEN 'boolean' WHEN 'E' THEN 'enum' WHEN 'D' THEN 'time' WHEN 'N' THEN 'number' WHEN 'S' THEN 'text' ELSE 'other' END,
+         NOT attnotnull AND adbin IS NULL, EXISTS (SELECT FROM jsonb_each_text(adoption.header_columns) WHERE value = attname),
+         attidentity <> '' OR coalesce(pg_get_expr(adbin, adrelid) ~ 'nextval\(|txid_current|pg_current_xact_id', false), pg_get_expr(adbin, adrelid)
+  FROM pg_attribute JOIN pg_type ON pg_type.oid = atttypid LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
+  WHERE attrelid = adoption.source_table AND attnum > 0 AND NOT attisdropped
+    AND NOT EXISTS (SELECT FROM jsonb_each_text(adoption.columns) WHERE value = attname)
+  ORDER BY attnum
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_other_columns(outbox_adoptions) IS
+  'Private: the columns of a table that are not a field of its events.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_adoption_problem(outbox regclass, OUT code text, OUT message text)
+LANGUAGE sql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT fault.code, fault.message FROM outbox_home.outbox_adoptions AS adoption, outbox_home.outbox_adoption_fault(adoption) AS fault
+  WHERE outbox_table = outbox AND fault.code IS NOT NULL
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_problem(regclass) IS 'Private: part of outbox_status.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_adoption_state_columns(adoption outbox_adoptions, reads_rows boolean) RETURNS TABLE (description text, example text, is_likely boolean)
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  source CONSTANT regclass := adoption.source_table;
+  marker CONSTANT text := adoption.columns ->> 'published_at';
+  other record;
+  is_state boolean;
+  is_attempts boolean;
+  unmarked text[];
+  marked text[];
+BEGIN
+  FOR other IN SELECT * FROM outbox_home.outbox_adoption_other_columns(adoption) WHERE kind <> 'other' AND NOT is_counter LOOP
+    CONTINUE WHEN other.kind = 'time' AND outbox_home.outbox_adoption_is_schedule(other.words);
+    is_state := other.words ~ 'status|(^|_)state(_|$)' AND other.words !~ 'trace' OR EXISTS (
+      -- The table's own rules relate it to the marker, select rows by it, or list its values.
+      SELECT FROM pg_constraint WHERE conrelid = source AND contype = 'c' AND other.number = ANY (conkey)
+        AND (outbox_home.outbox_adoption_mentions(pg_get_constraintdef(oid), marker) OR NOT other.is_header AND pg_get_constraintdef(oid) ~ '= ANY')
+      UNION ALL
+      SELECT FROM pg_index WHERE indrelid = source AND NOT other.is_header AND outbox_home.outbox_adoption_mentions(pg_get_expr(indpred, indrelid), other.name)
+        AND pg_get_expr(indpred, indrelid) <> format('(%I IS NOT NULL)', other.name));
+    is_state := is_state OR other.words ~ 'cancel|(^|_)void|abort|discard|revok';
+    is_attempts := other.kind = 'number' AND other.words ~ 'attempt|retr|tries' AND other.words !~ 'max|limit';
+    -- Apart from a count at which it gives up, what a relay notes about its attempts does not say whether a row is waiting.
+    CONTINUE WHEN NOT is_state AND NOT is_attempts AND other.words ~ 'attempt|retr|tries|error|exception|reason|count|trace|lock|lease|claim|updated|modified|version|(^|_)(id|by|key)$';
+    is_state := is_state OR NOT is_attempts AND (other.kind <> 'time' OR other.is_optional OR marker IS NULL) AND other.words ~ concat_ws('|',
+        '(^|_)(phase|stage|result|outcome|sent|done|dead|void|held|hold|ready|ack|acked)(_|$)',
+        'skip|delet|suppress|ignor|poison|failed|published|processed|dispatched|delivered|relayed|handled|complet|pending|expir');
+    SELECT NULL, NULL INTO unmarked, marked;
+    IF reads_rows THEN
+      EXECUTE format(
+        'SELECT ARRAY(SELECT DISTINCT value FROM (SELECT %2$s FROM %1$s WHERE %3$s LIMIT 10000) AS sample (value) ORDER BY 1 LIMIT 9),
+                ARRAY(SELECT DISTINCT value FROM (SELECT %2$s FROM %1$s WHERE NOT (%3$s) LIMIT 10000) AS sample (value) ORDER BY 1 LIMIT 9)',
+        source, format(CASE other.kind WHEN 'time' THEN 'CASE WHEN %I IS NULL THEN ''NULL'' ELSE ''set'' END' ELSE 'coalesce(left(%I::text, 25), ''NULL'')' END, other.name),
+        (outbox_home.outbox_template_marker(adoption)).unpublished)
+      INTO unmarked, marked;
+      -- A time that only some unmarked rows have, or a short value that changes with the marker.
+      is_state := is_state OR NOT other.is_header AND CASE other.kind
+        WHEN 'time' THEN 'set' = ANY (unmarked) AND 'NULL' = ANY (unmarked || marked)
+        WHEN CASE WHEN is_attempts THEN 'number' END THEN EXISTS (SELECT FROM unnest(unmarked) AS value WHERE value ~ '^([3-9]|\d\d)')
+        ELSE cardinality(marked) = 1 AND cardinality(unmarked) BETWEEN 1 AND 5 AND NOT marked <@ unmarked AND length(marked[1]) < 25 END;
+    END IF;
+    is_likely := is_state;
+    IF is_state OR NOT other.is_header AND other.kind IN ('boolean', 'enum') THEN
+      description := format('"%s"', other.name) || CASE WHEN other.kind <> 'time' AND cardinality(unmarked || marked) BETWEEN 1 AND 8 THEN
+        format(' (%s)', (SELECT string_agg(DISTINCT value, ', ') FROM unnest(unmarked || marked) AS value)) ELSE '' END;
+      example := CASE
+        WHEN other.kind = 'boolean' AND other.words ~ 'pending|ready|active|waiting|enabled' THEN quote_ident(other.name)
+        WHEN other.kind = 'boolean' THEN format('%I IS NOT TRUE', other.name)
+        WHEN other.kind = 'time' AND other.is_optional THEN format('%I IS NULL', other.name)
+        WHEN other.kind = 'time' THEN format('%I > ''<time>''', other.name)
+        WHEN is_attempts THEN format('%I < <limit>', other.name)
+        ELSE (
+          SELECT format(CASE WHEN count(*) > 1 THEN '%I IN (%s)' ELSE '%I = %s' END, other.name, coalesce(string_agg(quote_literal(value), ', ' ORDER BY value), '''<value>'''))
+          FROM (SELECT DISTINCT unnest(unmarked || substring(other.default_value FROM '^''(\w+)'''))) AS seen (value)
+          WHERE value ~* '^(pending|new|created|ready|waiting|unsent|queued|started|processing|publishing|sending|in_?progress|claimed|retry|retrying)$') END;
+      RETURN NEXT;
+    END IF;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_state_columns(outbox_adoptions, boolean) IS
+  'Private: the other columns that may decide whether a row is waiting, with a sample condition.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- One transaction of outbox_adopt. It returns the next step.
+CREATE FUNCTION outbox_adoption_step(INOUT adoption outbox_adoptions, INOUT step text, max_pause interval, deadline timestamptz)
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET lock_timeout = 0
+AS $function$
+DECLARE
+  given CONSTANT outbox_home.outbox_adoptions := adoption;
+  stored outbox_home.outbox_adoptions;
+  result record;
+BEGIN
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_adopt', 0));
+  stored := outbox_home.outbox_adoption_of(adoption.source_table);
+  IF stored.id <> adoption.id OR step <> 'start' AND (stored.state IS DISTINCT FROM adoption.state OR NOT outbox_home.outbox_adoption_has_triggers(stored)) THEN
+    PERFORM outbox_home.outbox_refuse_adoption(adoption.source_table, 'another session has changed its adoption or its triggers', 'Wait for that session, and try again.');
+  ELSIF step IN ('start', 'finish') AND NOT outbox_home.outbox_pause_writers(adoption.source_table, max_pause, deadline) THEN
+    RETURN;
+  ELSIF step IN ('drain', 'finish') THEN
+    -- Marking waits for row locks. It yields before a writer could be chosen as the victim of a deadlock.
+    PERFORM set_config('lock_timeout', CASE step WHEN 'drain' THEN '500' ELSE greatest(1, ceil(1000 * extract(epoch FROM max_pause)))::text END, true);
+  END IF;
+
+  CASE step
+    WHEN 'start' THEN
+      -- The slot shows only flushed commits, so this commit has to flush the earlier ones.
+      PERFORM set_config('synchronous_commit', 'local', true);
+      adoption.state := 'queueing';
+      PERFORM outbox_home.outbox_save_adoption(adoption);
+      step := 'queue';
+    WHEN 'queue' THEN
+      RAISE NOTICE 'Found % unpublished events of %.', outbox_home.outbox_queue_backlog(adoption), adoption.source_table;
+      IF adoption.presumed_sent IS NOT NULL THEN
+        PERFORM outbox_home.outbox_list_adopted(adoption, format('%s AND %s', outbox_home.outbox_template_waiting(adoption), adoption.presumed_sent));
+      END IF;
+      DELETE FROM outbox_home.outbox_adoption_rows WHERE adoption_id = adoption.id AND fingerprint IS NULL;
+      UPDATE outbox_home.outbox_adoptions SET state = 'draining', presumed_sent = NULL, has_gap = NULL WHERE id = adoption.id RETURNING * INTO adoption;
+      step := 'drain';
+    WHEN 'drain' THEN
+      result := outbox_home.outbox_adoption_forward(adoption);
+      adoption := result.adoption;
+      UPDATE outbox_home.outbox_adoptions SET tracking = adoption.tracking WHERE id = adoption.id;
+      step := CASE WHEN result.forwarded < 250 THEN 'finish' ELSE 'drain' END;
+    WHEN 'finish' THEN
+      PERFORM outbox_home.outbox_queue_held(adoption);
+      LOOP
+        result := outbox_home.outbox_adoption_forward(adoption);
+        adoption := result.adoption;
+        EXIT WHEN result.forwarded = 0;
+      END LOOP;
+      adoption.state := 'done';
+      PERFORM outbox_home.outbox_create_aliases(adoption);
+      PERFORM outbox_home.outbox_report_adoption(adoption);
+      PERFORM outbox_home.outbox_save_adoption(adoption);
+      step := 'done';
+  END CASE;
+EXCEPTION WHEN lock_not_available OR deadlock_detected THEN
+  IF step <> 'drain' AND clock_timestamp() > deadline THEN
+    PERFORM outbox_home.outbox_refuse_adoption(adoption.source_table, 'other transactions have kept its rows locked', 'Try again when they have ended.');
+  END IF;
+  adoption := given;
+  PERFORM pg_sleep_for(max_pause);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_step(outbox_adoptions, text, interval, timestamp with time zone) IS
+  'Private: one transaction of outbox_adopt. It returns the same step if it did not get its lock.';
+
+-- Lets OutboxWriter and housekeeping use the adopted table's name. Events take their ID from its sequence while that exists.
+CREATE FUNCTION outbox_create_aliases(adoption outbox_adoptions) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  generated CONSTANT text := E'-- Generated by outbox_adopt.\n';
+  source CONSTANT regclass := adoption.source_table;
+  sequence CONSTANT text := pg_get_serial_sequence(source::text, adoption.columns ->> 'id');
+  writer CONSTANT name := outbox_home.outbox_role('writer'::text);
+  poller CONSTANT name := outbox_home.outbox_role('poller'::text);
+  housekeeper CONSTANT name := outbox_home.outbox_role('housekeeper'::text);
+  class pg_class;
+  suffix text;
+  alias text;
+  result text;
+BEGIN
+  SELECT * INTO STRICT class FROM pg_class WHERE oid = source;
+  IF NOT has_schema_privilege(writer, class.relnamespace, 'USAGE') OR NOT has_schema_privilege(poller, class.relnamespace, 'USAGE') THEN
+    EXECUTE format('GRANT USAGE ON SCHEMA %s TO %I, %I, %I', class.relnamespace::regnamespace, writer, poller, housekeeper);
+  END IF;
+  EXECUTE format('GRANT SELECT (%s), DELETE ON %s TO %I', concat_ws(', ',
+    quote_ident(adoption.columns ->> 'id'), quote_ident(adoption.columns ->> 'created_at'), quote_ident(adoption.columns ->> 'published_at')), source, housekeeper);
+
+  IF octet_length(class.relname::text) > 56 OR NOT has_schema_privilege(class.relnamespace, 'CREATE') OR EXISTS (
+    SELECT FROM pg_proc WHERE pronamespace = class.relnamespace AND NOT starts_with(prosrc, generated)
+      AND proname IN (class.relname || '_write', class.relname || '_append', class.relname || '_emit'))
+  THEN
+    RAISE WARNING 'The write functions of % cannot be created beside it.', source
+      USING HINT = format('Their names are taken or too long, or you may not create functions there. Give OutboxWriter the table %s.', adoption.outbox_table);
+    RETURN;
+  END IF;
+  IF sequence IS NOT NULL THEN
+    EXECUTE format('GRANT USAGE ON SEQUENCE %s TO %I', sequence, writer);
+  END IF;
+  FOREACH suffix IN ARRAY '{_write, _append, _emit}'::text[] LOOP
+    CONTINUE WHEN suffix = '_write' AND (SELECT relkind = 'p' FROM pg_class WHERE oid = adoption.outbox_table);
+    alias := format('%s.%I', class.relnamespace::regnamespace, class.relname || suffix);
+    result := CASE suffix WHEN '_append' THEN 'bigint' ELSE 'uuid' END;
+    EXECUTE format($sql$
+      CREATE OR REPLACE FUNCTION %1$s(ids uuid[], aggregate_types text[], aggregate_ids text[], event_types text[], payloads text[], headers text[])
+      RETURNS %2$s[] LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS %3$L;
+      CREATE OR REPLACE FUNCTION %1$s(aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb DEFAULT '{}', id uuid DEFAULT NULL)
+      RETURNS %2$s LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS %4$L;
+      REVOKE ALL ON FUNCTION %1$s(uuid[], text[], text[], text[], text[], text[]), %1$s(text, text, text, jsonb, jsonb, uuid) FROM PUBLIC;
+      GRANT EXECUTE ON FUNCTION %1$s(uuid[], text[], text[], text[], text[], text[]), %1$s(text, text, text, jsonb, jsonb, uuid) TO $sql$ || quote_ident(writer),
+      alias, result,
+      generated || format(
+        'BEGIN RETURN %s(ids, aggregate_types, aggregate_ids, event_types, payloads, %s); END',
+        outbox_home.outbox_function_name(adoption.outbox_table, suffix),
+        CASE WHEN sequence IS NULL THEN 'headers' ELSE format(
+          $sql$ARRAY(SELECT (coalesce(given, '{}')::jsonb || jsonb_build_object('__outbox.id', nextval(to_regclass(%L))::text))::text FROM unnest(headers) AS given)$sql$,
+          sequence) END),
+      generated || format(
+        'BEGIN RETURN (%s(ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text], ARRAY[headers::text]))[1]; END',
+        alias));
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_create_aliases(outbox_adoptions) IS 'Private: part of outbox_adopt.';
+
+CREATE FUNCTION outbox_report_adoption(adoption outbox_adoptions) RETURNS void
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  other regclass;
+BEGIN
+  RAISE NOTICE 'The inserts of % are forwarded to %.', adoption.source_table, adoption.outbox_table USING DETAIL = outbox_home.outbox_describe_adoption(adoption);
+  IF EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = adoption.slot_name)
+     AND NOT EXISTS (SELECT FROM outbox_home.outbox_shards WHERE slot_name = adoption.slot_name AND relay <> 'polling') THEN
+    RAISE WARNING 'Slot "%" was not taken over, because % has its own slot or relay. It retains WAL until it is dropped.', adoption.slot_name, adoption.outbox_table
+      USING HINT = format('Its events of %s were copied. If it has no others: SELECT pg_drop_replication_slot(%L).', adoption.source_table, adoption.slot_name);
+  END IF;
+  FOR other IN SELECT * FROM outbox_home.outbox_unadopted_tables(adoption.publication_name) LOOP
+    RAISE WARNING '% also looks like an outbox, and is in publication "%".', other, adoption.publication_name
+      USING HINT = 'If the previous connector relayed it, adopt it before a connector reads the slot again.';
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_report_adoption(outbox_adoptions) IS 'Private: part of outbox_adopt.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_adoption_tables(source regclass) RETURNS oid[]
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  WITH RECURSIVE tree (member) AS (SELECT source::oid UNION SELECT inhrelid FROM pg_inherits JOIN tree ON inhparent = member)
+  SELECT array_agg(member) FROM tree
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_tables(regclass) IS 'Private: a table and its partitions at all levels.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_adoption_trial(INOUT adoption outbox_adoptions, with_history boolean, max_pause interval, deadline timestamptz)
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET lock_timeout = 0
+AS $function$
+DECLARE
+  candidates CONSTANT jsonb := (SELECT jsonb_agg(statements) FROM outbox_home.outbox_adoption_trial_rows(adoption, with_history) AS statements);
+  trial outbox_home.outbox_adoptions;
+  statements text[];
+  failure text;
+  state text;
+BEGIN
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_adopt', 0));
+  WHILE NOT outbox_home.outbox_pause_writers(adoption.source_table, max_pause, deadline) LOOP END LOOP;
+  SET LOCAL lock_timeout = '100ms';
+  <<candidate>>
+  FOR statements IN SELECT ARRAY(SELECT jsonb_array_elements_text(value)) FROM jsonb_array_elements(candidates) LOOP
+    -- Only a row that can be inserted without the triggers proves something about them.
+    FOREACH state IN ARRAY '{NULL, queueing, done}'::text[] LOOP
+      LOOP
+        trial := adoption;
+        trial.state := state;
+        failure := outbox_home.outbox_adoption_attempt(trial, statements);
+        EXIT WHEN failure IS NULL;
+        CONTINUE candidate WHEN state IS NULL OR failure = '';
+        IF adoption.tracking <> 'marker' THEN
+          PERFORM outbox_home.outbox_refuse_adoption(
+            adoption.source_table, 'a trial insert works without forwarding, but fails with it: ' || failure, 'Check the column mapping, and the triggers of the table.');
+        END IF;
+        adoption := outbox_home.outbox_adoption_unmarked(adoption, 'the rehearsal failed with it: ' || failure);
+      END LOOP;
+    END LOOP;
+    EXIT;
+  END LOOP;
+  RAISE NOTICE '%', CASE WHEN failure IS NULL THEN format('A trial row was inserted into %s, forwarded and rolled back.', adoption.source_table) ELSE format(
+    'No trial row could be inserted into %s (%s), so only its definition was checked.', adoption.source_table, coalesce(nullif(failure, ''), 'its event is invalid')) END;
+  RAISE SQLSTATE 'OB001'; -- releases the locks
+EXCEPTION WHEN SQLSTATE 'OB001' THEN
+  RETURN;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_trial(outbox_adoptions, boolean, interval, timestamp with time zone) IS
+  'Private: inserts, forwards and marks one row, and rolls back. If marking fails, the adoption does not mark.';
+
+CREATE FUNCTION outbox_adoption_trial_rows(adoption outbox_adoptions, with_history boolean) RETURNS SETOF text[]
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET row_security = off
+AS $function$
+DECLARE
+  source CONSTANT regclass := adoption.source_table;
+  unsent CONSTANT text := outbox_home.outbox_template_unsent(adoption);
+  existing record;
+  is_waiting boolean;
+BEGIN
+  -- A row of the table satisfies its constraints, so it is deleted and inserted again. Even a delete that is rolled back
+  -- overwrites cmin, which orders the waiting rows. It therefore takes the last of them, and runs as a later command.
+  FOREACH is_waiting IN ARRAY '{true, false}'::boolean[] LOOP
+    EXECUTE format('SELECT new.tableoid, new.ctid, new.cmin::text::bigint AS command, ROW(new.*)::text AS content FROM %s AS new WHERE %s LIMIT 1', source,
+      CASE WHEN is_waiting THEN format(
+             '(new.tableoid, new.ctid) = (SELECT new.tableoid, new.ctid FROM %s AS new WHERE %s ORDER BY row_number() OVER (ORDER BY %s) DESC LIMIT 1)',
+             source, unsent, outbox_home.outbox_template_backlog_order(adoption))
+           ELSE format('%L AND (%s) IS NOT TRUE AND new.ctid >= ''(%s,0)'' ORDER BY new.ctid DESC', with_history, unsent,
+                       greatest(pg_relation_size(source) / current_setting('block_size')::integer - 10, 0)) END)
+    INTO existing;
+    FOR command IN 0 .. CASE WHEN is_waiting THEN coalesce(existing.command, 0) ELSE 0 END LOOP
+      DELETE FROM outbox_home.outbox_adoption_queue WHERE false;
+    END LOOP;
+    RETURN QUERY
+    SELECT ARRAY[
+      format('DELETE FROM %1$s WHERE (tableoid, ctid) IN (SELECT tableoid, ctid FROM %1$s WHERE tableoid = %2$s AND ctid = %3$L FOR UPDATE SKIP LOCKED)',
+             source, existing.tableoid, existing.ctid),
+      format('INSERT INTO %1$s (%2$s) OVERRIDING SYSTEM VALUE SELECT %2$s FROM (SELECT (%3$L::%1$s).*) AS trial',
+             source, string_agg(quote_ident(attname), ', '), existing.content)]
+    FROM pg_attribute WHERE attrelid = source AND attnum > 0 AND NOT attisdropped AND attgenerated = ''
+      AND (is_waiting OR attname IS DISTINCT FROM adoption.columns ->> 'published_at' OR attnotnull AND NOT atthasdef)
+    HAVING existing.content IS NOT NULL;
+
+    -- An invented row. It takes no value from a sequence.
+    RETURN QUERY
+    SELECT ARRAY[format('INSERT INTO %s (%s) OVERRIDING SYSTEM VALUE VALUES (%s)', source, string_agg(quote_ident(attname), ', '), string_agg(format('%L::%s', CASE
+      WHEN attname IN (adoption.columns ->> 'payload', adoption.columns ->> 'headers') THEN '{}'
+      WHEN outbox_home.outbox_column_type(source, attname::text) = 'uuid'::regtype THEN gen_random_uuid()::text
+      WHEN typcategory = 'E' THEN (SELECT enumlabel::text FROM pg_enum WHERE enumtypid = atttypid ORDER BY enumsortorder LIMIT 1)
+      ELSE CASE typcategory WHEN 'S' THEN 'trial' WHEN 'N' THEN CASE WHEN attlen = 2 THEN '1' ELSE '2147483647' END
+                            WHEN 'B' THEN 'false' WHEN 'D' THEN 'now' ELSE '{}' END END, format_type(atttypid, atttypmod)), ', '))]
+    FROM pg_attribute JOIN pg_type ON pg_type.oid = atttypid LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
+    WHERE attrelid = source AND attnum > 0 AND NOT attisdropped AND attgenerated = ''
+      AND (attidentity <> '' OR pg_get_expr(adbin, adrelid) ~ 'nextval\(' OR attname = adoption.columns ->> 'payload' OR adbin IS NULL AND (
+        attnotnull OR attname IN (SELECT value FROM jsonb_each_text(adoption.columns - '{published_at, trace_context}'::text[]))))
+    HAVING is_waiting;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_trial_rows(outbox_adoptions, boolean) IS
+  'Private: ways to insert one row into a table, the most realistic first.';
+
+CREATE FUNCTION outbox_adoption_attempt(adoption outbox_adoptions, statements text[]) RETURNS text
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET client_min_messages = error
+AS $function$
+DECLARE
+  statement text;
+  changed bigint;
+  result record;
+  rejected_by text;
+BEGIN
+  IF adoption.state IS NOT NULL THEN
+    DELETE FROM outbox_home.outbox_adoption_held WHERE adoption_id = adoption.id;
+    PERFORM outbox_home.outbox_save_adoption(adoption);
+  END IF;
+  -- The table's own triggers may rely on the application's search path.
+  PERFORM set_config('search_path', current_setting('outbox.callers_path'), true);
+  FOREACH statement IN ARRAY statements LOOP
+    EXECUTE statement;
+    GET DIAGNOSTICS changed = ROW_COUNT;
+    IF changed OPERATOR(pg_catalog.<>) 1 THEN
+      RAISE EXCEPTION 'the row is locked, or a trigger discards it';
+    END IF;
+    PERFORM pg_catalog.set_config(pg_catalog.concat('outbox.deleted_', pg_catalog.left(adoption.id::text, 8)), '', true); -- the row does not move
+  END LOOP;
+  SET CONSTRAINTS ALL IMMEDIATE;
+  SET LOCAL search_path = pg_catalog, pg_temp;
+  IF EXISTS (SELECT FROM outbox_home.outbox_adoption_held WHERE adoption_id = adoption.id AND NOT is_update) AND adoption.state IS NOT NULL THEN
+    RAISE EXCEPTION 'the role outbox_owner cannot evaluate the mapping or the condition';
+  ELSIF adoption.state = 'queueing' THEN
+    result := outbox_home.outbox_adoption_forward(adoption);
+    IF result.forwarded = 0 AND adoption.waiting IS NULL THEN
+      RAISE EXCEPTION 'the row did not reach the trigger';
+    END IF;
+    RAISE SQLSTATE 'OB001' USING MESSAGE = (result.adoption).tracking;
+  END IF;
+  RAISE SQLSTATE 'OB001' USING MESSAGE = adoption.tracking;
+EXCEPTION
+  WHEN SQLSTATE 'OB001' THEN
+    RETURN CASE WHEN SQLERRM <> adoption.tracking THEN 'a trial update failed' END;
+  WHEN OTHERS THEN
+    GET STACKED DIAGNOSTICS rejected_by = CONSTRAINT_NAME;
+    RETURN CASE WHEN rejected_by IN (SELECT conname FROM pg_constraint WHERE conrelid = ANY (outbox_home.outbox_adoption_tables(adoption.outbox_table)))
+      THEN '' ELSE SQLERRM END;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_attempt(outbox_adoptions, text[]) IS
+  'Private: runs statements with the triggers for the state of an adoption, or without triggers if it is NULL. Rolls back, and returns NULL, the error, or an empty string if the outbox rejects the event.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_adoption_unique_keys(adoption outbox_adoptions)
+RETURNS TABLE (index regclass, keys text[], is_partial boolean, uses_marker boolean, needs_unmarked boolean)
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT indexrelid::regclass, ARRAY(SELECT attname::text FROM pg_attribute WHERE attrelid = indrelid AND attnum = ANY (indkey[0:indnkeyatts - 1])),
+         indpred IS NOT NULL OR indexprs IS NOT NULL OR NOT indisvalid OR indrelid <> adoption.source_table,
+         outbox_home.outbox_adoption_mentions(concat(predicate, ' ', pg_get_expr(indexprs, indrelid)), marker),
+         coalesce(predicate !~ ' OR |NOT \(|CASE' AND EXISTS (
+           SELECT FROM unnest('{"(%I IS NULL)", "(NOT %I)", "(%I = false)", "(%I IS FALSE)", "(%I IS NOT TRUE)"}'::text[]) AS form
+           WHERE strpos(predicate, format(form, coalesce(marker, ''))) > 0), false)
+  FROM pg_index, pg_get_expr(indpred, indrelid) AS predicate, (SELECT adoption.columns ->> 'published_at') AS mapped (marker)
+  WHERE indrelid = ANY (outbox_home.outbox_adoption_tables(adoption.source_table)) AND (indisunique OR indisexclusion)
+    AND NOT EXISTS (SELECT FROM pg_inherits WHERE inhrelid = indexrelid)
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_unique_keys(outbox_adoptions) IS
+  'Private: the unique indexes of a table. needs_unmarked: marking a row removes it from the index.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_adoption_unmarked(INOUT adoption outbox_adoptions, reason text)
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  RAISE NOTICE 'Column "%" of % will not be set, because %.', adoption.columns ->> 'published_at', adoption.source_table, reason;
+  adoption.tracking := CASE adoption.backlog WHEN 'table' THEN 'list' ELSE 'none' END;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_unmarked(outbox_adoptions, text) IS
+  'Private: changes an adoption so that it does not write to its table.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_adoption_waiting_index(adoption outbox_adoptions) RETURNS regclass
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT indexrelid::regclass
+  FROM pg_index JOIN pg_depend ON classid = 'pg_class'::regclass AND objid = indexrelid AND refobjid = indrelid
+  JOIN pg_attribute AS used ON attrelid = indrelid AND attnum = refobjsubid
+  WHERE adoption.tracking = 'list' AND indrelid = ANY (outbox_home.outbox_adoption_tables(adoption.source_table))
+    AND (indisunique OR indisexclusion) AND attname = ANY (adoption.waiting_columns || (adoption.columns ->> 'published_at'))
+    AND NOT EXISTS (
+      SELECT FROM pg_attribute AS key
+      WHERE key.attrelid = indrelid AND key.attnum = ANY (indkey[0:indnkeyatts - 1])
+        AND key.attname IN (adoption.columns ->> 'id', adoption.columns ->> 'created_at'))
+  LIMIT 1
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_waiting_index(outbox_adoptions) IS
+  'Private: a unique index that limits the number of waiting rows, although forwarded rows stay waiting.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_check_adoptions() RETURNS TABLE(source_table regclass, rule text, problem text, hint text)
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  adoption outbox_home.outbox_adoptions;
+  again text;
+  reads_rows boolean;
+  unsent bigint;
+BEGIN
+  FOR adoption IN SELECT * FROM outbox_home.outbox_adoptions AS a WHERE (outbox_home.outbox_adoption_fault(a)).code IS NULL ORDER BY source_schema, source_name LOOP
+    source_table := adoption.source_table;
+    again := format('Run CALL %s(%L)', $name$outbox_home.outbox_adopt$name$, source_table);
+    IF NOT EXISTS (SELECT FROM pg_class WHERE oid = source_table) THEN
+      RETURN QUERY
+      SELECT oid::regclass, 'replaced', 'it has the columns of an adopted table that was dropped, and is not adopted',
+             format('Adopt it if services write events to it. Then run SELECT %s(%L).', $name$outbox_home.outbox_end_adoption$name$, source_table)
+      FROM pg_class WHERE relkind IN ('r', 'p') AND NOT relispartition
+        AND oid NOT IN (SELECT relation FROM outbox_home.outbox_installed_objects() WHERE relation IS NOT NULL)
+        AND ARRAY(SELECT attname::text FROM pg_attribute WHERE attrelid = pg_class.oid) @> outbox_home.outbox_adoption_columns(adoption)
+        AND NOT outbox_home.outbox_is_outbox(oid::regclass) AND (outbox_home.outbox_adoption_of(oid::regclass)).id IS NULL;
+      CONTINUE;
+    END IF;
+    reads_rows := has_table_privilege(source_table, 'SELECT') AND NOT row_security_active(source_table)
+      AND has_schema_privilege((SELECT relnamespace FROM pg_class WHERE oid = source_table), 'USAGE');
+    IF NOT reads_rows THEN
+      RETURN QUERY SELECT source_table, 'unchecked', 'this role cannot read all of its rows', 'Connect as a member of its owner.';
+      CONTINUE WHEN NOT has_schema_privilege((SELECT relnamespace FROM pg_class WHERE oid = source_table), 'USAGE');
+    END IF;
+    RETURN QUERY
+    SELECT source_table, 'renamed', 'it was renamed, so a replacement would not be noticed', again || '.'
+    WHERE outbox_home.outbox_adoption_named(adoption) IS DISTINCT FROM source_table
+    UNION ALL
+    SELECT source_table, 'old-trigger', 'its trigger misses inserts under session_replication_role = replica, and fails when a mapped column changes', again || '.'
+    WHERE adoption.trigger_version = 1
+    UNION ALL
+    SELECT source_table, 'marker', 'marking a row can fail, because ' || reason, again || ', which stops marking.'
+    FROM outbox_home.outbox_marker_obstacle(adoption) AS reason WHERE adoption.tracking = 'marker' AND reason IS NOT NULL;
+    IF adoption.tracking = 'marker' AND NOT outbox_home.outbox_adoption_has_marker(adoption) THEN
+      adoption.columns := adoption.columns || '{"published_at": null}';
+      adoption.tracking := 'none';
+    END IF;
+    RETURN QUERY
+    SELECT source_table, found.rule, found.problem, format('%s again. %s', again, found.hint)
+    FROM outbox_home.outbox_adoption_findings(adoption, reads_rows) AS found WHERE found.rule <> 'order'; -- the backlog has been sent
+    unsent := CASE WHEN reads_rows AND adoption.tracking <> 'none' THEN (outbox_home.outbox_count_unsent(adoption)).unsent END;
+    RETURN QUERY
+    SELECT source_table, 'unsent', format('%s of its rows are waiting, but were not forwarded', unsent),
+           again || ' with send_unpublished => true to send them, or send_unpublished => false to skip them, as after a migration of their IDs.'
+    WHERE unsent > 0;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_check_adoptions() IS
+  'Examines each adopted table by the rules of outbox_adopt, and looks for rows that were not forwarded. It changes nothing, and omits what outbox_status reports. It scans the tables that the caller may read.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cleanup_adopted(source regclass, cutoff timestamptz, batch integer) RETURNS integer
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = on
+AS $function$
+DECLARE
+  adoption outbox_home.outbox_adoptions;
+  fault record;
+  marker text;
+  is_flag boolean;
+  marked text;
+  entry text;
+  age_columns text;
+  deleted integer;
+BEGIN
+  SELECT * INTO adoption FROM outbox_home.outbox_adoptions WHERE source_table = source;
+  fault := outbox_home.outbox_adoption_fault(adoption);
+  marker := quote_ident(adoption.columns ->> 'published_at');
+  is_flag := outbox_home.outbox_column_type(source, adoption.columns ->> 'published_at') = 'bool'::regtype;
+  marked := marker || CASE WHEN is_flag THEN '' ELSE ' IS NOT NULL' END;
+  entry := format('FROM %s AS listed WHERE listed.adoption_id = $3 AND listed.source_id = new.%I::text COLLATE "C" AND listed.fingerprint IS NOT NULL',
+                  $name$outbox_home.outbox_adoption_rows$name$, adoption.columns ->> 'id');
+  age_columns := coalesce(nullif(concat_ws(', ', CASE WHEN NOT is_flag THEN marker END, quote_ident(adoption.columns ->> 'created_at')), ''),
+                          CASE adoption.tracking WHEN 'list' THEN format('(SELECT listed.listed_at %s)', entry) END);
+  IF adoption.id IS NULL OR fault.code IS NOT NULL OR adoption.tracking = 'marker' AND adoption.backlog = 'table' AND NOT outbox_home.outbox_adoption_has_marker(adoption) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = format('outbox_cleanup: some inserts of %s are not being forwarded, so its rows may be unpublished.', source),
+      HINT = coalesce(fault.message, 'Call outbox_adopt for it.');
+  ELSIF age_columns IS NULL AND cutoff < now() THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('outbox_cleanup: %s has no column that shows the age of a row.', source),
+      HINT = 'Adopt it again with a column for created_at. To delete all forwarded rows, use a retention of 0s.';
+  END IF;
+  EXECUTE format(
+    'DELETE FROM %1$s AS new WHERE %2$I = ANY (ARRAY(SELECT %2$I FROM %1$s AS new WHERE %3$s LIMIT $2)) AND %3$s', source, adoption.columns ->> 'id',
+    concat_ws(' AND ', coalesce('coalesce(' || age_columns || ') < $1', 'true'), CASE adoption.tracking
+      WHEN 'marker' THEN marked
+      WHEN 'list' THEN format('(EXISTS (SELECT %s)%s)', entry, CASE WHEN adoption.waiting IS NULL THEN ' OR ' || marked END) END))
+  USING cutoff, batch, adoption.id;
+  GET DIAGNOSTICS deleted = ROW_COUNT;
+  -- Without the forwarded rows between them, the skipped ones would look like a wrong condition.
+  IF deleted > 0 AND adoption.tracking = 'list' THEN
+    DELETE FROM outbox_home.outbox_adoption_rows WHERE adoption_id = adoption.id AND fingerprint IS NULL;
+  END IF;
+  -- TRUNCATE and dropped partitions fire no row trigger.
+  IF deleted < batch AND adoption.tracking = 'list' AND NOT row_security_active(source) THEN
+    EXECUTE format('DELETE FROM %s AS listed WHERE adoption_id = $1 AND NOT EXISTS (SELECT FROM %s AS new WHERE new.%I::text COLLATE "C" = listed.source_id)',
+                   $name$outbox_home.outbox_adoption_rows$name$, source, adoption.columns ->> 'id')
+    USING adoption.id;
+  END IF;
+  RETURN deleted;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cleanup_adopted(regclass, timestamp with time zone, integer) IS
+  'Private: part of outbox_adopt.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- The base type of a column, or NULL if it does not exist.
+CREATE FUNCTION outbox_column_type(source_table regclass, column_name text) RETURNS regtype
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT coalesce(nullif(typbasetype, 0), atttypid)::regtype FROM pg_attribute JOIN pg_type ON pg_type.oid = atttypid
+  WHERE attrelid = source_table AND attname = column_name AND attnum > 0
+$function$;
+
+COMMENT ON FUNCTION outbox_column_type(regclass, text) IS 'Private: part of outbox_adopt.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_count_unsent(adoption outbox_adoptions, OUT unsent bigint, OUT total bigint)
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+SET row_security = off
+AS $function$
+BEGIN
+  EXECUTE format('SELECT (SELECT count(*) FROM %1$s AS new WHERE %2$s), (SELECT count(*) FROM %1$s)',
+                 adoption.source_table, outbox_home.outbox_template_unsent(adoption))
+  INTO unsent, total;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_count_unsent(outbox_adoptions) IS 'Private: part of outbox_adopt.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_describe_adoption(adoption outbox_adoptions) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT concat(
+    'Columns: ', jsonb_strip_nulls(adoption.columns), '.',
+    (SELECT ' Not sent (see header_columns): ' || string_agg(name, ', ') || '.' FROM outbox_home.outbox_adoption_other_columns(adoption) WHERE NOT is_header),
+    (SELECT ' An insert fails if one of these is NULL: ' || string_agg(attname, ', ' ORDER BY attnum) || '.'
+     FROM pg_attribute JOIN jsonb_each_text(adoption.columns) ON value = attname
+     WHERE attrelid = adoption.source_table AND NOT attnotnull AND key IN ('aggregate_type', 'aggregate_id', 'event_type', 'payload')),
+    CASE WHEN outbox_home.outbox_column_type(adoption.source_table, adoption.columns ->> 'payload') <> ALL ('{jsonb, bytea}'::regtype[])
+         THEN ' The payload must be JSON, and is sent with the whitespace and member order of jsonb.' END)
+$function$;
+
+COMMENT ON FUNCTION outbox_describe_adoption(outbox_adoptions) IS 'Private: part of outbox_adopt.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Writes up to 250 queued events to the outbox.
+CREATE FUNCTION outbox_drain_queue(adoption outbox_adoptions) RETURNS text[]
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  batch CONSTANT integer := 250; -- 900 kB each must fit into one array
+  taken text[];
+  ids text[] := '{}';
+BEGIN
+  LOOP
+    -- A resent event can still be in the outbox, where its ID is the primary key.
+    EXECUTE format($sql$
+      WITH taken AS (
+        DELETE FROM %1$s WHERE adoption_id = $1
+          AND queue_order = ANY (ARRAY(SELECT queue_order FROM %1$s WHERE adoption_id = $1 ORDER BY queue_order LIMIT $2))
+        RETURNING *)
+      SELECT ARRAY(SELECT coalesce(headers ->> '__outbox.id', event_id::text) FROM taken), (
+        SELECT %2$s(array_agg(event_id), array_agg(aggregate_type), array_agg(aggregate_id), array_agg(event_type),
+                    array_agg(payload::text), array_agg(headers::text))
+        FROM (SELECT * FROM taken WHERE NOT EXISTS (
+          SELECT FROM %3$s AS kept WHERE kept.id = taken.event_id AND kept.aggregate_id = taken.aggregate_id) ORDER BY queue_order) AS ordered
+        HAVING count(*) > 0)$sql$,
+      $name$outbox_home.outbox_adoption_queue$name$, outbox_home.outbox_function_name(adoption.outbox_table, '_write'::text), adoption.outbox_table)
+    INTO taken USING adoption.id, batch;
+    ids := ids || taken;
+    EXIT WHEN cardinality(taken) < batch OR cardinality(ids) >= 20 * batch;
+  END LOOP;
+  RETURN ids;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_drain_queue(outbox_adoptions) IS
+  'Private: writes the oldest queued events to the outbox, and returns the IDs of their rows.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_end_adoption(source_table regclass, mark text DEFAULT NULL::text) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET lock_timeout = '2s'
+AS $function$
+DECLARE
+  deadline CONSTANT timestamptz := clock_timestamp() + interval '10 seconds';
+  adoption outbox_home.outbox_adoptions;
+  forwarder regprocedure;
+  class pg_class;
+  command text;
+  listed text;
+  count bigint;
+BEGIN
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_adopt', 0));
+  adoption := outbox_home.outbox_adoption_of(source_table);
+  IF adoption.id IS NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = format('outbox_end_adoption: %s is not adopted.', source_table),
+      HINT = 'The table outbox_adoptions lists the adopted tables.';
+  ELSIF mark IS NOT NULL AND adoption.tracking <> 'list' THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('outbox_end_adoption: the adoption of %s keeps no list of forwarded rows.', source_table),
+      HINT = 'Omit mark.';
+  END IF;
+  adoption.source_table := source_table;
+  forwarder := to_regprocedure($name$outbox_home.outbox_forward_$name$ || left(adoption.id::text, 8) || '()');
+  SELECT * INTO class FROM pg_class WHERE oid = source_table;
+  IF FOUND THEN
+    WHILE NOT outbox_home.outbox_pause_writers(source_table, '200 ms'::interval, deadline, 'ACCESS EXCLUSIVE'::text) LOOP END LOOP;
+    EXECUTE format('REVOKE ALL ON %s FROM %I', source_table, outbox_home.outbox_role('housekeeper'::text));
+  END IF;
+  -- A replaced table can still have the triggers.
+  FOR command IN
+    SELECT format('DROP TRIGGER %I ON %s', tgname, tgrelid::regclass) FROM pg_trigger WHERE tgfoid = forwarder AND tgparentid = 0
+    UNION ALL SELECT 'DROP FUNCTION ' || forwarder WHERE forwarder IS NOT NULL
+    UNION ALL
+    SELECT 'DROP FUNCTION ' || pg_proc.oid::regprocedure FROM pg_proc JOIN pg_namespace ON pg_namespace.oid = pronamespace
+    WHERE class.oid IS NOT NULL AND starts_with(prosrc, '-- Generated by outbox_adopt.') AND (
+      pronamespace = class.relnamespace AND substring(proname FROM '^(.*)_(?:write|append|emit)$') = class.relname
+      OR nspname = adoption.source_schema AND substring(proname FROM '^(.*)_(?:write|append|emit)$') = adoption.source_name)
+  LOOP
+    EXECUTE command;
+  END LOOP;
+
+  IF class.oid IS NOT NULL THEN
+    PERFORM outbox_home.outbox_adoption_hand_back(adoption);
+  END IF;
+  WHILE cardinality(outbox_home.outbox_drain_queue(adoption)) > 0 LOOP END LOOP;
+  listed := format('EXISTS (SELECT FROM %s AS listed WHERE listed.adoption_id = %L AND listed.source_id = new.%I::text COLLATE "C" AND listed.fingerprint IS NOT NULL)',
+                   $name$outbox_home.outbox_adoption_rows$name$, adoption.id, adoption.columns ->> 'id');
+  IF mark IS NOT NULL THEN
+    EXECUTE format(E'UPDATE %s AS new SET %s\n WHERE %s AND %s', source_table, mark, listed, outbox_home.outbox_template_waiting(adoption));
+  END IF;
+  WITH deleted AS (DELETE FROM outbox_home.outbox_adoption_rows WHERE adoption_id = adoption.id RETURNING fingerprint)
+  SELECT count(fingerprint) INTO count FROM deleted;
+  IF count > 0 AND mark IS NULL AND class.oid IS NOT NULL THEN
+    RAISE WARNING '% forwarded rows of % are not marked as published, so the previous relay may send them again.', count, source_table;
+  END IF;
+  SELECT count(*) INTO count FROM outbox_home.outbox_adoption_held WHERE adoption_id = adoption.id;
+  IF count > 0 THEN
+    RAISE WARNING '% inserts or updates of % were never forwarded.', count, source_table
+      USING HINT = format('Their rows stay in %s, with adoption_id %s.', $name$outbox_home.outbox_adoption_held$name$, adoption.id);
+  END IF;
+  DELETE FROM outbox_home.outbox_adoptions WHERE id = adoption.id;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_end_adoption(regclass, text) IS
+  'Undoes outbox_adopt in any state, and removes its triggers and functions. Queued events return to the previous relay if their rows still exist, and otherwise go to the outbox. For a table that the adoption did not write to, mark is a SET list for its forwarded rows, such as `state = ''sent''`.';
+
+CREATE FUNCTION outbox_adoption_hand_back(adoption outbox_adoptions) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  source CONSTANT regclass := adoption.source_table;
+  id CONSTANT text := adoption.columns ->> 'id';
+  marker CONSTANT text := adoption.columns ->> 'published_at';
+  pending CONSTANT text := format(
+    'SELECT coalesce(headers ->> ''__outbox.id'', event_id::text) FROM %s WHERE adoption_id = $1
+     UNION SELECT source_row ->> %L FROM %s WHERE adoption_id = $1 AND NOT is_update',
+    $name$outbox_home.outbox_adoption_queue$name$, id, $name$outbox_home.outbox_adoption_held$name$);
+BEGIN
+  IF adoption.backlog = 'slot' AND adoption.state = 'queueing' AND EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = adoption.slot_name) THEN
+    DELETE FROM outbox_home.outbox_adoption_queue WHERE adoption_id = adoption.id; -- the slot has them all
+  END IF;
+  IF adoption.backlog <> 'table' OR NOT EXISTS (SELECT FROM outbox_home.outbox_adoption_queue WHERE adoption_id = adoption.id)
+                                AND NOT EXISTS (SELECT FROM outbox_home.outbox_adoption_held WHERE adoption_id = adoption.id) THEN
+    RETURN;
+  END IF;
+  -- Held rows are marked, and so are the rows that a trigger from before V13 has queued.
+  IF adoption.tracking = 'marker' AND outbox_home.outbox_column_type(source, marker) IS NOT NULL THEN
+    EXECUTE format('UPDATE %s AS new SET %I = %s WHERE NOT %s AND new.%I::text IN (%s)', source, marker,
+                   CASE outbox_home.outbox_column_type(source, marker) WHEN 'bool'::regtype THEN 'false' ELSE 'NULL' END,
+                   outbox_home.outbox_template_waiting(adoption), id, pending)
+    USING adoption.id;
+  END IF;
+  EXECUTE format(
+    'WITH present AS (SELECT new.%2$I::text AS id FROM %1$s AS new WHERE new.%2$I::text IN (%3$s)),
+     queued AS (DELETE FROM %4$s WHERE adoption_id = $1 AND coalesce(headers ->> ''__outbox.id'', event_id::text) IN (SELECT id FROM present))
+     DELETE FROM %5$s WHERE adoption_id = $1 AND NOT is_update AND source_row ->> %2$L IN (SELECT id FROM present)',
+    source, id, pending, $name$outbox_home.outbox_adoption_queue$name$, $name$outbox_home.outbox_adoption_held$name$)
+  USING adoption.id;
+EXCEPTION WHEN OTHERS THEN
+  RAISE WARNING 'The queued events of % could not be returned to it: %.', source, SQLERRM;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_hand_back(outbox_adoptions) IS
+  'Private: removes the queued and held events that the previous relay can still send.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_is_forwarded(source_table regclass) RETURNS boolean
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT bool_and(tgenabled IN ('O', 'A')) IS TRUE AND bool_or(tgname = 'outbox_forward')
+  FROM pg_trigger
+  WHERE (tgrelid = source_table OR tgrelid IN (SELECT inhrelid FROM pg_inherits WHERE inhparent = source_table))
+    AND tgname IN ('outbox_forward', 'outbox_forward_mark') AND tgfoid::regproc::text ~ 'outbox_forward_[0-9a-f]{8}$'
+$function$;
+
+COMMENT ON FUNCTION outbox_is_forwarded(regclass) IS
+  'Private: whether the triggers of outbox_adopt are active on a table.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_list_adopted(adoption outbox_adoptions, condition text, ids text[] DEFAULT NULL) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET row_security = off
+AS $function$
+BEGIN
+  EXECUTE format(
+    'INSERT INTO %s SELECT DISTINCT ON (2) $2, new.%I::text, %s FROM %s AS new WHERE %s
+     ON CONFLICT (adoption_id, source_id) DO UPDATE SET fingerprint = excluded.fingerprint, listed_at = excluded.listed_at',
+    $name$outbox_home.outbox_adoption_rows$name$, adoption.columns ->> 'id', outbox_home.outbox_template_fingerprint(adoption), adoption.source_table, condition)
+  USING ids, adoption.id;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_list_adopted(outbox_adoptions, text, text[]) IS
+  'Private: lists rows as forwarded. The condition can read ids as $1.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_map_adoption(
+  source regclass, outbox regclass, constants jsonb, columns jsonb, header_columns text[], waiting text, order_by text)
+RETURNS outbox_adoptions
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  adoption outbox_home.outbox_adoptions := outbox_home.outbox_adoption_of(source);
+  class pg_class;
+BEGIN
+  SELECT * INTO class FROM pg_class WHERE oid = source;
+  outbox := coalesce(outbox, adoption.outbox_table, $name$outbox_home.outbox$name$::regclass);
+  IF (class.relkind = 'p' OR class.relkind = 'r' AND NOT EXISTS (SELECT FROM pg_inherits WHERE inhparent = source)) IS NOT TRUE
+     OR class.relispartition OR class.relpersistence = 't' THEN
+    PERFORM outbox_home.outbox_refuse_adoption(
+      source, 'it is not a plain or partitioned table', 'Name the table that the application inserts into. Views, single partitions and inheritance are not supported.');
+  ELSIF outbox_home.outbox_is_outbox(source) THEN
+    PERFORM outbox_home.outbox_refuse_adoption(
+      source, 'it is already a standard outbox', 'Write the name of your own table with its schema, such as ''public.outbox''.');
+  ELSIF outbox_home.outbox_entry(outbox) IS NULL OR outbox <> adoption.outbox_table THEN
+    PERFORM outbox_home.outbox_refuse_adoption(
+      source, format('%s is not a registered outbox, or not the one that receives its events', outbox), 'Leave the argument outbox out, or name one from outbox_status.');
+  ELSIF NOT EXISTS (SELECT FROM pg_class WHERE oid = outbox AND pg_get_userbyid(relowner) = outbox_home.outbox_role('owner'::text)) THEN
+    PERFORM outbox_home.outbox_refuse_adoption(source, format('%s does not belong to outbox_owner', outbox), 'Run admin/1_roles.sql first.');
+  ELSIF NOT outbox_home.outbox_is_owned(source) THEN
+    PERFORM outbox_home.outbox_refuse_adoption(
+      source, format('it belongs to %s', class.relowner::regrole), format('Use a superuser, or a member of both that role and %I.', outbox_home.outbox_role('owner'::text)));
+  ELSIF row_security_active(source) THEN
+    PERFORM outbox_home.outbox_refuse_adoption(source, 'row security can hide waiting rows from this role', 'Use a superuser, or a role with BYPASSRLS.');
+  ELSIF adoption.id IS NULL AND EXISTS (SELECT FROM pg_trigger WHERE tgrelid = source AND tgname IN ('outbox_forward', 'outbox_forward_mark')) THEN
+    PERFORM outbox_home.outbox_refuse_adoption(
+      source, 'it has a trigger named outbox_forward or outbox_forward_mark', 'If another installation has adopted it, call outbox_end_adoption there. Otherwise rename the trigger.');
+  ELSIF (constants ->> 'aggregate_type') COLLATE "C" !~ '^(?!\.\.?$)[a-zA-Z0-9._-]{1,242}$' OR constants ->> 'event_type' !~ '\S' THEN
+    PERFORM outbox_home.outbox_refuse_adoption(
+      source, format('one of the constants %s is invalid', constants),
+      'aggregate_type becomes part of a topic name, so it has 1 to 242 characters from a-z A-Z 0-9 . _ -. event_type must not be blank.');
+  ELSIF jsonb_typeof(columns) <> 'object' THEN
+    PERFORM outbox_home.outbox_refuse_adoption(source, 'columns must be a JSON object', 'For example: columns => ''{"aggregate_id": "order_id"}''.');
+  END IF;
+
+  adoption.source_table := source;
+  adoption.source_schema := (SELECT nspname FROM pg_namespace WHERE oid = class.relnamespace);
+  adoption.source_name := class.relname;
+  adoption.outbox_table := outbox;
+  adoption.is_salted := coalesce(adoption.is_salted, adoption.id IS NULL);
+  adoption.id := coalesce(adoption.id, gen_random_uuid());
+  adoption.trigger_version := 2;
+  adoption.constants := coalesce(adoption.constants - ARRAY(SELECT jsonb_object_keys(columns)), '{}') || constants;
+  adoption.columns := outbox_home.outbox_map_columns(source, coalesce(adoption.columns, '{}') || coalesce(columns, '{}'), adoption.constants);
+  IF NOT outbox_home.outbox_adoption_has_marker(adoption) THEN
+    adoption.columns := adoption.columns || '{"published_at": null}';
+  END IF;
+  adoption.header_columns := outbox_home.outbox_map_headers(source, coalesce(
+    header_columns, ARRAY(SELECT value || ':' || key FROM jsonb_each_text(adoption.header_columns))));
+  IF outbox_home.outbox_column_type(source, adoption.columns ->> 'payload') = 'bytea'::regtype
+     AND NOT outbox_home.outbox_accepts_binary(outbox_home.outbox_entry(outbox)) THEN
+    PERFORM outbox_home.outbox_refuse_adoption(
+      source, format('its payload is binary, and the relay of %s has not declared that it carries such payloads', outbox),
+      'Give the connector value.converter=org.outboxconnect.connect.OutboxConverter. If it has not started yet, call outbox_allow_binary.');
+  END IF;
+  BEGIN
+    adoption.order_by := outbox_home.outbox_adoption_order(source, coalesce(order_by, adoption.order_by));
+  EXCEPTION WHEN object_not_in_prerequisite_state THEN
+    IF order_by IS NOT NULL THEN
+      RAISE;
+    END IF;
+    adoption.order_by := NULL; -- the column is gone, so the question is open again
+  END;
+  IF coalesce(waiting, adoption.waiting) IS NOT NULL THEN
+    adoption := outbox_home.outbox_adoption_condition(adoption, coalesce(waiting, adoption.waiting));
+  END IF;
+  RETURN adoption;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_map_adoption(regclass, regclass, jsonb, jsonb, text[], text, text) IS
+  'Private: the stored or new adoption of a table, with the arguments that describe its columns.';
+
+-- Completes the given columns with those that have a usual name, and checks them. A JSON null means "no column".
+CREATE FUNCTION outbox_map_columns(source_table regclass, given jsonb, constants jsonb) RETURNS jsonb
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  texts CONSTANT regtype[] := '{text, varchar, bpchar}';
+  times CONSTANT regtype[] := '{timestamptz, timestamp}';
+  known CONSTANT text := (
+    SELECT string_agg(attname, ', ' ORDER BY attnum) FROM pg_attribute WHERE attrelid = source_table AND attnum > 0 AND NOT attisdropped);
+  mapped jsonb := '{}';
+  field record;
+  name text;
+  type regtype;
+BEGIN
+  FOR field IN SELECT * FROM (VALUES
+    ('id', true, '{id, eventid}'::text[], texts || '{uuid, int4, int8, numeric}'),
+    ('aggregate_type', true, '{aggregatetype}', NULL),
+    ('aggregate_id', true, '{aggregateid}', NULL),
+    ('event_type', true, '{eventtype, type}', NULL),
+    ('payload', true, '{payload}', texts || '{jsonb, json, bytea}'),
+    ('headers', false, '{headers}', texts || '{jsonb, json}'),
+    ('trace_context', false, '{tracingspancontext}', texts),
+    ('created_at', false, '{createdat, timestamp}', times),
+    ('published_at', false, '{publishedat, processedat, sentat, published, processed, sent}', times || '{bool}'))
+    AS fields (name, is_required, usual_names, types)
+  LOOP
+    name := CASE WHEN constants ? field.name THEN NULL WHEN given ? field.name THEN given ->> field.name ELSE (
+      SELECT attname FROM pg_attribute, array_position(field.usual_names, replace(lower(attname), '_', '')) AS rank
+      WHERE attrelid = source_table AND rank > 0
+        AND (field.name <> 'created_at' OR outbox_home.outbox_column_type(source_table, attname::text) = ANY (field.types))
+      ORDER BY rank LIMIT 1) END;
+    type := outbox_home.outbox_column_type(source_table, name);
+    IF type IS NULL AND (name IS NOT NULL OR field.is_required AND NOT constants ? field.name) THEN
+      PERFORM outbox_home.outbox_refuse_adoption(
+        source_table, format('it has no column %sfor %s; its columns are %s', '"' || name || '" ', field.name, known),
+        format('Name the column with columns => ''{"%s": "<column>"}''%s.', field.name,
+               CASE WHEN field.name LIKE '%type' THEN format(', or give a constant with %s => ''<value>''', field.name) END));
+    ELSIF type <> ALL (field.types) OR type = 'bytea'::regtype AND field.types IS NULL THEN
+      PERFORM outbox_home.outbox_refuse_adoption(
+        source_table, format('column "%s" has type %s, but %s needs %s', name, type, field.name,
+                             coalesce('one of ' || array_to_string(field.types, ', '), 'a type with a text form')),
+        format('Name another column with columns => ''{"%s": "<column>"}''%s.', field.name,
+               CASE WHEN NOT field.is_required THEN ', or null to ignore it' END));
+    END IF;
+    mapped := mapped || jsonb_build_object(field.name, name);
+  END LOOP;
+  IF EXISTS (SELECT FROM jsonb_object_keys(given) AS key WHERE NOT mapped ? key) THEN
+    PERFORM outbox_home.outbox_refuse_adoption(
+      source_table, format('the keys of columns must be among %s', (SELECT string_agg(key, ', ') FROM jsonb_object_keys(mapped) AS key)),
+      'For example: columns => ''{"aggregate_id": "order_id"}''. Send other columns with header_columns.');
+  END IF;
+  RETURN mapped;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_map_columns(regclass, jsonb, jsonb) IS 'Private: part of outbox_adopt.';
+
+-- Each element is "column" or "column:header".
+CREATE FUNCTION outbox_map_headers(source_table regclass, header_columns text[]) RETURNS jsonb
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  mapped jsonb := '{}';
+  element text;
+  name text;
+  header text;
+BEGIN
+  FOREACH element IN ARRAY header_columns LOOP
+    name := CASE WHEN outbox_home.outbox_column_type(source_table, element) IS NULL THEN split_part(element, ':', 1) ELSE element END;
+    header := coalesce(nullif(substr(element, length(name) + 2), ''), name);
+    IF outbox_home.outbox_column_type(source_table, name) IS NULL THEN
+      PERFORM outbox_home.outbox_refuse_adoption(
+        source_table, format('it has no column "%s"', name), 'Give header_columns as ''{column, column:header}'', with names as in the catalog.');
+    ELSIF header ~ '^(id|eventId|eventType|createdAt)$|^__(debezium|connect|outbox)' THEN
+      PERFORM outbox_home.outbox_refuse_adoption(
+        source_table, format('the header name "%s" is reserved', header), 'The relay sets id, eventId and eventType itself. Leave it out, or write column:header.');
+    END IF;
+    mapped := mapped || jsonb_build_object(header, name);
+  END LOOP;
+  RETURN mapped;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_map_headers(regclass, text[]) IS 'Private: part of outbox_adopt.';
+
+CREATE FUNCTION outbox_adoption_order(source regclass, order_by text) RETURNS text
+LANGUAGE plpgsql STABLE STRICT
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  term text;
+  name text;
+  terms text[];
+BEGIN
+  FOREACH term IN ARRAY regexp_split_to_array(btrim(order_by), '\s*,\s*') LOOP
+    SELECT attname INTO name FROM pg_attribute, regexp_replace(term, '\s+(asc|desc)$', '', 'i') AS given
+    WHERE attrelid = source AND attnum > 0 AND (given IN (attname, '"' || replace(attname, '"', '""') || '"') OR lower(given) = attname)
+    ORDER BY given = attname DESC LIMIT 1;
+    IF NOT FOUND THEN
+      PERFORM outbox_home.outbox_refuse_adoption(
+        source, format('it has no column "%s" to order by', term), 'Give column names with commas between them, such as order_by => ''created_at, id''.');
+    END IF;
+    terms := terms || (quote_ident(name) || CASE WHEN term ~* '\sdesc$' THEN ' DESC' ELSE '' END);
+  END LOOP;
+  RETURN array_to_string(terms, ', ');
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_order(regclass, text) IS 'Private: checks and normalizes the argument order_by.';
+
+CREATE FUNCTION outbox_adoption_condition(INOUT adoption outbox_adoptions, waiting text)
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET DateStyle = ISO
+AS $function$
+DECLARE
+  scratch CONSTANT text := $name$outbox_home.outbox_adoption_scratch$name$;
+BEGIN
+  -- An index predicate is immutable and reads only its row, and PostgreSQL prints it independently of the session.
+  EXECUTE format('CREATE TABLE %s (LIKE %s)', scratch, adoption.source_table);
+  EXECUTE format(E'CREATE INDEX ON %s ((1)) WHERE (%s\n)', scratch, waiting);
+  SELECT coalesce(pg_get_expr(indpred, indrelid), 'true'), ARRAY(
+    SELECT DISTINCT attname::text FROM pg_depend JOIN pg_attribute ON attrelid = refobjid AND attnum = refobjsubid
+    WHERE classid = 'pg_class'::regclass AND objid = indexrelid AND refobjid = indrelid)
+  INTO STRICT adoption.waiting, adoption.waiting_columns FROM pg_index WHERE indrelid = scratch::regclass;
+  RAISE SQLSTATE 'OB001';
+EXCEPTION
+  WHEN SQLSTATE 'OB001' THEN
+    RETURN;
+  WHEN syntax_error_or_access_rule_violation OR data_exception OR feature_not_supported OR too_many_rows THEN
+    PERFORM outbox_home.outbox_refuse_adoption(
+      adoption.source_table, format('the condition %s is invalid: %s', waiting, replace(SQLERRM, 'index predicate', 'it')),
+      CASE WHEN waiting = adoption.waiting THEN 'The table has changed, so give the condition again, in the form waiting => $$state = ''pending''$$.'
+      ELSE 'Give a condition on the columns of one row, such as waiting => $$state = ''pending''$$. It is evaluated when the row is written, so it cannot use now() or subqueries.' END);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_condition(outbox_adoptions, text) IS
+  'Private: checks and normalizes the argument waiting.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_marker_obstacle(adoption outbox_adoptions) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  WITH marker AS (
+    SELECT * FROM pg_attribute
+    WHERE attrelid = ANY (outbox_home.outbox_adoption_tables(adoption.source_table)) AND attname = adoption.columns ->> 'published_at')
+  SELECT reason FROM marker, LATERAL (
+    SELECT format('column "%s" is generated, or has a domain type', attname)
+    FROM pg_type WHERE oid = atttypid AND (attgenerated <> '' OR typtype = 'd')
+    UNION ALL
+    SELECT format('constraint "%s" depends on column "%s"', conname, attname)
+    FROM pg_constraint WHERE contype <> 'n' AND (conrelid = attrelid AND attnum = ANY (conkey) OR confrelid = attrelid AND attnum = ANY (confkey))
+    UNION ALL
+    SELECT format('unique index %s contains column "%s"', indexrelid::regclass, attname)
+    FROM pg_index WHERE indrelid = attrelid AND indisunique AND attnum = ANY (indkey[0:indnkeyatts - 1])
+    UNION ALL
+    SELECT format('a policy, a trigger or a generated column depends on column "%s"', attname)
+    FROM pg_depend WHERE refclassid = 'pg_class'::regclass AND refobjid = attrelid AND refobjsubid = attnum
+      AND (classid IN ('pg_policy'::regclass, 'pg_trigger'::regclass) OR classid = 'pg_class'::regclass AND objsubid > 0
+           OR classid = 'pg_attrdef'::regclass AND deptype = 'n')
+    UNION ALL
+    SELECT format('trigger "%s" uses column "%s"', tgname, attname)
+    FROM pg_trigger JOIN pg_proc ON pg_proc.oid = tgfoid
+    WHERE tgrelid = attrelid AND NOT tgisinternal AND tgname NOT IN ('outbox_forward', 'outbox_forward_mark')
+      AND outbox_home.outbox_adoption_mentions(prosrc, attname::text)
+    UNION ALL
+    -- A row that moves to another partition is inserted there, and would be marked without being forwarded.
+    SELECT format('it is partitioned by column "%s"', key.attname)
+    FROM pg_depend JOIN pg_attribute AS key ON key.attrelid = objid AND key.attnum = objsubid
+    WHERE classid = 'pg_class'::regclass AND objid = marker.attrelid AND refobjid = objid AND deptype = 'i'
+      AND NOT EXISTS (SELECT FROM jsonb_each_text(adoption.columns - 'published_at') WHERE value = key.attname)
+  ) AS obstacle (reason) LIMIT 1
+$function$;
+
+COMMENT ON FUNCTION outbox_marker_obstacle(outbox_adoptions) IS
+  'Private: why setting the marker of an adopted table could fail or mislead. NULL if nothing does.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_merge_headers(stored text, added jsonb) RETURNS jsonb
+LANGUAGE plpgsql IMMUTABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  RETURN coalesce(nullif(nullif(stored, ''), 'null'), '{}')::jsonb - '{id, eventId, eventType, createdAt}'::text[] || added;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_merge_headers(text, jsonb) IS 'Private: part of outbox_adopt.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Writers queue behind a lock request, so it gives up after max_pause. The first lock blocks no writer, and ends an autovacuum.
+CREATE FUNCTION outbox_pause_writers(source_table regclass, max_pause interval, deadline timestamptz, mode text DEFAULT 'SHARE ROW EXCLUSIVE')
+RETURNS boolean
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET lock_timeout = '3s'
+AS $function$
+DECLARE
+  reason text;
+BEGIN
+  EXECUTE format('LOCK TABLE %s IN SHARE UPDATE EXCLUSIVE MODE', source_table);
+  PERFORM set_config('lock_timeout', greatest(1, ceil(1000 * extract(epoch FROM max_pause)))::text, true);
+  EXECUTE format('LOCK TABLE %s IN %s MODE', source_table, mode);
+  RETURN true;
+EXCEPTION WHEN lock_not_available OR deadlock_detected THEN
+  IF clock_timestamp() > deadline THEN
+    reason := format('other transactions have kept it locked (process %s)', (
+      SELECT string_agg(DISTINCT coalesce(pid::text, 'of a prepared transaction'), ', ') FROM pg_locks
+      WHERE relation = source_table AND granted AND pid IS DISTINCT FROM pg_backend_pid()
+        AND (outbox_pause_writers.mode = 'ACCESS EXCLUSIVE' OR pg_locks.mode NOT IN ('AccessShareLock', 'RowShareLock'))));
+    IF mode = 'ACCESS EXCLUSIVE' THEN
+      RAISE EXCEPTION USING ERRCODE = 'lock_not_available', HINT = 'Try again when they have ended.',
+        MESSAGE = format('Cannot end the adoption of %s: %s. Nothing was changed.', source_table, reason);
+    END IF;
+    PERFORM outbox_home.outbox_refuse_adoption(source_table, reason, 'Try again when they have ended, or let writers wait longer with max_pause => ''2s''.');
+  END IF;
+  PERFORM pg_sleep_for(max_pause + max_pause);
+  RETURN false;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_pause_writers(regclass, interval, timestamp with time zone, text) IS
+  'Private: one attempt to lock an adopted table. After a failure, it lets the writers catch up.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Checks the arguments of outbox_adopt, and changes nothing. A state of NULL means that forwarding has not begun.
+CREATE FUNCTION outbox_plan_adoption(INOUT adoption outbox_adoptions, slot text, publication text, send_unpublished boolean)
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  source CONSTANT regclass := adoption.source_table;
+  stored CONSTANT outbox_home.outbox_adoptions := outbox_home.outbox_adoption_of(source);
+  marker CONSTANT text := adoption.columns ->> 'published_at';
+  is_tracked CONSTANT boolean := stored.tracking = 'list' OR stored.tracking = 'marker' AND stored.backlog = 'table' AND marker IS NOT NULL;
+  has_gap CONSTANT boolean := stored.id IS NOT NULL AND (stored.source_table <> source OR NOT outbox_home.outbox_adoption_has_triggers(stored));
+  is_new_condition CONSTANT boolean := adoption.waiting IS NOT NULL AND stored.waiting IS NULL;
+  obstacle text;
+  rows record;
+  questions record;
+BEGIN
+  adoption.has_gap := has_gap OR stored.has_gap;
+  -- From here on, a state of NULL means that existing rows are examined.
+  IF stored.state = 'draining' AND adoption.waiting IS DISTINCT FROM stored.waiting AND NOT has_gap THEN
+    PERFORM outbox_home.outbox_refuse_adoption(source, 'its waiting rows have already been selected', 'Finish the adoption without waiting, or end it first.');
+  ELSIF stored.state <> 'done' THEN
+    adoption.state := CASE WHEN stored.state = 'draining' AND NOT has_gap THEN 'draining' END;
+    adoption.backlog := CASE WHEN NOT send_unpublished AND stored.backlog = 'table' THEN 'none' ELSE stored.backlog END;
+  ELSIF stored.id IS NULL OR has_gap OR is_new_condition AND NOT is_tracked THEN
+    IF NOT is_tracked AND send_unpublished IS NULL AND slot IS NULL AND NOT (has_gap AND is_new_condition) THEN
+      PERFORM outbox_home.outbox_refuse_adoption(
+        source, CASE WHEN has_gap THEN 'its trigger was removed or disabled, and nothing shows which rows were inserted since'
+                     ELSE 'nothing shows which of its waiting rows have been forwarded' END,
+        'Give send_unpublished => true to send all waiting rows, including old ones, or send_unpublished => false to send none.'
+        || CASE WHEN has_gap THEN ' To send only new rows, give a condition such as waiting => $$created_at >= ''<time>''$$.' ELSE '' END);
+    END IF;
+    SELECT NULL, slot, publication INTO adoption.state, adoption.slot_name, adoption.publication_name;
+    adoption := outbox_home.outbox_plan_backlog(adoption, coalesce(send_unpublished, CASE WHEN is_tracked THEN true END));
+  ELSE
+    adoption.backlog := CASE WHEN is_tracked OR stored.backlog = 'slot' THEN stored.backlog ELSE 'none' END;
+    IF is_new_condition OR adoption.send_updates AND stored.tracking <> 'list'
+       OR (outbox_home.outbox_adoption_fault(stored)).code = 'adoption_nothing_waiting'
+       OR is_tracked AND send_unpublished IS NOT NULL AND (outbox_home.outbox_count_unsent(adoption)).unsent > 0
+       OR is_tracked AND EXISTS (SELECT FROM outbox_home.outbox_adoption_held WHERE adoption_id = stored.id OFFSET 250)
+    THEN
+      SELECT NULL, NULL, CASE WHEN is_tracked AND send_unpublished IS NOT FALSE THEN 'table' ELSE 'none' END
+      INTO adoption.state, adoption.slot_name, adoption.backlog;
+    END IF;
+  END IF;
+
+  IF stored.tracking = 'list' OR adoption.waiting IS NOT NULL OR adoption.send_updates AND adoption.state IS NULL THEN
+    adoption.tracking := 'list';
+  ELSIF marker IS NULL THEN
+    adoption.tracking := CASE adoption.backlog WHEN 'table' THEN 'list' ELSE 'none' END;
+  ELSE
+    adoption.tracking := 'marker';
+    obstacle := coalesce(
+      outbox_home.outbox_marker_obstacle(adoption),
+      (SELECT format('unique index %s depends on it', index) FROM outbox_home.outbox_adoption_unique_keys(adoption) WHERE uses_marker AND NOT needs_unmarked LIMIT 1));
+    IF obstacle IS NOT NULL THEN
+      adoption := outbox_home.outbox_adoption_unmarked(adoption, obstacle);
+    END IF;
+  END IF;
+  IF adoption.tracking = 'list' AND adoption.backlog = 'none' THEN
+    SELECT 'table', 'true' INTO adoption.backlog, adoption.presumed_sent;
+  ELSIF is_new_condition AND stored.state = 'done' AND marker IS NOT NULL THEN
+    adoption.presumed_sent := format('NOT (%s)', (outbox_home.outbox_template_marker(adoption)).unpublished);
+  END IF;
+
+  -- A change of the mapping must not fail for a question that was open before.
+  SELECT string_agg(problem, '; ') AS problem, string_agg(hint, ' ') AS hint, bool_or(rule = 'waiting') AS has_state INTO questions
+  FROM outbox_home.outbox_adoption_findings(adoption, adoption.state IS NULL)
+  WHERE CASE WHEN adoption.state IS NOT NULL THEN rule IN ('bypass', 'waiting-index') AND adoption.state = 'done'
+             ELSE rule NOT IN ('waiting', 'order') OR adoption.presumed_sent IS DISTINCT FROM 'true' END;
+  IF stored.id IS NULL AND adoption.backlog = 'table' AND send_unpublished IS NULL AND adoption.waiting IS NULL AND questions.has_state IS NOT TRUE THEN
+    rows := outbox_home.outbox_count_unsent(adoption);
+    IF rows.unsent > 0 AND rows.unsent = rows.total THEN
+      questions.problem := concat_ws('; ', questions.problem, 'none of its rows is marked as published, so they could be history or a backlog');
+      questions.hint := concat_ws(' ', questions.hint,
+        'Give send_unpublished => true to send them all, or send_unpublished => false to send none.',
+        CASE WHEN marker IS NULL THEN 'If a column marks published rows, give columns => ''{"published_at": "<column>"}''.' END);
+    END IF;
+  END IF;
+  IF adoption.send_updates IS NULL AND EXISTS (SELECT FROM outbox_home.outbox_adoption_held WHERE adoption_id = stored.id AND is_update) THEN
+    questions.problem := concat_ws('; ', questions.problem, 'updates have changed events that were already forwarded');
+    questions.hint := concat_ws(' ', questions.hint, 'Give send_updates => true to send updates, or send_updates => false to ignore them.');
+  END IF;
+  IF questions.problem IS NOT NULL THEN
+    PERFORM outbox_home.outbox_refuse_adoption(source, questions.problem, questions.hint);
+  END IF;
+
+  -- If nothing is skipped, the marker will show every row that the trigger misses.
+  IF stored.id IS NULL AND adoption.backlog = 'none' AND adoption.tracking = 'marker'
+     AND NOT EXISTS (SELECT FROM outbox_home.outbox_adoption_state_columns(adoption, true)) THEN
+    adoption.backlog := 'table';
+    adoption.backlog := CASE WHEN (outbox_home.outbox_count_unsent(adoption)).unsent = 0 THEN 'table' ELSE 'none' END;
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_plan_adoption(outbox_adoptions, text, text, boolean) IS
+  'Private: decides which rows are sent and how forwarded rows are tracked, or refuses with every open question.';
+
+-- Fills in backlog, slot_name and publication_name. It refuses to guess if that could resend history or skip an event.
+CREATE FUNCTION outbox_plan_backlog(INOUT adoption outbox_adoptions, send_unpublished boolean)
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  source CONSTANT regclass := adoption.source_table;
+  publications CONSTANT text[] := ARRAY(
+    SELECT DISTINCT pubname FROM pg_publication_tables JOIN pg_publication USING (pubname)
+    JOIN pg_namespace AS home ON nspname = schemaname JOIN pg_class AS class ON relnamespace = home.oid AND relname = tablename
+    WHERE pubinsert AND coalesce(pg_partition_root(class.oid), class.oid::regclass) = source);
+  slots CONSTANT text[] := ARRAY(
+    SELECT slot_name FROM pg_replication_slots WHERE database = current_database()
+      AND slot_name NOT IN (SELECT known.slot_name FROM outbox_home.outbox_slots AS known WHERE relay_cluster IS NOT NULL));
+  slot record;
+BEGIN
+  IF adoption.slot_name IS NULL THEN
+    IF send_unpublished IS NULL AND adoption.waiting IS NULL AND slots <> '{}' AND (publications <> '{}' OR EXISTS (
+      SELECT FROM pg_replication_slots WHERE database = current_database() AND plugin <> 'pgoutput'))
+    THEN
+      PERFORM outbox_home.outbox_refuse_adoption(
+        source, format('a replication slot (%s) may hold events of it that are not delivered yet', array_to_string(slots, ', ')),
+        format('If a CDC connector relays the table, stop it and give its slot, such as slot_name => %L. Otherwise give send_unpublished => true.', slots[1]));
+    END IF;
+    adoption.backlog := CASE WHEN NOT send_unpublished THEN 'none' ELSE 'table' END;
+    RETURN;
+  END IF;
+
+  SELECT * INTO slot FROM pg_replication_slots WHERE slot_name = adoption.slot_name AND database = current_database();
+  adoption.backlog := 'slot';
+  adoption.publication_name := coalesce(adoption.publication_name, CASE cardinality(publications) WHEN 1 THEN publications[1] END);
+  adoption.send_updates := coalesce(adoption.send_updates, false); -- EventRouter ignores updates too
+  IF send_unpublished IS NOT NULL OR adoption.waiting IS NOT NULL OR adoption.send_updates THEN
+    PERFORM outbox_home.outbox_refuse_adoption(
+      source, 'slot_name was given together with send_unpublished, waiting or send_updates', 'The slot determines which events are unpublished. Omit the other argument.');
+  ELSIF NOT FOUND THEN
+    PERFORM outbox_home.outbox_refuse_adoption(
+      source, format('slot "%s" does not exist in database %I', adoption.slot_name, current_database()),
+      format('Give the previous connector''s slot.name. Candidates: %s.', coalesce(nullif(array_to_string(slots, ', '), ''), 'none')));
+  ELSIF slot.plugin <> 'pgoutput' OR slot.temporary OR slot.wal_status = 'lost' THEN
+    PERFORM outbox_home.outbox_refuse_adoption(
+      source, format('slot "%s" is invalidated or temporary, or does not use the plugin pgoutput', slot.slot_name),
+      'Follow "Without taking over the slot" in docs/guides/migrating-from-debezium.md.');
+  ELSIF slot.active THEN
+    PERFORM outbox_home.outbox_refuse_adoption(
+      source, format('slot "%s" is being read by process %s', slot.slot_name, slot.active_pid),
+      'Stop its connector first, and keep the slot. Pausing a connector does not release it.');
+  ELSIF (adoption.publication_name = ANY (publications)) IS NOT TRUE THEN
+    PERFORM outbox_home.outbox_refuse_adoption(
+      source, format('expected one publication with its inserts, found %s', publications),
+      format('Give the previous connector''s publication.name, such as publication_name => %L.', coalesce(publications[1], '<name>')));
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_plan_backlog(outbox_adoptions, boolean) IS
+  'Private: decides where the events are that the previous relay has not published.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_queue_backlog(adoption outbox_adoptions) RETURNS bigint
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  queued bigint := outbox_home.outbox_queue_held(adoption);
+BEGIN
+  queued := queued + outbox_home.outbox_queue_rows(
+    adoption, outbox_home.outbox_template_backlog(adoption),
+    CASE adoption.backlog WHEN 'slot' THEN 'Let the previous connector deliver that event, then stop it again.'
+                          ELSE 'Correct the row or the mapping, or mark the row as published.' END);
+  IF adoption.backlog = 'slot' THEN
+    PERFORM outbox_home.outbox_take_slot(adoption);
+  END IF;
+  RETURN queued;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_queue_backlog(outbox_adoptions) IS 'Private: part of outbox_adopt.';
+
+-- The rest of a query after FROM, for the unpublished events in their order.
+CREATE FUNCTION outbox_template_backlog(adoption outbox_adoptions) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT CASE adoption.backlog
+    WHEN 'slot' THEN format(
+      '%s(%L::text, %L::text, NULL::pg_lsn, current_user, %L::oid[]) WITH ORDINALITY AS change, LATERAL (SELECT %s) AS new
+       WHERE change.table_oid IS NOT NULL ORDER BY change.ordinality',
+      $name$outbox_home.outbox_read_slot$name$, adoption.slot_name, adoption.publication_name,
+      outbox_home.outbox_adoption_tables(adoption.source_table),
+      (SELECT string_agg(format('(change.column_texts ->> %1$L)::%2$s AS %1$I', attname, format_type(atttypid, atttypmod)), ', ')
+       FROM pg_attribute WHERE attrelid = adoption.source_table AND attnum > 0 AND NOT attisdropped))
+    ELSE format(
+      '(SELECT * FROM %s AS new WHERE %s AND NOT EXISTS (
+          SELECT FROM %s AS queued WHERE queued.adoption_id = %L
+            AND coalesce(queued.headers ->> ''__outbox.id'', queued.event_id::text) = new.%I::text)
+        ORDER BY %s) AS new',
+      adoption.source_table, outbox_home.outbox_template_unsent(adoption),
+      $name$outbox_home.outbox_adoption_queue$name$, adoption.id, adoption.columns ->> 'id',
+      outbox_home.outbox_template_backlog_order(adoption)) END
+$function$;
+
+COMMENT ON FUNCTION outbox_template_backlog(outbox_adoptions) IS 'Private: part of outbox_adopt.';
+
+-- The outbox moves to the previous relay's slot, unless it has a relay or a slot of its own.
+CREATE FUNCTION outbox_take_slot(adoption outbox_adoptions) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(adoption.outbox_table);
+  published regclass;
+  added regclass[];
+BEGIN
+  IF entry.shards > 1 OR entry.relay IN ('polling', 'switching') OR entry.slot_name <> adoption.slot_name AND (
+    entry.relay = 'cdc' OR EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = entry.slot_name AND database = current_database()))
+  THEN
+    RETURN;
+  END IF;
+  FOREACH published IN ARRAY ARRAY[adoption.outbox_table, $name$outbox_home.outbox_heartbeat$name$::regclass] LOOP
+    IF NOT outbox_home.outbox_is_published(published, adoption.publication_name) THEN
+      EXECUTE format('ALTER PUBLICATION %I ADD TABLE %s', adoption.publication_name, published);
+      added := added || published;
+    END IF;
+  END LOOP;
+  PERFORM outbox_home.outbox_await_writers(added);
+  PERFORM outbox_home.outbox_create(nspname::text, relname::text, adoption.slot_name, adoption.publication_name, 1)
+  FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE pg_class.oid = adoption.outbox_table;
+  UPDATE outbox_home.outbox_registry SET adopted_publication = adoption.publication_name WHERE outbox_table = adoption.outbox_table;
+  -- The whole slot has just been decoded.
+  PERFORM outbox_home.outbox_prove_slot(adoption.slot_name, adoption.publication_name, true);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_take_slot(outbox_adoptions) IS 'Private: part of outbox_adopt.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_queue_held(adoption outbox_adoptions) RETURNS bigint
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  queued bigint := 0;
+BEGIN
+  IF EXISTS (SELECT FROM outbox_home.outbox_adoption_held WHERE adoption_id = adoption.id) THEN
+    -- An inserted row that still exists is read from the table, which follows every change of its columns.
+    queued := outbox_home.outbox_queue_rows(
+      adoption,
+      format(
+        '(SELECT new.*, held.is_update AS outbox_is_update
+          FROM %1$s AS held CROSS JOIN json_populate_record(NULL::%2$s, held.source_row) AS saved
+          LEFT JOIN %2$s AS stored ON stored.%3$I = saved.%3$I AND NOT held.is_update
+          CROSS JOIN LATERAL (SELECT (CASE WHEN stored.%3$I IS NULL THEN saved ELSE stored END).* OFFSET 0) AS new
+          WHERE held.adoption_id = %4$L AND (NOT held.is_update OR %5$L::boolean) AND (SELECT %6$s FROM (SELECT new.*) AS new)
+          ORDER BY held.held_order) AS new',
+        $name$outbox_home.outbox_adoption_held$name$, adoption.source_table, adoption.columns ->> 'id', adoption.id, adoption.send_updates,
+        CASE WHEN adoption.waiting IS NULL THEN 'true' ELSE outbox_home.outbox_template_waiting(adoption) END),
+      'Correct the mapping or the row. A deleted row is in the table outbox_adoption_held.', 'new.outbox_is_update');
+    -- An update stays held until send_updates says what it means.
+    DELETE FROM outbox_home.outbox_adoption_held WHERE adoption_id = adoption.id AND (NOT is_update OR adoption.send_updates IS NOT NULL);
+  END IF;
+  RETURN queued;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_queue_held(outbox_adoptions) IS 'Private: part of outbox_adopt.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Queues the rows that "source" selects, before all rows that the trigger queues. Those may be among them.
+CREATE FUNCTION outbox_queue_rows(adoption outbox_adoptions, source text, hint text, is_update text DEFAULT 'false') RETURNS bigint
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET row_security = off
+AS $function$
+DECLARE
+  last CONSTANT bigint := (
+    SELECT coalesce(max(queue_order), -4611686018427387904) FROM outbox_home.outbox_adoption_queue WHERE adoption_id = adoption.id AND queue_order < 0);
+  queued bigint := 0;
+  event record;
+  source_id text;
+  rule text;
+  field text;
+BEGIN
+  FOR event IN EXECUTE format('SELECT %s FROM %s', outbox_home.outbox_template_mapping(adoption, is_update), source) LOOP
+    source_id := event.source_id;
+    INSERT INTO outbox_home.outbox_adoption_queue (adoption_id, queue_order, event_id, aggregate_type, aggregate_id, event_type, payload, headers)
+    VALUES (adoption.id, last + queued + 1, event.id, event.aggregate_type, event.aggregate_id, event.event_type, event.payload::jsonb,
+            outbox_home.outbox_merge_headers(event.stored_headers, event.added_headers))
+    ON CONFLICT (adoption_id, event_id) DO NOTHING;
+    queued := queued + 1;
+  END LOOP;
+  RETURN queued;
+EXCEPTION WHEN data_exception OR not_null_violation OR check_violation THEN
+  IF queued = 0 AND source_id IS NULL AND SQLSTATE LIKE '22%' THEN
+    RAISE;
+  END IF;
+  GET STACKED DIAGNOSTICS rule = CONSTRAINT_NAME, field = COLUMN_NAME;
+  PERFORM outbox_home.outbox_refuse_adoption(adoption.source_table, format('the row with ID %L %s', source_id, CASE
+    WHEN rule <> '' THEN 'violates the rule ' || rule || ' (docs/reference/record-format.md#limits)'
+    WHEN field <> '' THEN 'has no ' || field ELSE 'has a payload or headers that are not valid JSON' END), hint);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_queue_rows(outbox_adoptions, text, text, text) IS
+  'Private: queues the events of existing rows, ahead of those that the trigger queues.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_refuse_adoption(source_table regclass, reason text, hint text) RETURNS void
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  is_for_outboxctl CONSTANT boolean := current_setting('outbox.caller', true) = 'outboxctl';
+BEGIN
+  RAISE EXCEPTION USING
+    ERRCODE = 'object_not_in_prerequisite_state',
+    HINT = CASE WHEN is_for_outboxctl THEN outbox_home.outbox_adoption_flags(hint) ELSE hint END,
+    MESSAGE = format('Cannot adopt %s: %s. %s', source_table, reason, CASE
+      WHEN EXISTS (SELECT FROM outbox_home.outbox_adoptions AS a WHERE a.source_table = $1 AND state <> 'done')
+      THEN 'New events are queued until you adopt it again or end the adoption.'
+      WHEN is_for_outboxctl THEN 'The table is unchanged.' ELSE 'Nothing was changed.' END);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_refuse_adoption(regclass, text, text) IS 'Private: part of outbox_adopt.';
+
+CREATE FUNCTION outbox_adoption_flags(hint text) RETURNS text
+LANGUAGE plpgsql IMMUTABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  argument text[];
+BEGIN
+  FOR argument IN SELECT regexp_matches(hint, $pattern$((\w+) => (?:'([^']*)'|\$\$([^$]*)\$\$|(\w+)))$pattern$, 'g') LOOP
+    hint := replace(hint, argument[1], '--adopt-arg ' || CASE
+      WHEN coalesce(argument[3], argument[4], argument[5]) ~ '^[\w.,-]+$' THEN argument[2] || '=' || coalesce(argument[3], argument[4], argument[5])
+      WHEN argument[4] ~ '^[^"`\\!]*$' THEN format('"%s=%s"', argument[2], argument[4])
+      ELSE format('''%s=%s''', argument[2], replace(coalesce(argument[3], argument[4]), '''', $text$'\''$text$)) END);
+  END LOOP;
+  RETURN hint;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_flags(text) IS
+  'Private: writes the arguments in a hint as options of outboxctl, quoted for a shell.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Stores the adoption, and generates its trigger function.
+CREATE FUNCTION outbox_save_adoption(adoption outbox_adoptions) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  name CONSTANT text := 'outbox_forward_' || left(adoption.id::text, 8);
+  qualified CONSTANT text := $name$outbox_home.$name$ || name;
+  source CONSTANT regclass := adoption.source_table;
+  class pg_class;
+  schema regnamespace;
+BEGIN
+  SELECT * INTO STRICT class FROM pg_class WHERE oid = source;
+  -- The trigger runs as outbox_owner, and its condition can name the type of a column, such as an enum.
+  FOR schema IN
+    SELECT DISTINCT typnamespace FROM pg_attribute JOIN pg_type ON pg_type.oid = atttypid
+    WHERE attrelid = source AND attname = ANY (adoption.waiting_columns) AND NOT has_schema_privilege(outbox_home.outbox_role('owner'::text), typnamespace, 'USAGE')
+  LOOP
+    EXECUTE format('GRANT USAGE ON SCHEMA %s TO %I', schema, outbox_home.outbox_role('owner'::text));
+  END LOOP;
+  DELETE FROM outbox_home.outbox_adoptions WHERE id = adoption.id;
+  INSERT INTO outbox_home.outbox_adoptions SELECT adoption.*;
+  EXECUTE format(
+    'CREATE OR REPLACE FUNCTION %s() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS %L',
+    qualified, outbox_home.outbox_template_forwarder(adoption));
+  EXECUTE format('COMMENT ON FUNCTION %s() IS %L', qualified, 'Private: generated by outbox_adopt.');
+  PERFORM outbox_home.outbox_secure_objects(ARRAY[name]);
+  IF class.relkind = 'p' THEN -- whoever creates a partition also creates its triggers
+    EXECUTE format('GRANT EXECUTE ON FUNCTION %s() TO %s', qualified, class.relowner::regrole);
+  END IF;
+
+  -- The argument tells the polling relay which outbox to read. A column list or WHEN would prevent ALTER COLUMN TYPE.
+  EXECUTE format(
+    'CREATE OR REPLACE TRIGGER outbox_forward AFTER %2$s ON %1$s FOR EACH ROW EXECUTE FUNCTION %3$s(%4$L);
+     ALTER TABLE %1$s ENABLE ALWAYS TRIGGER outbox_forward',
+    source,
+    concat_ws(' OR ', 'INSERT', CASE WHEN adoption.tracking = 'list' OR adoption.send_updates IS NULL THEN 'UPDATE' END,
+              CASE WHEN adoption.tracking = 'list' OR class.relkind = 'p' THEN 'DELETE' END),
+    qualified, adoption.outbox_table);
+  -- Dropping a trigger would also wait for readers, so one that is no longer needed stays and does nothing.
+  IF adoption.tracking = 'marker' THEN
+    EXECUTE format(
+      'CREATE OR REPLACE TRIGGER outbox_forward_mark BEFORE INSERT ON %1$s FOR EACH ROW EXECUTE FUNCTION %2$s();
+       ALTER TABLE %1$s ENABLE ALWAYS TRIGGER outbox_forward_mark', source, qualified);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_save_adoption(outbox_adoptions) IS 'Private: part of outbox_adopt.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- The connector skips the rows of other tables, and then confirms them. In another relay's slot, these can be events.
+CREATE FUNCTION outbox_takeover_problem(slot text, publication text) RETURNS text
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  source regclass := (SELECT source_table FROM outbox_home.outbox_adoptions WHERE slot_name = slot AND state = 'queueing' LIMIT 1);
+BEGIN
+  IF source IS NULL AND NOT EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND relay_cluster IS NOT NULL)
+     AND NOT EXISTS (SELECT FROM outbox_home.outbox_registry WHERE slot_name = slot AND adopted_publication = publication) THEN
+    source := (SELECT * FROM outbox_home.outbox_unadopted_tables(publication) LIMIT 1);
+  END IF;
+  RETURN CASE WHEN source IS NOT NULL THEN format(
+    'slot "%s" may hold undelivered events of %s, which would be skipped. First run CALL %s(%2$L, slot_name => %1$L) (docs/guides/migrating-from-debezium.md)',
+    slot, source, $name$outbox_home.outbox_adopt$name$) END;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_takeover_problem(text, text) IS 'Private: part of outbox_cdc_check.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_template_backlog_order(adoption outbox_adoptions) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  -- xmin orders transactions, and cmin the statements of one. Rows with the same fraction of a second are from one
+  -- transaction, whose savepoints have other values of xmin.
+  SELECT concat_ws(', ', outbox_home.outbox_template_order(adoption),
+    CASE WHEN adoption.columns ->> 'created_at' IS NULL THEN 'age(new.xmin) DESC'
+         ELSE format($sql$CASE WHEN new.%I::text !~ '[.][0-9]' THEN age(new.xmin) END DESC$sql$, adoption.columns ->> 'created_at') END,
+    'new.cmin::text::bigint, new.ctid')
+$function$;
+
+COMMENT ON FUNCTION outbox_template_backlog_order(outbox_adoptions) IS
+  'Private: the complete sort order of the waiting rows of a table.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_template_fingerprint(adoption outbox_adoptions) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT format('ARRAY[hashtextextended(concat(%s, '' '', %s) COLLATE "C", 0), %s, hashtextextended(%s COLLATE "C", 0)]',
+    coalesce('new.' || quote_ident(adoption.columns ->> 'aggregate_id'), 'NULL'), coalesce('new.' || quote_ident(adoption.columns ->> 'event_type'), 'NULL'),
+    coalesce('hashtextextended(extract(epoch FROM new.' || quote_ident(adoption.columns ->> 'created_at') || ')::text, 0)', 'NULL'), payload)
+  FROM (SELECT CASE outbox_home.outbox_column_type(adoption.source_table, adoption.columns ->> 'payload')
+    WHEN 'bytea'::regtype THEN format('encode(new.%I, ''hex'')', adoption.columns ->> 'payload')
+    ELSE format('new.%I::text', adoption.columns ->> 'payload') END) AS source (payload)
+$function$;
+
+COMMENT ON FUNCTION outbox_template_fingerprint(outbox_adoptions) IS
+  'Private: the value of outbox_adoption_rows.fingerprint.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_template_forwarder(adoption outbox_adoptions) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT format($body$
+#variable_conflict use_column
+DECLARE
+  adoption_key CONSTANT uuid := %1$L;
+  is_listing CONSTANT boolean := %2$L;
+  is_partitioned CONSTANT boolean := %3$L;
+  sends_updates CONSTANT boolean := %4$L;
+  is_marking_backlog CONSTANT boolean := %13$L;
+  is_version boolean := false;
+  event record;
+  old_event record;
+  earlier text[]; -- of an updated or moved row: ID, event, whether it was waiting, and whether it was listed
+BEGIN
+  -- A subscription applies rows that its publisher has forwarded.
+  IF current_setting('session_replication_role') = 'replica' THEN
+    IF EXISTS (SELECT FROM pg_stat_subscription WHERE pid = pg_backend_pid()) THEN
+      RETURN NEW;
+    END IF;
+  END IF;
+  IF TG_WHEN = 'BEFORE' THEN
+    BEGIN
+      %5$s
+    EXCEPTION WHEN OTHERS THEN -- the column has changed
+      NULL;
+    END;
+    RETURN NEW;
+  END IF;
+
+  -- This block writes nothing, so it uses no subtransaction ID.
+  BEGIN
+    IF TG_OP <> 'DELETE' THEN
+      SELECT %6$s INTO event FROM (SELECT %7$s) AS new;
+    END IF;
+    IF TG_OP <> 'INSERT' THEN
+      SELECT %6$s INTO old_event FROM (SELECT %8$s) AS new;
+    END IF;
+  EXCEPTION WHEN OTHERS THEN
+    -- A session keeps the column types of its first call. After ALTER COLUMN TYPE, only a new plan works.
+    BEGIN
+      EXECUTE %9$L INTO event USING coalesce(NEW, OLD);
+      EXECUTE %9$L INTO old_event USING coalesce(OLD, NEW);
+    EXCEPTION WHEN OTHERS THEN
+      IF TG_OP = 'INSERT' OR TG_OP = 'UPDATE' AND sends_updates THEN
+        INSERT INTO outbox_home.outbox_adoption_held (adoption_id, is_update, source_row) VALUES (adoption_key, TG_OP = 'UPDATE', row_to_json(NEW));
+      END IF;
+      RETURN NULL;
+    END;
+  END;
+
+  IF TG_OP <> 'INSERT' THEN
+    earlier := ARRAY[old_event.source_id, concat_ws(' ', old_event.aggregate_type, old_event.aggregate_id, old_event.event_type, old_event.payload),
+                     old_event.is_waiting::text];
+    IF TG_OP = 'DELETE' THEN
+      IF is_listing THEN
+        DELETE FROM outbox_home.outbox_adoption_rows WHERE adoption_id = adoption_key AND source_id = old_event.source_id
+        RETURNING earlier || (fingerprint IS NOT NULL)::text INTO earlier;
+        earlier := coalesce(earlier, ARRAY[old_event.source_id, NULL, old_event.is_waiting::text]);
+      END IF;
+      -- An update that moves a row to another partition fires DELETE and then INSERT.
+      IF is_partitioned THEN
+        PERFORM set_config(%10$L, earlier::text, true);
+      END IF;
+      RETURN NULL;
+    END IF;
+  ELSIF is_partitioned AND current_setting(%10$L, true) <> '' THEN
+    earlier := current_setting(%10$L);
+    PERFORM set_config(%10$L, '', true);
+    IF earlier[1] <> event.source_id THEN
+      earlier := NULL;
+    ELSIF earlier[4] = 'true' THEN
+      INSERT INTO outbox_home.outbox_adoption_rows VALUES (adoption_key, event.source_id, event.fingerprint) ON CONFLICT DO NOTHING;
+    END IF;
+  END IF;
+
+  IF earlier IS NULL THEN
+    IF %11$L::boolean AND NOT event.is_waiting THEN
+      INSERT INTO outbox_home.outbox_adoption_rows VALUES (adoption_key, event.source_id, NULL)
+      ON CONFLICT (adoption_id, source_id) DO UPDATE SET fingerprint = NULL, listed_at = excluded.listed_at;
+      RETURN NULL;
+    END IF;
+  ELSIF sends_updates AND event.is_waiting THEN
+    is_version := true;
+  -- The row is about to be marked, and the previous relay would have sent it as it is now.
+  ELSIF sends_updates IS NULL AND is_marking_backlog AND event.is_waiting AND earlier[3] = 'true' AND event.payload IS NOT NULL
+        AND earlier[2] <> concat_ws(' ', event.aggregate_type, event.aggregate_id, event.event_type, event.payload) THEN
+    is_version := true;
+  ELSE
+    IF is_listing THEN
+      UPDATE outbox_home.outbox_adoption_rows SET fingerprint = event.fingerprint
+      WHERE adoption_id = adoption_key AND source_id = event.source_id AND fingerprint <> event.fingerprint;
+    END IF;
+    -- An update sends a row only if the row starts to wait and has not been sent.
+    IF NOT (is_listing AND event.is_waiting AND earlier[3] = 'false') OR EXISTS (
+      SELECT FROM outbox_home.outbox_adoption_rows WHERE adoption_id = adoption_key AND source_id = event.source_id AND fingerprint IS NOT NULL)
+    THEN
+      IF sends_updates IS NULL AND (event.is_waiting OR NOT is_listing) AND event.payload IS NOT NULL
+         AND earlier[2] <> concat_ws(' ', event.aggregate_type, event.aggregate_id, event.event_type, event.payload) THEN
+        INSERT INTO outbox_home.outbox_adoption_held (adoption_id, is_update, source_row) VALUES (adoption_key, true, row_to_json(NEW));
+      END IF;
+      RETURN NULL;
+    END IF;
+  END IF;
+
+  IF is_version THEN
+    event.id := outbox_home.outbox_uuidv7();
+    event.added_headers := event.added_headers || jsonb_build_object('__outbox.id', event.source_id);
+  END IF;
+  %12$s
+  RETURN NULL;
+END
+$body$,
+    adoption.id, adoption.tracking = 'list', (SELECT relkind = 'p' FROM pg_class WHERE oid = adoption.source_table), adoption.send_updates,
+    -- Until the adoption has finished, a row is marked or listed when its event leaves the queue.
+    CASE WHEN adoption.tracking = 'marker' AND adoption.state = 'done' THEN 'NEW.' || (outbox_home.outbox_template_marker(adoption)).mark ELSE 'NULL' END || ';',
+    fields,
+    (SELECT string_agg(format('NEW.%I', name), ', ') FROM unnest(outbox_home.outbox_adoption_columns(adoption)) AS name),
+    (SELECT string_agg(format('OLD.%I', name), ', ') FROM unnest(outbox_home.outbox_adoption_columns(adoption)) AS name),
+    format('SELECT %s FROM (SELECT ($1).*) AS new', fields),
+    'outbox.deleted_' || left(adoption.id::text, 8), adoption.waiting IS NOT NULL,
+    CASE adoption.state WHEN 'done' THEN format($sql$IF is_listing THEN
+    INSERT INTO outbox_home.outbox_adoption_rows VALUES (adoption_key, event.source_id, event.fingerprint)
+    ON CONFLICT (adoption_id, source_id) DO UPDATE SET fingerprint = excluded.fingerprint, listed_at = excluded.listed_at;
+  END IF;
+  PERFORM %s(ARRAY[event.id], ARRAY[event.aggregate_type], ARRAY[event.aggregate_id], ARRAY[event.event_type], ARRAY[event.payload],
+    ARRAY[outbox_home.outbox_merge_headers(event.stored_headers, event.added_headers)::text]);$sql$,
+      outbox_home.outbox_function_name(adoption.outbox_table, '_write'::text))
+    ELSE $sql$INSERT INTO outbox_home.outbox_adoption_queue (adoption_id, event_id, aggregate_type, aggregate_id, event_type, payload, headers)
+  VALUES (adoption_key, event.id, event.aggregate_type, event.aggregate_id, event.event_type, event.payload::jsonb,
+          outbox_home.outbox_merge_headers(event.stored_headers, event.added_headers))
+  ON CONFLICT (adoption_id, event_id) DO NOTHING;$sql$ END,
+    adoption.tracking = 'marker' AND adoption.backlog = 'table' AND adoption.state <> 'done')
+  FROM (SELECT format('%s, %s AS is_waiting, %s AS fingerprint%s', outbox_home.outbox_template_mapping(adoption), outbox_home.outbox_template_waiting(adoption),
+    CASE adoption.tracking WHEN 'list' THEN outbox_home.outbox_template_fingerprint(adoption) ELSE 'NULL::bigint[]' END,
+    -- Every type has a text form, so a payload that has become binary needs this to fail.
+    CASE WHEN outbox_home.outbox_column_type(adoption.source_table, adoption.columns ->> 'payload') <> 'bytea'::regtype
+         THEN format(', 1 / (pg_typeof(new.%I) <> ''bytea''::regtype)::integer', adoption.columns ->> 'payload') END)) AS selected (fields)
+$function$;
+
+COMMENT ON FUNCTION outbox_template_forwarder(outbox_adoptions) IS
+  'Private: the body of the trigger function of an adoption.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- The mapping: a select list that turns a row named "new" into an event. It parses no JSON, so it cannot fail. The relays
+-- send the member __outbox.id as the header id.
+CREATE FUNCTION outbox_template_mapping(adoption outbox_adoptions, is_update text DEFAULT 'false') RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT format(
+    '%s AS source_id, CASE WHEN %s THEN %s() ELSE %s END AS id, %s AS aggregate_type, %s AS aggregate_id, %s AS event_type, %s AS payload, '
+    '%s AS stored_headers, %s AS added_headers',
+    value ->> 'id', is_update, $name$outbox_home.outbox_uuidv7$name$,
+    CASE WHEN has_uuid THEN format('new.%I::uuid', adoption.columns ->> 'id')
+         WHEN adoption.is_salted THEN format('%1$s(%1$s(%2$L::uuid, (%3$s)::text), %4$s)',
+           $name$outbox_home.outbox_event_id$name$, adoption.id, outbox_home.outbox_template_fingerprint(adoption), value ->> 'id')
+         ELSE format('%s(%L::uuid, %s)', $name$outbox_home.outbox_event_id$name$, adoption.id, value ->> 'id') END,
+    value ->> 'aggregate_type', value ->> 'aggregate_id', value ->> 'event_type',
+    CASE WHEN has_bytes THEN format($sql$'"' || replace(encode(new.%I, 'base64'), chr(10), '') || '"'$sql$, adoption.columns ->> 'payload')
+         ELSE value ->> 'payload' END,
+    value ->> 'headers',
+    concat_ws(' || ', $sql$'{}'::jsonb$sql$,
+      CASE WHEN adoption.columns ->> 'trace_context' IS NOT NULL
+           THEN format('%s(%s)', $name$outbox_home.outbox_properties$name$, value ->> 'trace_context') END,
+      (SELECT string_agg(format('jsonb_build_object(%L, new.%I)', header, name), ' || ')
+       FROM jsonb_each_text(adoption.header_columns) AS added (header, name)),
+      CASE WHEN has_bytes THEN $sql$'{"__connect.outbox.payload": "bytes"}'::jsonb$sql$ END,
+      format($sql$CASE WHEN %s THEN jsonb_build_object('__outbox.id', %s) ELSE '{}' END$sql$,
+             CASE WHEN has_uuid THEN is_update ELSE 'true' END, value ->> 'id')))
+  FROM (
+    SELECT jsonb_object_agg(field, coalesce('new.' || quote_ident(name), quote_nullable(adoption.constants ->> field)) || '::text') AS value,
+           outbox_home.outbox_column_type(adoption.source_table, adoption.columns ->> 'id') = 'uuid'::regtype AS has_uuid,
+           outbox_home.outbox_column_type(adoption.source_table, adoption.columns ->> 'payload') = 'bytea'::regtype AS has_bytes
+    FROM jsonb_each_text(adoption.columns) AS mapped (field, name)) AS fields
+$function$;
+
+COMMENT ON FUNCTION outbox_template_mapping(outbox_adoptions, text) IS
+  'Private: the event of a row. Where the condition is_update holds, it gets a new UUID.';
+
+-- Any other ID becomes a version 8 UUID, which is the same each time the row is mapped.
+CREATE FUNCTION outbox_event_id(namespace uuid, id text) RETURNS uuid
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  RETURN CASE WHEN id ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN id ELSE
+    overlay(overlay(left(encode(sha256(uuid_send(namespace) || convert_to(id, 'UTF8')), 'hex'), 32) PLACING '8' FROM 13) PLACING '8' FROM 17)
+  END::uuid;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_event_id(uuid, text) IS 'Private: part of outbox_adopt.';
+
+-- Reads the text of java.util.Properties, in which Debezium's outbox stores a trace context.
+CREATE FUNCTION outbox_properties(properties text) RETURNS jsonb
+LANGUAGE plpgsql IMMUTABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  RETURN (
+    SELECT coalesce(jsonb_object_agg(line[1], regexp_replace(line[2], '\\(.)', '\1', 'g')), '{}')
+    FROM regexp_matches(properties, '^([\w.-]+) *[=:] *([^\r\n]*)', 'gn') AS line);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_properties(text) IS 'Private: part of outbox_adopt.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- The table's own record of what is published: a condition for the other rows, and the value that marks a row.
+CREATE FUNCTION outbox_template_marker(adoption outbox_adoptions, OUT unpublished text, OUT mark text)
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT CASE WHEN name IS NULL THEN 'true' WHEN is_flag THEN format('%I IS NOT TRUE', name) ELSE format('%I IS NULL', name) END,
+         quote_ident(name) || CASE WHEN is_flag THEN ' = true' ELSE ' = now()' END
+  FROM (SELECT adoption.columns ->> 'published_at') AS marker (name),
+  LATERAL (SELECT outbox_home.outbox_column_type(adoption.source_table, name) = 'bool'::regtype) AS type (is_flag)
+$function$;
+
+COMMENT ON FUNCTION outbox_template_marker(outbox_adoptions) IS 'Private: part of outbox_adopt.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_template_order(adoption outbox_adoptions) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  -- A number that the application assigns may be random, so it counts only in a table without a time.
+  SELECT nullif(concat_ws(', ', adoption.order_by,
+    CASE WHEN NOT is_number OR pg_get_serial_sequence(adoption.source_table::text, id) IS NULL THEN quote_ident(created_at) END,
+    CASE WHEN is_number AND (is_counter OR created_at IS NULL) THEN quote_ident(id) END), '')
+  FROM (SELECT adoption.columns ->> 'id', adoption.columns ->> 'created_at') AS key (id, created_at),
+  LATERAL (SELECT outbox_home.outbox_column_type(adoption.source_table, id) = ANY ('{int4, int8, numeric}'::regtype[]), EXISTS (
+    SELECT FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
+    WHERE attrelid = adoption.source_table AND attname = id AND (attidentity <> '' OR pg_get_expr(adbin, adrelid) ~ 'nextval\(')
+  ) OR pg_get_serial_sequence(adoption.source_table::text, id) IS NOT NULL) AS type (is_number, is_counter)
+$function$;
+
+COMMENT ON FUNCTION outbox_template_order(outbox_adoptions) IS
+  'Private: the columns that order the waiting rows of a table. NULL if there are none.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_template_unsent(adoption outbox_adoptions) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT CASE WHEN adoption.backlog <> 'table' THEN 'false' ELSE concat_ws(' AND ',
+    outbox_home.outbox_template_waiting(adoption),
+    '(' || adoption.presumed_sent || ') IS NOT TRUE',
+    CASE adoption.tracking WHEN 'list' THEN format(
+      'NOT EXISTS (SELECT FROM %s AS listed WHERE listed.adoption_id = %L AND listed.source_id = new.%I::text COLLATE "C" AND %s)',
+      $name$outbox_home.outbox_adoption_rows$name$, adoption.id, adoption.columns ->> 'id',
+      -- A migration can change the text of the time or of the payload. If both differ, it is another event.
+      format(CASE WHEN adoption.has_gap IS NOT TRUE THEN 'listed.fingerprint IS NOT NULL'
+                  WHEN adoption.send_updates THEN 'listed.fingerprint[1] = (%1$s)[1] AND listed.fingerprint[3] = (%1$s)[3]'
+                  ELSE 'listed.fingerprint[1] = (%1$s)[1] AND (listed.fingerprint[2] = (%1$s)[2] OR listed.fingerprint[3] = (%1$s)[3])' END,
+             outbox_home.outbox_template_fingerprint(adoption))) END) END
+$function$;
+
+COMMENT ON FUNCTION outbox_template_unsent(outbox_adoptions) IS
+  'Private: the condition for waiting rows that have not been forwarded.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_template_waiting(adoption outbox_adoptions) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT format('(%s) IS TRUE', coalesce(adoption.waiting, (outbox_home.outbox_template_marker(adoption)).unpublished))
+$function$;
+
+COMMENT ON FUNCTION outbox_template_waiting(outbox_adoptions) IS
+  'Private: the condition for rows that the previous relay would send.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_unadopted_tables(publication text) RETURNS SETOF regclass
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT class.oid::regclass
+  FROM pg_class AS class JOIN pg_attribute ON attrelid = class.oid
+  WHERE relkind IN ('r', 'p') AND NOT relispartition AND relname <> 'outbox_adoption_queue'
+    AND replace(lower(attname), '_', '') IN ('aggregateid', 'payload')
+  GROUP BY class.oid
+  HAVING count(*) = 2 AND outbox_home.outbox_is_published(class.oid::regclass, publication)
+    AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = class.oid AND attname = 'position' AND attidentity <> '')
+    AND NOT outbox_home.outbox_is_forwarded(class.oid::regclass)
+$function$;
+
+COMMENT ON FUNCTION outbox_unadopted_tables(text) IS
+  'Private: the tables of a publication that look like another relay''s outbox.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Before 14.18, 15.13, 16.9 and 17.5, a slot never decodes a table that joins its publication while a transaction has
+-- written to the table. The locks last until the commit that adds the tables.
+CREATE FUNCTION outbox_await_writers(added regclass[]) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  version CONSTANT integer := current_setting('server_version_num');
+  deadline CONSTANT timestamptz := outbox_home.outbox_recovery_deadline();
+  busy regclass;
+BEGIN
+  IF added IS NULL OR mod(version, 10000) >= (CASE version / 10000 WHEN 14 THEN 18 WHEN 15 THEN 13 WHEN 16 THEN 9 WHEN 17 THEN 5 ELSE 0 END) THEN
+    RETURN;
+  END IF;
+  LOOP
+    BEGIN
+      FOREACH busy IN ARRAY added LOOP
+        IF NOT outbox_home.outbox_pause_writers(busy, '0.5s'::interval, 'infinity'::timestamptz) THEN
+          RAISE lock_not_available; -- releases the other tables
+        END IF;
+      END LOOP;
+      RETURN;
+    EXCEPTION WHEN lock_not_available THEN
+      IF clock_timestamp() > deadline THEN
+        RAISE EXCEPTION USING
+          ERRCODE = 'lock_not_available',
+          MESSAGE = format('Cannot add %s to the publication, because a transaction that has written to it is still open. PostgreSQL %s would then skip its events.',
+                           busy, current_setting('server_version')),
+          HINT = 'Repeat this step when that transaction has ended (see pg_locks), or update PostgreSQL to the latest minor version.';
+      END IF;
+      PERFORM pg_sleep(0.5);
+    END;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_await_writers(regclass[]) IS
+  'Private: call it after adding tables to a publication, in the same transaction.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_beat(slot text DEFAULT 'outbox', acknowledged timestamptz DEFAULT NULL) RETURNS void
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  read_until CONSTANT timestamptz := outbox_home.outbox_read_until(slot);
+  -- Only a connector that deletes safety copies sets it.
+  declared_age CONSTANT interval := nullif(current_setting('outbox.healthy_age', true), '');
+  is_from_relay CONSTANT boolean := acknowledged IS NOT NULL OR current_setting('application_name') ~ '^(outbox-cdc|Debezium)'
+    OR outbox_home.outbox_slot_skip(slot) IS NOT NULL;
+BEGIN
+  IF NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot AND database = current_database()) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'undefined_object',
+      MESSAGE = format('outbox_beat: slot "%s" does not exist in database %I.', slot, current_database()),
+      HINT = 'Pass the value of the connector''s slot.name.';
+  END IF;
+  -- The setting is true for a connector that releases held events, and false for one that sends only spilled ones.
+  -- An operator's call must not end spilling while the connector is away.
+  UPDATE outbox_home.outbox_spills SET is_served = NOT is_served
+  WHERE slot_name = slot AND is_served <> (coalesce(current_setting('outbox.parks', true), '') <> '') AND (NOT is_served OR is_from_relay);
+  UPDATE outbox_home.outbox_held_slots SET is_served = NOT is_served
+  WHERE slot_name = slot AND is_served <> (current_setting('outbox.parks', true) IS NOT DISTINCT FROM 'true');
+  IF declared_age IS NOT NULL THEN
+    PERFORM outbox_home.outbox_track_copies(slot);
+    UPDATE outbox_home.outbox_copying
+    SET healthy_age = declared_age, relay_cluster = outbox_home.outbox_cluster(),
+        enabled_at = CASE WHEN healthy_age = declared_age THEN enabled_at ELSE clock_timestamp() END,
+        -- A restarted task first reports the old heartbeats that its slot repeats.
+        acknowledged_at = greatest(acknowledged_at, CASE WHEN acknowledged <= clock_timestamp() THEN acknowledged END)
+    WHERE slot_name = slot;
+  ELSIF is_from_relay THEN
+    UPDATE outbox_home.outbox_copying SET healthy_age = NULL WHERE slot_name = slot AND healthy_age IS NOT NULL;
+    IF outbox_home.outbox_has_copies(slot) THEN
+      PERFORM outbox_home.outbox_cdc_settle_copies(slot, 10000);
+    END IF;
+  END IF;
+  DELETE FROM outbox_home.outbox_heartbeat WHERE slot_name = slot AND beat_at < read_until;
+  INSERT INTO outbox_home.outbox_heartbeat (slot_name, beat_at, lsn, system_identifier, acknowledged)
+  SELECT slot, clock_timestamp(), pg_current_wal_insert_lsn() - '0/0', system_identifier,
+         CASE WHEN acknowledged <= clock_timestamp() THEN acknowledged END
+  FROM pg_control_system()
+  ON CONFLICT DO NOTHING;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_beat(text, timestamp with time zone) IS
+  'Writes a heartbeat for a slot and prunes the older confirmed ones. OutboxCdcSource calls it; with Debezium''s own class, call it from heartbeat.action.query. A heartbeat counts as delivered once the slot has confirmed it, after the worker''s next offset flush. OutboxCdcSource also passes `acknowledged`, the time up to which Kafka has acknowledged every record. outbox_status uses it, and it tells writers when to store safety copies.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Kinds of rows: the connector key of a problem that prevents streaming; "outbox" and "heartbeat" for the tables in
+-- the publication; "warning" and "gap" for the connector's log.
+CREATE FUNCTION outbox_cdc_check(slot text, publication text, OUT kind text, OUT detail text) RETURNS SETOF record
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  heartbeat CONSTANT regclass := $name$outbox_home.outbox_heartbeat$name$;
+  code CONSTANT text := outbox_home.outbox_slot_check(heartbeat, slot, publication, NULL::text);
+BEGIN
+  IF code NOT IN ('publication_incomplete', 'publication_unread', 'slot_unproven') THEN
+    RETURN QUERY SELECT split_part(code, '_', 1) || '.name', outbox_home.outbox_shard_obstacle(heartbeat, slot, publication, NULL::text);
+    RETURN;
+  END IF;
+  RETURN QUERY
+  SELECT 'slot.name', problem FROM outbox_home.outbox_takeover_problem(slot, publication) AS problem WHERE problem IS NOT NULL
+  UNION ALL
+  SELECT 'heartbeat', heartbeat::text WHERE outbox_home.outbox_is_published(heartbeat, publication)
+  UNION ALL
+  SELECT 'outbox', home.nspname || '.' || class.relname
+  FROM outbox_home.outbox_registry
+  JOIN pg_class AS class ON class.oid = outbox_table
+  JOIN pg_namespace AS home ON home.oid = class.relnamespace
+  WHERE outbox_home.outbox_is_published(outbox_table, publication)
+  UNION ALL
+  SELECT finding.*
+  FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_registry AS entry USING (outbox_table),
+  LATERAL (VALUES
+    ('publication.name', CASE WHEN shard.publication_name <> publication
+      THEN format('the writers of %s rely on slot "%s" with publication "%s", not "%s"', outbox_table, slot, shard.publication_name, publication) END),
+    ('warning', CASE WHEN NOT outbox_home.outbox_is_owned(outbox_table)
+      THEN format('The fallback rows of %s cannot be published, because it does not belong to %I. Run admin/1_roles.sql for it.', outbox_table, current_user)
+      ELSE outbox_home.outbox_relay_problem(outbox_table) END),
+    ('gap', format('%s at %s: ', outbox_table, entry.possible_gap_at) || entry.possible_gap)) AS finding (kind, detail)
+  WHERE shard.slot_name = slot AND finding.detail IS NOT NULL
+    AND (shard.relay = 'cdc' OR outbox_home.outbox_is_published(outbox_table, shard.publication_name));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_check(text, text) IS
+  'Private: what OutboxCdcSource needs to know about its slot and publication. Changes nothing.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_confirm(slot text, lsn pg_lsn) RETURNS void
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT outbox_home.outbox_note_slot_skip(slot);
+  UPDATE outbox_home.outbox_slots
+  SET relay_lsn = greatest(relay_lsn, lsn, (SELECT confirmed_flush_lsn FROM pg_replication_slots AS s WHERE s.slot_name = slot))
+  WHERE slot_name = slot AND (relay_lsn >= lsn) IS NOT TRUE;
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_confirm(text, pg_lsn) IS
+  'Private: OutboxCdcSource calls it before it confirms an LSN to the slot.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_confirm_reads(slot text, lsn pg_lsn, outboxes oid[], read_lsns pg_lsn[]) RETURNS void
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  PERFORM outbox_home.outbox_cdc_confirm(slot, lsn);
+  INSERT INTO outbox_home.outbox_reads AS reads (slot_name, outbox_table, relay_lsn, read_lsn)
+  SELECT slot, shard.outbox_table, known.relay_lsn, coalesce(given.read_lsn, '0/0')
+  FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_slots AS known USING (slot_name)
+  LEFT JOIN unnest(outboxes, read_lsns) AS given (outbox, read_lsn) ON given.outbox = shard.outbox_table
+  WHERE slot_name = slot AND shard.relay IN ('cdc', 'switching') AND outbox_home.outbox_is_owned(shard.outbox_table)
+  ON CONFLICT (slot_name, outbox_table) DO UPDATE
+  SET relay_lsn = excluded.relay_lsn, read_lsn = excluded.read_lsn,
+      lost_lsn = CASE WHEN reads.lost_lsn > excluded.read_lsn AND reads.lost_lsn <= pg_current_wal_insert_lsn() THEN reads.lost_lsn END;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_confirm_reads(text, pg_lsn, oid[], pg_lsn[]) IS
+  'Private: outbox_cdc_confirm, with the newest row that OutboxCdcSource has read from each outbox.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_delivered(outbox regclass, lsns pg_lsn[], positions bigint[], ids uuid[])
+RETURNS void
+LANGUAGE plpgsql
+SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+BEGIN
+  -- The triggers of any other table would run with this function's privileges.
+  IF outbox_home.outbox_entry(outbox) IS NULL OR NOT outbox_home.outbox_is_owned(outbox) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'wrong_object_type',
+      MESSAGE = format('%s is not a registered outbox of %I.', outbox, current_user),
+      HINT = 'Run admin/1_roles.sql for it.';
+  END IF;
+  EXECUTE format(
+    'WITH unflagged AS (
+       DELETE FROM %1$s AS flag USING unnest($2, $3, $4) AS given (lsn, position, id)
+       WHERE flag.outbox_table = $1 AND (flag.lsn, flag.position, flag.id) = (given.lsn, given.position, given.id)
+       RETURNING flag.position, flag.id, flag.retained),
+     marked AS (
+       UPDATE %2$s AS event SET published_at = now() FROM unflagged
+       WHERE (event.id, event.position) = (unflagged.id, unflagged.position) AND unflagged.retained AND event.published_at IS NULL
+         AND NOT EXISTS (SELECT FROM %3$s AS held WHERE (held.event_id, held.outbox_table) = (event.id, $1) AND held.place + 0 > 0))
+     DELETE FROM %2$s AS event USING unflagged
+     WHERE (event.id, event.position) = (unflagged.id, unflagged.position) AND NOT unflagged.retained',
+    $name$outbox_home.outbox_fallback$name$, outbox, $name$outbox_home.outbox_held$name$)
+  USING outbox, lsns, positions, ids;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_delivered(regclass, pg_lsn[], bigint[], uuid[]) IS
+  'Private: deletes fallback rows that Kafka has acknowledged or that are held, or marks them if they are retained and not held. It never changes an unflagged row.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_fallback(slot text, publication text, max_rows integer)
+RETURNS TABLE (schema_name name, table_name name, flag_lsn pg_lsn, row_position bigint, row_id uuid)
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+BEGIN
+  -- The connector calls this before it hands over new changes, and there is almost never a flag.
+  IF EXISTS (SELECT FROM outbox_home.outbox_fallback) THEN
+    RETURN QUERY
+    SELECT home.nspname, class.relname, flag.lsn, flag.position, flag.id
+    FROM outbox_home.outbox_shards AS served
+    JOIN pg_class AS class ON class.oid = served.outbox_table
+    JOIN pg_namespace AS home ON home.oid = class.relnamespace,
+    LATERAL (
+      SELECT * FROM outbox_home.outbox_fallback
+      WHERE outbox_table = served.outbox_table AND mod(shard_hash, served.shards) = served.shard
+      ORDER BY outbox_table, lsn, position LIMIT max_rows) AS flag
+    WHERE served.slot_name = slot AND served.relay <> 'polling' AND pg_has_role(class.relowner, 'USAGE')
+      AND outbox_home.outbox_is_published(served.outbox_table, publication)
+    ORDER BY flag.lsn, flag.position LIMIT max_rows;
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_fallback(text, text, integer) IS
+  'Private: the oldest fallback rows that the connector of a slot has to publish.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Every slot receives every message, and any role can write one.
+CREATE FUNCTION outbox_cdc_messages_until(slot text, publication text, prefix text) RETURNS timestamptz
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT max(CASE WHEN entry.slot_name = slot OR outbox_home.outbox_is_published(class.oid::regclass, publication)
+                  THEN coalesce(entry.messages_until, '1970-01-01') ELSE '-infinity' END)
+  FROM pg_class AS class
+  JOIN pg_namespace AS home ON home.oid = class.relnamespace
+  LEFT JOIN (
+    SELECT outbox_table, slot_name, greatest(messages_until, '1970-01-01') AS messages_until FROM outbox_home.outbox_registry
+  ) AS entry ON entry.outbox_table = class.oid
+  WHERE class.relkind IN ('r', 'p') AND prefix = concat('outbox.', home.nspname, '.', class.relname)
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_messages_until(text, text, text) IS
+  'Private: the latest commit time of a message with this prefix that writers may have emitted for the slot. -infinity if its table belongs to another relay, NULL if it names no table.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_probe(slot text, outbox regclass, OUT probe uuid, OUT refusal text)
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET lock_timeout = '200ms'
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  served outbox_home.outbox_shards;
+BEGIN
+  SELECT * INTO served FROM outbox_home.outbox_shards
+  WHERE outbox_table = outbox AND slot_name = slot AND relay IN ('cdc', 'switching') AND outbox_home.outbox_is_owned(outbox);
+  IF NOT FOUND OR outbox_home.outbox_slot_check(outbox, slot, served.publication_name, served.row_filter) <> 'probe_lost' THEN
+    RETURN;
+  END IF;
+  -- They would run for the probe, and could pass it on. 4 is INSERT, and 8 DELETE.
+  SELECT format('it has the trigger or rule %I', name) INTO refusal
+  FROM (SELECT outbox UNION SELECT relid FROM pg_partition_tree(outbox)) AS tree (relation),
+  LATERAL (
+    SELECT tgname FROM pg_trigger
+    WHERE tgrelid = relation AND NOT tgisinternal AND tgenabled IN ('O', 'A') AND tgtype & 12 <> 0 AND tgname <> 'outbox_notify'
+    UNION ALL SELECT rulename FROM pg_rewrite WHERE ev_class = relation) AS found (name)
+  LIMIT 1;
+  IF FOUND THEN
+    RETURN;
+  END IF;
+
+  probe := outbox_home.outbox_uuidv7();
+  -- It takes no position, because the connector probes when the sequence has moved.
+  EXECUTE format(
+    $sql$INSERT INTO %s (id, aggregate_type, aggregate_id, event_type, payload, published_at, position) OVERRIDING SYSTEM VALUE
+    SELECT $1, 'outbox-probe', number::text, 'org.outboxconnect.Probe', '{}', now(), 0 FROM generate_series(1, 2000) AS number
+    WHERE mod(hashtextextended(number::text, 0) & 9223372036854775807, $2) = $3 LIMIT 1$sql$, outbox)
+  USING probe, served.shards, served.shard;
+  EXECUTE format('DELETE FROM %s WHERE id = $1', outbox) USING probe;
+EXCEPTION
+  WHEN lock_not_available OR deadlock_detected OR undefined_table THEN
+    probe := NULL;
+  WHEN OTHERS THEN
+    probe := NULL;
+    refusal := format('the insert failed: %s (SQLSTATE %s)', SQLERRM, SQLSTATE);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_probe(text, regclass) IS
+  'Private: inserts and deletes a row that OutboxCdcSource drops. Returns its ID, or why the table accepts none, or neither if a later attempt may succeed.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_probe_lost(slot text, outbox regclass, since text) RETURNS void
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  -- While the fault lasts, the first report has the earlier start.
+  UPDATE outbox_home.outbox_registry
+  SET possible_gap = format('slot "%s" skipped a probe, and may have skipped every row of %s since %s', slot, outbox, since),
+      possible_gap_at = clock_timestamp()
+  WHERE outbox_table = outbox AND (possible_gap IS NULL OR NOT EXISTS (
+    SELECT FROM outbox_home.outbox_reads WHERE slot_name = slot AND outbox_table = outbox AND lost_lsn IS NOT NULL));
+  UPDATE outbox_home.outbox_copying SET read_from = pg_current_wal_insert_lsn() WHERE slot_name = slot;
+  DELETE FROM outbox_home.outbox_marks WHERE outbox_table = outbox;
+  INSERT INTO outbox_home.outbox_reads (slot_name, outbox_table, relay_lsn, read_lsn, lost_lsn)
+  SELECT slot, outbox, relay_lsn, '0/0', pg_current_wal_insert_lsn() FROM outbox_home.outbox_slots WHERE slot_name = slot
+  ON CONFLICT (slot_name, outbox_table) DO UPDATE SET relay_lsn = excluded.relay_lsn, lost_lsn = excluded.lost_lsn;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_probe_lost(text, regclass, text) IS
+  'Private: records a possible gap, makes every unpublished row count as missed, and makes writers store fallback rows.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_register(slot text, publication text, messages boolean, carries_bytes boolean DEFAULT NULL) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  cluster CONSTANT text := outbox_home.outbox_cluster();
+  this_system CONSTANT bigint := (SELECT system_identifier FROM pg_control_system());
+  entry outbox_home.outbox_registry;
+  published_by text;
+BEGIN
+  -- An outbox that was never given a slot takes the one that reads it.
+  FOR entry IN
+    UPDATE outbox_home.outbox_registry SET slot_name = slot, publication_name = publication
+    WHERE relay = 'unknown' AND slot_name = 'outbox' AND shards = 1 AND slot <> 'outbox'
+      AND NOT EXISTS (SELECT FROM outbox_home.outbox_slots AS known WHERE known.slot_name = 'outbox')
+      AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = 'outbox' AND s.database = current_database())
+      AND outbox_home.outbox_is_owned(outbox_table)
+      AND outbox_home.outbox_slot_check(outbox_table, slot, publication, NULL::text) IS NULL
+    RETURNING *
+  LOOP
+    PERFORM outbox_home.outbox_regenerate(entry.outbox_table);
+  END LOOP;
+
+  IF EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND relay_cluster <> cluster) THEN
+    PERFORM outbox_home.outbox_note_gap(slot, 'the server was promoted, restored or upgraded, which can undo commits'::text);
+  END IF;
+  PERFORM outbox_home.outbox_note_slot_skip(slot);
+  PERFORM outbox_home.outbox_prove_slot(slot, publication, false);
+  INSERT INTO outbox_home.outbox_slots AS known (slot_name, relay_publication, relay_cluster, relay_lsn)
+  SELECT slot, publication, cluster, confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = slot
+  ON CONFLICT (slot_name) DO UPDATE
+  SET relay_publication = publication, relay_cluster = cluster, relay_lsn = excluded.relay_lsn
+  WHERE (known.relay_publication, known.relay_cluster) IS DISTINCT FROM (publication, cluster) OR known.relay_lsn IS NULL;
+
+  -- The rows of a restored dump or an upgraded cluster are older than everything in this WAL. They keep their order.
+  UPDATE outbox_home.outbox_fallback AS flag SET lsn = '0/0'::pg_lsn + inherited.rank, system_identifier = this_system
+  FROM (
+    SELECT outbox_table, position, id, dense_rank() OVER (ORDER BY lsn) AS rank FROM outbox_home.outbox_fallback
+    WHERE system_identifier <> this_system OR lsn > pg_current_wal_insert_lsn()) AS inherited
+  WHERE (flag.outbox_table, flag.position, flag.id) = (inherited.outbox_table, inherited.position, inherited.id);
+
+  FOR entry IN
+    SELECT registered.* FROM outbox_home.outbox_registry AS registered JOIN outbox_home.outbox_shards AS shard USING (outbox_table)
+    WHERE shard.slot_name = slot AND outbox_home.outbox_is_owned(outbox_table)
+    ORDER BY outbox_table
+  LOOP
+    published_by := outbox_home.outbox_publication_entry(entry.outbox_table, entry.publication_name::name, entry.shards);
+    IF entry.publication_entry <> published_by THEN
+      UPDATE outbox_home.outbox_registry
+      SET publication_entry = published_by, possible_gap_at = clock_timestamp(),
+          possible_gap = format('publication "%s" was changed or recreated, which events written at that moment can miss', publication)
+      WHERE outbox_table = entry.outbox_table;
+    END IF;
+    CONTINUE WHEN NOT outbox_home.outbox_is_published(entry.outbox_table, publication);
+
+    IF entry.relay IN ('unknown', 'polling') OR entry.relay = 'cdc' AND messages <> (entry.messages_until = 'infinity') THEN
+      -- The other kind of relay may be registering at the same time.
+      PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+      PERFORM outbox_home.outbox_set_relay(
+        CASE WHEN (outbox_home.outbox_entry(entry.outbox_table)).relay IN ('unknown', 'cdc') THEN 'cdc' ELSE 'switching' END::text,
+        messages, entry.outbox_table);
+    END IF;
+    PERFORM outbox_home.outbox_note_payloads(entry.outbox_table, slot, carries_bytes);
+    UPDATE outbox_home.outbox_registry SET publication_entry = published_by
+    WHERE outbox_table = entry.outbox_table AND publication_entry IS NULL;
+    -- From here on, outbox_status can count the rows that the slot has missed.
+    IF outbox_home.outbox_baseline(entry.outbox_table, entry.slot_name::name, entry.publication_name::name, entry.shards) IS NULL
+       AND outbox_home.outbox_relay_obstacle(entry.outbox_table, NULL::name, NULL::name, NULL::integer) IS NULL THEN
+      PERFORM outbox_home.outbox_start_marks(entry.outbox_table, entry.slot_name::name, entry.publication_name::name, entry.shards);
+    END IF;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_register(text, text, boolean, boolean) IS
+  'Private: registers OutboxCdcSource for the outboxes of its slot, and records what has changed behind its back.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_undecodable(slot text) RETURNS void
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  UPDATE outbox_home.outbox_slots AS known SET undecodable_at = s.confirmed_flush_lsn, decodable_with = NULL
+  FROM pg_replication_slots AS s WHERE s.slot_name = slot AND known.slot_name = slot
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_undecodable(text) IS
+  'Private: records that decoding from the slot''s position has failed.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_watch(slot text)
+RETURNS TABLE (outbox regclass, table_name text, last_position bigint, due_lsn pg_lsn)
+LANGUAGE sql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT shard.outbox_table, home.nspname || '.' || class.relname, outbox_home.outbox_last_position(shard.outbox_table),
+         -- An LSN that lies ahead belongs to another WAL history.
+         (SELECT max(lsn) FROM unnest(ARRAY[mark.noted_lsn, reads.lost_lsn]) AS lsn WHERE lsn <= pg_current_wal_insert_lsn())
+  FROM outbox_home.outbox_shards AS shard
+  JOIN pg_class AS class ON class.oid = shard.outbox_table
+  JOIN pg_namespace AS home ON home.oid = class.relnamespace
+  LEFT JOIN outbox_home.outbox_marks AS mark ON mark.outbox_table = shard.outbox_table
+  LEFT JOIN outbox_home.outbox_reads AS reads ON reads.outbox_table = shard.outbox_table AND reads.slot_name = slot
+  WHERE shard.slot_name = slot AND shard.relay IN ('cdc', 'switching')
+    AND pg_has_role(class.relowner, 'USAGE') AND outbox_home.outbox_is_outbox(shard.outbox_table)
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_watch(text) IS
+  'Private: the outboxes that OutboxCdcSource may probe, and the LSN after which it has to read a row of each.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- What the operator has to do next, in the order of the procedure.
+CREATE FUNCTION outbox_change_obstacle(old_shards integer, new_shards integer, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox')
+RETURNS text
+LANGUAGE sql
+SET search_path = pg_catalog, outbox_home, pg_temp
+AS $function$
+  WITH shard_slot AS MATERIALIZED (
+    SELECT of_set.shards, s.*
+    FROM (VALUES (old_shards), (new_shards)) AS of_set (shards)
+    CROSS JOIN pg_catalog.generate_series(0, of_set.shards - 1) AS shard
+    JOIN pg_catalog.pg_replication_slots AS s ON s.slot_name = outbox_shard_name(slot::text, of_set.shards, shard))
+  SELECT coalesce(
+    CASE WHEN old_shards = new_shards THEN 'the old and new shard counts are equal' END,
+    outbox_relay_obstacle(outbox, slot, publication, old_shards),
+    outbox_relay_obstacle(outbox, slot, publication, new_shards),
+    (SELECT 'it has held events, which the new shards would not release: resolve them first (docs/operations/undeliverable-events.md)'
+     FROM outbox_held AS held WHERE held.outbox_table OPERATOR(pg_catalog.=) outbox LIMIT 1),
+    -- Such a transaction (REPEATABLE READ, SERIALIZABLE) doesn't see the new publications, and would keep its rows.
+    (SELECT pg_catalog.format('process %s is in a transaction that is older than the new publications: wait for it to end', a.pid)
+     FROM pg_catalog.generate_series(0, new_shards - 1) AS shard
+     JOIN pg_catalog.pg_publication AS p ON p.pubname = outbox_shard_name(publication::text, new_shards, shard)
+     JOIN pg_catalog.pg_stat_activity AS a ON pg_catalog.age(a.backend_xmin) >= pg_catalog.age(p.xmin)
+     WHERE a.datname = pg_catalog.current_database() AND a.backend_type = 'client backend'
+       AND a.pid <> pg_catalog.pg_backend_pid()
+     LIMIT 1),
+    (SELECT pg_catalog.format('the new slots begin at %s, and the old ones have confirmed only %s: keep the old connectors running',
+                              pg_catalog.max(s.confirmed_flush_lsn), outbox_confirmed(slot, old_shards))
+     FROM shard_slot AS s
+     WHERE s.shards = new_shards
+     HAVING (pg_catalog.max(s.confirmed_flush_lsn) <= outbox_confirmed(slot, old_shards)) IS NOT TRUE),
+    (SELECT pg_catalog.format('slot "%s" is being read by process %s: %s', s.slot_name, s.active_pid,
+                              CASE WHEN s.shards = new_shards THEN 'delete its connector' ELSE 'stop its connector' END)
+     FROM shard_slot AS s
+     WHERE s.active
+     ORDER BY s.shards = new_shards
+     LIMIT 1))
+$function$;
+
+COMMENT ON FUNCTION outbox_change_obstacle(integer, integer, regclass, name, name) IS
+  'Returns why outbox_change_shards would refuse now and what to do, or NULL.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- The new connectors go on where the old ones have stopped, so nobody waits, and only delivery pauses. Nothing
+-- is lost, because the old slots have confirmed all that lies before the new ones; the order holds, because
+-- the old connectors have ended before a new one starts. See
+-- docs/development/rationale.md#how-can-the-number-of-shards-change-without-a-lock.
+CREATE FUNCTION outbox_change_shards(
+  old_shards integer, new_shards integer, outbox regclass DEFAULT 'outbox',
+  slot name DEFAULT 'outbox', publication name DEFAULT 'outbox'
+) RETURNS pg_lsn
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, outbox_home, pg_temp
+AS $function$
+DECLARE
+  obstacle text;
+  reached pg_lsn;
+  schema_name text;
+  table_name text;
+BEGIN
+  PERFORM outbox_check_arguments('outbox_change_shards', 1, outbox);
+  obstacle := outbox_change_obstacle(old_shards, new_shards, outbox, slot, publication);
+  IF obstacle IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = pg_catalog.format('outbox_change_shards: the shards of %s were not changed, because %s.', outbox, obstacle),
+      HINT = 'See docs/operations/sharding.md#changing-the-number-of-shards. Nothing has been changed.';
+  END IF;
+
+  -- What the fastest old shards have delivered beyond that is delivered once more.
+  reached := outbox_confirmed(slot, old_shards);
+  PERFORM pg_catalog.pg_replication_slot_advance(s.slot_name, reached)
+  FROM pg_catalog.generate_series(0, new_shards - 1) AS shard
+  JOIN pg_catalog.pg_replication_slots AS s ON s.slot_name = outbox_shard_name(slot::text, new_shards, shard)
+  WHERE s.confirmed_flush_lsn < reached;
+
+  -- What is noted stays true: a row before that LSN is published by an old shard, another one by a new.
+  UPDATE outbox_marks AS mark
+  SET shards = new_shards, publication_entry = outbox_publication_entry(outbox, publication, new_shards)
+  WHERE mark.outbox_table OPERATOR(pg_catalog.=) outbox AND outbox_baseline(outbox, slot, publication, old_shards) IS NOT NULL;
+  SELECT n.nspname, c.relname INTO STRICT schema_name, table_name
+  FROM pg_catalog.pg_class AS c JOIN pg_catalog.pg_namespace AS n ON n.oid = c.relnamespace
+  WHERE c.oid OPERATOR(pg_catalog.=) outbox;
+  PERFORM outbox_create(schema_name, table_name, slot::text, publication::text, new_shards);
+  RETURN reached;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_change_shards(integer, integer, regclass, name, name) IS
+  'Registers the new shard count, advances the new slots to the LSN that the old ones have confirmed, and returns that LSN. First create the new publications and slots, and stop the old connectors.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Aurora does not support pg_walfile_name. From a promotion until the next checkpoint, only the recovery record has the new
+-- timeline. That checkpoint clears the record, so the record is read first.
+CREATE FUNCTION outbox_cluster() RETURNS text
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  promoted_to CONSTANT integer := (pg_control_recovery()).min_recovery_end_timeline;
+  timeline CONSTANT integer := greatest(promoted_to, (pg_control_checkpoint()).timeline_id);
+BEGIN
+  RETURN concat((pg_control_system()).system_identifier, '/', upper(lpad(to_hex(timeline), 8, '0')));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cluster() IS 'Part of outbox_drop_partitions.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_flag_fallback(
+  outbox regclass, positions bigint[], ids uuid[], aggregate_ids text[], is_retained boolean
+) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  after_insert CONSTANT pg_lsn := outbox_home.outbox_wal_end();
+BEGIN
+  INSERT INTO outbox_home.outbox_fallback (outbox_table, lsn, position, id, shard_hash, system_identifier, retained)
+  SELECT outbox, after_insert, event.position, event.id, hashtextextended(event.aggregate_id, 0) & 9223372036854775807,
+         server.system_identifier, is_retained
+  FROM unnest(positions, ids, aggregate_ids) AS event (position, id, aggregate_id), pg_control_system() AS server
+  ON CONFLICT (outbox_table, position, id) DO UPDATE SET lsn = excluded.lsn, retained = excluded.retained;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_flag_fallback(regclass, bigint[], uuid[], text[], boolean) IS
+  'Private: flags rows that were just inserted as fallback rows.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_is_plain_name(publication text) RETURNS boolean
+LANGUAGE sql IMMUTABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT publication COLLATE "C" !~ $pattern$[A-Z[:space:],'"\\]$pattern$
+$function$;
+
+COMMENT ON FUNCTION outbox_is_plain_name(text) IS
+  'Private: whether pgoutput finds a publication by this name when it is sent unquoted.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_is_published(outbox regclass, publication text) RETURNS boolean
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT EXISTS (
+    SELECT FROM pg_publication AS p
+    WHERE p.pubname = publication::name AND p.pubinsert
+      AND (p.puballtables OR EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = p.oid AND prrelid = outbox)))
+$function$;
+
+COMMENT ON FUNCTION outbox_is_published(regclass, text) IS 'Private: whether a publication contains a table.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_note_slot_skip(slot text) RETURNS boolean
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  skip text;
+BEGIN
+  IF outbox_home.outbox_slot_skip(slot) IS NOT NULL THEN
+    PERFORM FROM outbox_home.outbox_slots WHERE slot_name = slot FOR UPDATE;
+    skip := outbox_home.outbox_slot_skip(slot);
+  END IF;
+  IF skip IS NOT NULL THEN
+    PERFORM outbox_home.outbox_record_gap(slot, skip, true);
+    UPDATE outbox_home.outbox_slots SET relay_lsn = NULL WHERE slot_name = slot;
+    DELETE FROM outbox_home.outbox_marks
+    WHERE outbox_table IN (SELECT outbox_table FROM outbox_home.outbox_shards WHERE slot_name = slot);
+  END IF;
+  RETURN skip IS NOT NULL;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_note_slot_skip(text) IS
+  'Private: if the slot has skipped WAL, records the gap and discards what outbox_mark_published knew.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_prove_slot(slot text, publication text, is_new boolean) RETURNS void
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  INSERT INTO outbox_home.outbox_slots (slot_name, decodable_with)
+  SELECT slot, p.oid
+  FROM pg_publication AS p
+  JOIN pg_replication_slots AS s ON s.slot_name = slot AND s.database = current_database()
+  LEFT JOIN outbox_home.outbox_slots AS known ON known.slot_name = slot
+  WHERE p.pubname = publication AND known.decodable_with IS DISTINCT FROM p.oid
+    AND (is_new AND known.decodable_with IS NULL AND known.undecodable_at IS NULL OR age(p.xmin) > age(s.catalog_xmin))
+  ON CONFLICT (slot_name) DO UPDATE SET decodable_with = excluded.decodable_with
+$function$;
+
+COMMENT ON FUNCTION outbox_prove_slot(text, text, boolean) IS
+  'Private: records that a slot is decodable if it is new, or if its publication is older than all its changes.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_prune_flags(outbox regclass) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  EXECUTE format(
+    'DELETE FROM %s AS flag WHERE outbox_table = $1 AND NOT EXISTS (
+       SELECT FROM %s WHERE id = flag.id AND position = flag.position AND published_at IS NULL)',
+    $name$outbox_home.outbox_fallback$name$, outbox)
+  USING outbox;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_prune_flags(regclass) IS
+  'Private: deletes the flags of fallback rows that were resent, published or deleted.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- The rows of the catalog by which the publications of all shards have the table, and their versions.
+CREATE FUNCTION outbox_publication_entry(outbox regclass, publication name, shards integer) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, outbox_home, pg_temp
+AS $function$
+  SELECT pg_catalog.string_agg(pg_catalog.concat_ws(' ', p.oid, p.xmin, entry.oid, entry.xmin), ' ' ORDER BY shard)
+  FROM pg_catalog.generate_series(0, shards - 1) AS shard
+  JOIN pg_catalog.pg_publication AS p ON p.pubname = outbox_shard_name(publication::text, shards, shard)
+  LEFT JOIN pg_catalog.pg_publication_rel AS entry
+    ON entry.prpubid = p.oid AND entry.prrelid OPERATOR(pg_catalog.=) outbox
+$function$;
+
+COMMENT ON FUNCTION outbox_publication_entry(regclass, name, integer) IS
+  'Part of outbox_mark_published and outbox_resend.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- The conditions are those under which outbox_write deletes its row, which says them without words for
+-- the sake of speed; RelayObstacleIT holds the two together.
+CREATE FUNCTION outbox_relay_obstacle(
+  outbox regclass DEFAULT 'outbox', slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL
+) RETURNS text
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
+  obstacle text;
+BEGIN
+  shards := coalesce(shards, entry.shards, 1);
+  IF shards < 1 THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('Outbox %s: expected 1 or more shards, found %s.', outbox, shards);
+  END IF;
+  FOR shard IN 0 .. shards - 1 LOOP
+    obstacle := outbox_home.outbox_shard_obstacle(
+      outbox,
+      outbox_home.outbox_shard_name(coalesce(slot::text, entry.slot_name, 'outbox'), shards, shard),
+      outbox_home.outbox_shard_name(coalesce(publication::text, entry.publication_name, 'outbox'), shards, shard),
+      outbox_home.outbox_shard_filter(shards, shard));
+    EXIT WHEN obstacle IS NOT NULL;
+  END LOOP;
+  RETURN obstacle;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_relay_obstacle(regclass, name, name, integer) IS
+  'Returns why the CDC relay would not deliver an event that is written now, or NULL. Slot, publication and shards default to the registered ones.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_shard_obstacle(outbox regclass, slot text, publication text, filter text) RETURNS text
+LANGUAGE sql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT format(CASE outbox_home.outbox_slot_check(outbox, slot, publication, filter)
+    WHEN 'slot_missing' THEN 'slot "%1$s" does not exist in database %4$I'
+    WHEN 'slot_temporary' THEN 'slot "%1$s" is temporary'
+    WHEN 'slot_plugin' THEN 'slot "%1$s" does not use the plugin pgoutput'
+    WHEN 'slot_invalidated' THEN 'slot "%1$s" is lost: PostgreSQL has invalidated it'
+    WHEN 'slot_incomplete' THEN 'slot "%1$s" is still being created'
+    WHEN 'slot_in_repair' THEN 'slot "%1$s" may be undecodable, and recovery/repair_slot.sql has not finished with it'
+    WHEN 'slot_undecodable' THEN 'slot "%1$s" is undecodable: it holds changes that were written while publication "%2$s" did not exist'
+    WHEN 'slot_unproven' THEN 'slot "%1$s" may be undecodable: it is older than publication "%2$s"'
+    WHEN 'publication_missing' THEN 'publication "%2$s" does not exist in database %4$I'
+    WHEN 'publication_filter' THEN 'publication "%2$s" does not publish exactly the inserts of %3$s with %5$s'
+    WHEN 'publication_incomplete' THEN 'publication "%2$s" does not publish all inserts of %3$s with all event columns'
+    WHEN 'publication_unread' THEN 'the connector reads slot "%1$s" with a publication other than "%2$s"'
+    WHEN 'publication_name' THEN 'Debezium cannot read publication "%2$s", whose name has capitals, whitespace, commas, quotes or backslashes'
+    WHEN 'probe_lost' THEN 'slot "%1$s" has skipped a probe that the connector inserted into %3$s'
+  END, slot, publication, outbox, current_database(), filter)
+$function$;
+
+COMMENT ON FUNCTION outbox_shard_obstacle(regclass, text, text, text) IS 'Part of outbox_relay_obstacle.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Writers call this when their cached result has expired, so it runs a single query. It gives the same answer on
+-- every server version, which keeps generated functions safe after pg_upgrade.
+CREATE FUNCTION outbox_slot_check(outbox regclass, slot text, publication text, filter text) RETURNS text
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  RETURN (
+    SELECT CASE
+      WHEN s.slot_name IS NULL THEN 'slot_missing'
+      WHEN s.temporary THEN 'slot_temporary'
+      WHEN s.plugin <> 'pgoutput' THEN 'slot_plugin'
+      WHEN s.wal_status = 'lost' THEN 'slot_invalidated'
+      WHEN s.confirmed_flush_lsn IS NULL THEN 'slot_incomplete'
+      WHEN p.oid IS NULL THEN 'publication_missing'
+      WHEN known.in_repair THEN 'slot_in_repair'
+      WHEN known.undecodable_at = s.confirmed_flush_lsn THEN 'slot_undecodable'
+      WHEN NOT outbox_home.outbox_is_plain_name(publication) THEN 'publication_name'
+      WHEN filter IS NOT NULL AND outbox_home.outbox_filter_obstacle(outbox, publication, filter) IS NOT NULL
+        THEN 'publication_filter'
+      WHEN NOT p.pubinsert OR NOT p.puballtables AND NOT EXISTS (
+        SELECT FROM pg_publication_rel
+        WHERE prpubid = p.oid AND prrelid = outbox AND (filter IS NOT NULL OR prqual IS NULL)
+          AND (prattrs IS NULL OR prattrs::smallint[] @> ARRAY(
+            SELECT attnum FROM pg_attribute
+            WHERE attrelid = outbox AND attname IN ('id', 'aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers'))))
+        THEN 'publication_incomplete'
+      WHEN known.relay_publication <> publication THEN 'publication_unread'
+      -- Up to PostgreSQL 17, decoding fails at any change that was written while the publication did not exist.
+      WHEN known.decodable_with IS DISTINCT FROM p.oid AND current_setting('server_version_num')::integer < 180000
+           AND age(p.xmin) <= age(s.catalog_xmin)
+        THEN 'slot_unproven'
+      WHEN reads.lost_lsn IS NOT NULL AND s.confirmed_flush_lsn <= reads.relay_lsn THEN 'probe_lost'
+    END
+    -- PostgreSQL 14 lacks these two columns of pg_publication_rel, so there the names resolve to this row.
+    FROM (SELECT NULL::pg_node_tree AS prqual, NULL::int2vector AS prattrs) AS postgres_14
+    LEFT JOIN pg_replication_slots AS s ON s.slot_name = slot::name AND s.database = current_database()
+    LEFT JOIN pg_publication AS p ON p.pubname = publication::name
+    LEFT JOIN outbox_home.outbox_slots AS known ON known.slot_name = slot
+    LEFT JOIN outbox_home.outbox_reads AS reads
+      ON reads.slot_name = slot AND reads.outbox_table = outbox AND reads.relay_lsn = known.relay_lsn);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_slot_check(regclass, text, text, text) IS
+  'Private: NULL if the slot would deliver a row that is inserted now, otherwise a code that outbox_shard_obstacle explains.';
+
+-- By plpgsql, which looks only at what it runs: PostgreSQL 14 has none of this. A publication that has the
+-- whole schema, too, doesn't filter, and neither does one that shows partitions under their own names.
+CREATE FUNCTION outbox_filter_obstacle(outbox regclass, publication text, filter text) RETURNS text
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, outbox_home, pg_temp
+AS $function$
+BEGIN
+  RETURN CASE WHEN NOT EXISTS (
+    SELECT FROM pg_catalog.pg_publication AS p
+    JOIN pg_catalog.pg_publication_rel AS entry
+      ON entry.prpubid = p.oid AND entry.prrelid OPERATOR(pg_catalog.=) outbox
+    JOIN pg_catalog.pg_class AS c ON c.oid = entry.prrelid
+    WHERE p.pubname = publication AND p.pubinsert AND (p.pubviaroot OR c.relkind = 'r')
+      AND pg_catalog.pg_get_expr(entry.prqual, entry.prrelid) = filter
+      AND NOT EXISTS (
+        SELECT FROM pg_catalog.pg_publication_namespace AS unfiltered
+        WHERE unfiltered.pnpubid = p.oid AND unfiltered.pnnspid = c.relnamespace))
+    THEN pg_catalog.format('publication "%s" does not publish exactly the inserts of %s with %s', publication, outbox, filter)
+  END;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_filter_obstacle(regclass, text, text) IS 'Part of outbox_relay_obstacle.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Reads the slot before the relay's record, because the relay writes them in the opposite order.
+CREATE FUNCTION outbox_slot_skip(slot text) RETURNS text
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  confirmed CONSTANT pg_lsn := (
+    SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = slot AND database = current_database());
+BEGIN
+  RETURN (
+    SELECT format('slot "%s" is at %s, but the connector had confirmed only %s: it was recreated or advanced', slot, confirmed, relay_lsn)
+    FROM outbox_home.outbox_slots WHERE slot_name = slot AND confirmed > relay_lsn);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_slot_skip(text) IS
+  'Private: describes how the slot has moved without OutboxCdcSource, or NULL.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Without logical replication, Aurora raises an error in pg_current_wal_insert_lsn(). No logical slot exists then,
+-- and changing wal_level takes a restart, so the last checkpoint lies after all older slots and before all later ones.
+CREATE FUNCTION outbox_wal_end() RETURNS pg_lsn
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  IF current_setting('wal_level') = 'logical' THEN
+    RETURN pg_current_wal_insert_lsn();
+  END IF;
+  RETURN (pg_control_checkpoint()).checkpoint_lsn;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_wal_end() IS
+  'Private: an LSN that separates what has been written from what a logical slot reads later.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_copy(
+  slot text, publication text, of_outbox bigint, lsns bigint[], micros bigint[], end_lsn bigint, is_message boolean[], contents bytea[])
+RETURNS bigint
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
+AS $function$
+DECLARE
+  served outbox_home.outbox_shards;
+  messages_until timestamptz;
+  copied bigint;
+BEGIN
+  SELECT * INTO served FROM outbox_home.outbox_shards WHERE slot_name = slot AND outbox_table = of_outbox::oid AND outbox_home.outbox_is_owned(outbox_table);
+  IF NOT FOUND THEN
+    RETURN 0;
+  END IF;
+  PERFORM outbox_home.outbox_track_copies(slot);
+  SELECT outbox_home.outbox_cdc_messages_until(slot, publication, concat('outbox.', nspname, '.', relname)) INTO messages_until
+  FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE pg_class.oid = served.outbox_table;
+
+  -- A writer's copy lies between its event and the commit. A retained row needs none.
+  EXECUTE format($copy$
+    WITH given AS MATERIALIZED (
+      SELECT '0/0'::pg_lsn + lsn AS lsn, number, committed_at, CASE
+          WHEN NOT is_message THEN %3$s(($1).outbox_table, convert_from(content, 'UTF8')::jsonb)
+          WHEN committed_at <= $7 THEN %4$s(($1).outbox_table, content, committed_at) END AS event
+      FROM unnest($2, $3, $5, $6) WITH ORDINALITY AS given (lsn, micros, is_message, content, number),
+      LATERAL (SELECT timestamptz 'epoch' + micros * interval '1 microsecond') AS commit (committed_at))
+    INSERT INTO %2$s (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
+    SELECT ($1).outbox_table, ($1).shards, ($1).shard, lsn, number - 2147483647, committed_at, (event ->> 'id')::uuid, event
+    FROM given
+    WHERE event IS NOT NULL
+      AND NOT EXISTS (SELECT FROM %1$s WHERE id = (given.event ->> 'id')::uuid OFFSET 0)
+      AND (event ->> 'id')::uuid NOT IN (
+        SELECT event_id FROM %2$s
+        WHERE (outbox_table, shards, shard) = (($1).outbox_table, ($1).shards, ($1).shard)
+          AND lsn BETWEEN (SELECT lsn FROM given ORDER BY lsn LIMIT 1) AND '0/0'::pg_lsn + $4)
+    ON CONFLICT DO NOTHING$copy$,
+    served.outbox_table, $name$outbox_home.outbox_copies$name$, $name$outbox_home.outbox_event_of_row$name$, $name$outbox_home.outbox_event_of_message$name$)
+  USING served, lsns, micros, end_lsn, is_message, contents, messages_until;
+  GET DIAGNOSTICS copied = ROW_COUNT;
+  RETURN copied;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_copy(text, text, bigint, bigint[], bigint[], bigint, boolean[], bytea[]) IS
+  'Private: stores safety copies of decoded events that are only in the slot, and returns their number. The content of a row is a JSON object of its column texts.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_secured(slot text, copied pg_lsn, spilled timestamptz, forces_copies boolean) RETURNS pg_lsn
+LANGUAGE sql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT outbox_home.outbox_track_copies(slot);
+  UPDATE outbox_home.outbox_copying AS state SET copied_lsn = coalesce(copied, copied_lsn), spilled_at = greatest(spilled_at, spilled),
+    forced_at = CASE WHEN forces_copies AND (forced_at IS NULL OR acknowledged_at > forced_at) THEN clock_timestamp() + interval '1 second' ELSE forced_at END
+  FROM pg_control_system() AS server WHERE slot_name = slot AND state.system_identifier = server.system_identifier
+  RETURNING copied_lsn
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_secured(text, pg_lsn, timestamp with time zone, boolean) IS
+  'Private: records how far outboxctl spill has moved or copied the events of a slot. Returns the LSN up to which it has copied.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_settle_copies(slot text, max_rows integer, OUT restored bigint, OUT deleted bigint)
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
+AS $function$
+DECLARE
+  position_now record;
+  passed_from pg_lsn;
+BEGIN
+  restored := outbox_home.outbox_restore_copies(slot, max_rows);
+  -- A transaction that wrote before restart_lsn has committed before confirmed_flush_lsn. The slot is read first, so
+  -- that the next statement notices if it was recreated.
+  SELECT restart_lsn, confirmed_flush_lsn INTO position_now FROM pg_replication_slots
+  WHERE slot_name = slot AND database = current_database() AND wal_status <> 'lost';
+  SELECT read_from INTO passed_from FROM outbox_home.outbox_copying JOIN outbox_home.outbox_slots USING (slot_name) JOIN pg_control_system() USING (system_identifier)
+  WHERE slot_name = slot AND relay_lsn >= position_now.confirmed_flush_lsn;
+
+  DELETE FROM outbox_home.outbox_copies WHERE ctid = ANY (ARRAY(
+    SELECT passed.ctid FROM outbox_home.outbox_shards AS served, LATERAL (
+      SELECT ctid FROM outbox_home.outbox_copies AS copy
+      WHERE (copy.outbox_table, copy.shards, copy.shard) = (served.outbox_table, served.shards, served.shard)
+        AND lsn >= passed_from AND lsn < position_now.restart_lsn
+      ORDER BY lsn LIMIT max_rows) AS passed
+    WHERE slot_name = slot));
+  GET DIAGNOSTICS deleted = ROW_COUNT;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_settle_copies(text, integer) IS
+  'Private: restores a batch of the safety copies that a slot has lost, and deletes one of those that it has passed.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_copies_since(outbox regclass) RETURNS timestamptz
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
+AS $function$
+  SELECT min(written_at) FROM outbox_home.outbox_shards AS served, LATERAL (
+    SELECT written_at FROM outbox_home.outbox_copies AS copy
+    WHERE (copy.outbox_table, copy.shards, copy.shard) = (outbox, served.shards, served.shard) ORDER BY lsn LIMIT 1) AS oldest
+  WHERE served.outbox_table = outbox
+$function$;
+
+COMMENT ON FUNCTION outbox_copies_since(regclass) IS
+  'Returns when the event of the oldest safety copy was written, or NULL if the outbox has no copies.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_copying_starts(state outbox_copying, copy_after interval) RETURNS timestamptz
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT least(
+    coalesce(state.acknowledged_at, state.enabled_at) + coalesce(copy_after, greatest(interval '30 seconds', state.healthy_age)),
+    CASE WHEN (state.acknowledged_at > state.forced_at) IS NOT TRUE THEN state.forced_at END)
+  WHERE state.healthy_age IS NOT NULL
+$function$;
+
+COMMENT ON FUNCTION outbox_copying_starts(outbox_copying, interval) IS
+  'Private: the time from which writers store safety copies, unless Kafka acknowledges more. NULL if they store none.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_end_copying(slot text) RETURNS void
+LANGUAGE sql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT outbox_home.outbox_restore_copies(slot, NULL::integer) WHERE outbox_home.outbox_has_copies(slot);
+  DELETE FROM outbox_home.outbox_copies AS copy USING outbox_home.outbox_shards AS served
+  WHERE served.slot_name = slot AND (copy.outbox_table, copy.shards, copy.shard) = (served.outbox_table, served.shards, served.shard);
+  DELETE FROM outbox_home.outbox_copying WHERE slot_name = slot;
+$function$;
+
+COMMENT ON FUNCTION outbox_end_copying(text) IS
+  'Private: for a slot that OutboxCdcSource leaves, restores the safety copies of lost events and deletes the others.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_has_copies(slot text) RETURNS boolean
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
+AS $function$
+  SELECT EXISTS (
+    SELECT FROM outbox_home.outbox_shards AS served, LATERAL (SELECT FROM outbox_home.outbox_copies WHERE outbox_table = served.outbox_table LIMIT 1) AS copy
+    WHERE slot_name = slot)
+$function$;
+
+COMMENT ON FUNCTION outbox_has_copies(text) IS 'Private: whether an outbox of a slot has safety copies.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_needs_copies(slots text[], copy_after interval) RETURNS boolean
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET jit = off
+AS $function$
+DECLARE
+  state outbox_home.outbox_copying;
+BEGIN
+  FOR state IN SELECT * FROM outbox_home.outbox_copying WHERE slot_name = ANY (slots) LOOP
+    -- A writer keeps the answer for a second.
+    CONTINUE WHEN (clock_timestamp() + interval '1 second' >= outbox_home.outbox_copying_starts(state, copy_after)) IS NOT TRUE;
+    CONTINUE WHEN state.system_identifier <> (pg_control_system()).system_identifier;
+    -- Debezium's own class has taken the slot. Without a heartbeat query, it would never end the copying.
+    CONTINUE WHEN EXISTS (
+      SELECT FROM pg_replication_slots AS s JOIN outbox_home.outbox_slots AS known ON known.slot_name = s.slot_name
+      WHERE s.slot_name = state.slot_name AND CASE WHEN s.active AND (s.confirmed_flush_lsn <= known.relay_lsn) IS NOT TRUE
+        THEN EXISTS (SELECT FROM pg_stat_activity WHERE pid = s.active_pid AND application_name ~ '^Debezium') END);
+    RETURN true;
+  END LOOP;
+  RETURN false;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_needs_copies(text[], interval) IS
+  'Private: whether the relay of one of these slots is behind.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_restore_copies(slot text, max_rows integer) RETURNS bigint
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
+AS $function$
+DECLARE
+  this_system CONSTANT bigint := (pg_control_system()).system_identifier;
+  everything CONSTANT pg_lsn := 'FFFFFFFF/FFFFFFFF';
+  state outbox_home.outbox_copying;
+  confirmed pg_lsn;
+  due_before pg_lsn;
+  served outbox_home.outbox_shards;
+  restored bigint := 0;
+BEGIN
+  PERFORM outbox_home.outbox_track_copies(slot);
+  PERFORM outbox_home.outbox_note_slot_skip(slot);
+  SELECT * INTO STRICT state FROM outbox_home.outbox_copying WHERE slot_name = slot FOR UPDATE;
+  SELECT confirmed_flush_lsn INTO confirmed FROM pg_replication_slots
+  WHERE slot_name = slot AND database = current_database() AND wal_status <> 'lost';
+
+  IF confirmed IS NULL OR state.system_identifier <> this_system THEN
+    due_before := everything;
+  ELSIF NOT EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND relay_lsn >= confirmed) THEN
+    due_before := confirmed; -- no connector has taken the slot, and recovery may still move it
+  ELSIF state.read_from IS NULL THEN
+    UPDATE outbox_home.outbox_copying SET read_from = confirmed WHERE slot_name = slot;
+    due_before := confirmed;
+  ELSE
+    due_before := state.read_from;
+  END IF;
+
+  FOR served IN SELECT * FROM outbox_home.outbox_shards WHERE slot_name = slot AND outbox_home.outbox_is_owned(outbox_table) LOOP
+    UPDATE outbox_home.outbox_copies
+    SET shards = served.shards, shard = mod(hashtextextended(event ->> 'aggregate_id', 0) & 9223372036854775807, served.shards)
+    WHERE outbox_table = served.outbox_table AND (shards BETWEEN 1 AND served.shards - 1 OR shards > served.shards);
+    -- The events of a restored dump or an upgraded cluster are older than everything in this WAL.
+    restored := restored + outbox_home.outbox_restore_shard(
+      slot, served.outbox_table, served.shards, served.shard, due_before, max_rows,
+      CASE WHEN state.system_identifier <> this_system THEN '0/1'::pg_lsn END);
+  END LOOP;
+
+  IF state.system_identifier <> this_system AND (max_rows IS NULL OR restored = 0) THEN
+    DELETE FROM outbox_home.outbox_copying WHERE slot_name = slot;
+  END IF;
+  RETURN restored;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_restore_copies(text, integer) IS
+  'Private: turns the safety copies that a slot has not provably delivered, and no longer can, into fallback rows. Without max_rows, it takes all.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_secured_until(slot text) RETURNS timestamptz
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT greatest(
+    (SELECT max(acknowledged) FROM outbox_home.outbox_heartbeat WHERE slot_name = slot),
+    (SELECT spilled_at FROM outbox_home.outbox_copying WHERE slot_name = slot))
+$function$;
+
+COMMENT ON FUNCTION outbox_secured_until(text) IS
+  'Private: the time up to which the events of a slot are delivered or stored.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_set_copy_after(after text, outbox regclass DEFAULT 'outbox') RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  duration interval;
+  previous text;
+BEGIN
+  PERFORM outbox_home.outbox_check_arguments('outbox_set_copy_after'::text, 1, outbox);
+  IF after NOT IN ('never', 'default') OR after IS NULL THEN
+    BEGIN
+      duration := after;
+    EXCEPTION WHEN data_exception THEN
+      duration := NULL;
+    END;
+    IF (duration BETWEEN interval '0' AND interval '1 year') IS NOT TRUE THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'invalid_parameter_value',
+        MESSAGE = format('outbox_set_copy_after: expected never, default, or an interval between 0s and 1 year, found %L.', after),
+        HINT = 'For example, 0s copies every transient event.';
+    END IF;
+  END IF;
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  previous := outbox_home.outbox_template_copy_setting(outbox);
+  DELETE FROM outbox_home.outbox_copy_times WHERE outbox_table = outbox;
+  INSERT INTO outbox_home.outbox_copy_times (outbox_table, copy_after) SELECT outbox, duration WHERE after <> 'default';
+  IF outbox_home.outbox_template_copy_setting(outbox) IS DISTINCT FROM previous THEN
+    UPDATE outbox_home.outbox_copying SET enabled_at = clock_timestamp()
+    WHERE slot_name IN (SELECT slot_name FROM outbox_home.outbox_shards WHERE outbox_table = outbox);
+  END IF;
+  PERFORM outbox_home.outbox_regenerate(outbox);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_set_copy_after(text, regclass) IS
+  'Sets how long Kafka may acknowledge nothing before writers also store a safety copy of each transient event: an interval, `never`, or `default`. That is 30 seconds, or longer if the connector reports less often. With `0s`, every event is copied. It needs OutboxCdcSource 0.6.0 or later.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_template_copy(outbox regclass, events text) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  -- Each copy writes WAL, so the LSNs of one call rise.
+  SELECT format($template$INSERT INTO %1$s (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
+        SELECT %2$L::regclass, %3$s, mod(hashtextextended(copied.aggregate_id, 0) & 9223372036854775807, %3$s), pg_current_wal_insert_lsn(),
+               pg_backend_pid(), clock_timestamp(), copied.id, copied.event
+        FROM %4$s AS copied$template$, $name$outbox_home.outbox_copies$name$, outbox, shards, events)
+  FROM outbox_home.outbox_registry WHERE outbox_table = outbox
+$function$;
+
+COMMENT ON FUNCTION outbox_template_copy(regclass, text) IS 'Private: part of outbox_regenerate.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_template_copy_setting(outbox regclass) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT 'outbox.copies_' || to_hex(hashtextextended(concat_ws(' ', outbox, slot_name, shards, extract(epoch FROM copy_after)::float8), 0))
+  FROM outbox_home.outbox_registry JOIN pg_class ON pg_class.oid = outbox_table LEFT JOIN outbox_home.outbox_copy_times AS chosen USING (outbox_table)
+  WHERE outbox_table = outbox AND relay = 'cdc' AND relkind = 'r' AND (chosen IS NULL OR copy_after IS NOT NULL)
+$function$;
+
+COMMENT ON FUNCTION outbox_template_copy_setting(regclass) IS
+  'Private: the setting in which a session keeps whether to store safety copies, or NULL if the outbox has none.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_track_copies(slot text) RETURNS void
+LANGUAGE sql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  -- Copies that exist already were made for another slot, and prove nothing about this one.
+  INSERT INTO outbox_home.outbox_copying (slot_name, system_identifier, read_from)
+  SELECT slot, system_identifier, CASE WHEN NOT outbox_home.outbox_has_copies(slot) THEN '0/0'::pg_lsn END
+  FROM pg_control_system() WHERE NOT EXISTS (SELECT FROM outbox_home.outbox_copying WHERE slot_name = slot)
+  ON CONFLICT DO NOTHING
+$function$;
+
+COMMENT ON FUNCTION outbox_track_copies(text) IS 'Private: adds a slot to outbox_copying.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_held_aggregates(slot text, least_hash bigint, max_rows integer) RETURNS SETOF bigint
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+  SELECT DISTINCT aggregate_hash FROM outbox_home.outbox_held WHERE slot_name = slot AND aggregate_hash >= least_hash ORDER BY 1 LIMIT max_rows
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_held_aggregates(text, bigint, integer) IS
+  'Private: a page of the aggregates that have held events.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_held_among(slot text, hashes bigint[]) RETURNS SETOF bigint
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET enable_sort = off
+SET jit = off
+AS $function$
+  -- Only outbox_held_aggregate has this order. With equalities, statistics of one large aggregate make it scan the primary key.
+  SELECT hash FROM unnest(hashes) AS hash,
+  LATERAL (
+    SELECT FROM outbox_home.outbox_held WHERE aggregate_hash BETWEEN hash AND hash AND slot_name || '' = slot
+    ORDER BY aggregate_hash DESC, slot_name DESC, place DESC LIMIT 1) AS found
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_held_among(text, bigint[]) IS
+  'Private: those of the given aggregates that have held events.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_held_begin(slot text, session uuid) RETURNS void
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  INSERT INTO outbox_home.outbox_held_slots AS known (slot_name, relay_session) VALUES (slot, session)
+  ON CONFLICT (slot_name) DO UPDATE SET relay_session = session, session_place = known.last_place, is_served = true
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_held_begin(text, uuid) IS
+  'Private: makes a session of OutboxCdcSource the only one that may hold events of a slot.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_held_changes(slot text, known bigint, OUT changes bigint, OUT missing_topics text[], OUT parked_topics text[])
+RETURNS SETOF record
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT operator_changes,
+         ARRAY(SELECT DISTINCT topic FROM outbox_home.outbox_held WHERE slot_name = slot AND state = 'topic_missing'),
+         ARRAY(SELECT DISTINCT topic FROM outbox_home.outbox_held WHERE slot_name = slot AND state = 'parked' AND holds_topic)
+  FROM outbox_home.outbox_held_slots WHERE slot_name = slot AND operator_changes <> known
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_held_changes(text, bigint) IS
+  'Private: the topics that wait, unless no operator has retried or discarded an event since `known`.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_held_outcomes(slot text, places bigint[], outcomes text[], topics text[], reasons text[]) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  sent record;
+BEGIN
+  UPDATE outbox_home.outbox_held AS held
+  SET state = CASE outcome WHEN 'refused' THEN 'parked' ELSE outcome END, topic = given.topic, reason = given.reason,
+      attempts = attempts + (outcome IN ('parked', 'refused'))::integer, last_at = now(), is_refused = outcome = 'refused',
+      first_at = CASE WHEN attempts = 0 THEN now() ELSE first_at END,
+      holds_topic = CASE outcome WHEN 'refused' THEN EXISTS (
+        SELECT FROM outbox_home.outbox_held AS other
+        WHERE other.slot_name = slot AND other.state = 'parked' AND other.is_refused AND other.topic = given.topic
+          AND other.last_at > now() - interval '10 minutes') ELSE false END
+  FROM unnest(places, outcomes, topics, reasons) AS given (place, outcome, topic, reason)
+  WHERE outcome <> 'delivered' AND (held.slot_name, held.place) = (slot, given.place);
+
+  FOR sent IN
+    WITH deleted AS (
+      DELETE FROM outbox_home.outbox_held
+      WHERE slot_name = slot AND place = ANY (ARRAY(SELECT place FROM unnest(places, outcomes) AS given (place, outcome) WHERE outcome = 'delivered'))
+      RETURNING outbox_table, event_id)
+    SELECT outbox_table, array_agg(event_id) AS ids FROM deleted GROUP BY outbox_table
+  LOOP
+    -- The triggers of any other table would run with this function's privileges.
+    IF outbox_home.outbox_entry(sent.outbox_table) IS DISTINCT FROM NULL AND outbox_home.outbox_is_owned(sent.outbox_table) THEN
+      EXECUTE format('UPDATE %s SET published_at = now() WHERE id = ANY ($1) AND num_nulls(published_at) = 1', sent.outbox_table) USING sent.ids;
+    END IF;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_held_outcomes(text, bigint[], text[], text[], text[]) IS
+  'Private: deletes the held events that Kafka has acknowledged and marks their retained rows, and records why others stay.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_held_page(slot text, after bigint, max_rows integer, max_bytes bigint)
+RETURNS TABLE (place bigint, is_last boolean, aggregate_hash bigint, topic text, state text, schema_name name, table_name name,
+               column_names text[], column_types text[], column_texts text[])
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET enable_sort = off
+SET jit = off
+AS $function$
+  WITH page AS MATERIALIZED (
+    SELECT * FROM outbox_home.outbox_held WHERE slot_name = slot AND place > after ORDER BY place LIMIT max_rows),
+  behind AS MATERIALIZED (
+    SELECT hash FROM (SELECT DISTINCT aggregate_hash FROM page) AS aggregates (hash),
+    LATERAL (
+      SELECT place FROM outbox_home.outbox_held WHERE aggregate_hash BETWEEN hash AND hash AND slot_name || '' = slot
+      ORDER BY aggregate_hash, slot_name, place LIMIT 1) AS oldest -- as in outbox_cdc_held_among
+    WHERE oldest.place <= after),
+  sized AS (
+    SELECT page.*, is_free, sum(bytes * is_free::integer) OVER (ORDER BY place ROWS UNBOUNDED PRECEDING) - bytes * is_free::integer AS bytes_before
+    FROM page, LATERAL (SELECT state <> 'parked' AND aggregate_hash NOT IN (TABLE behind)) AS verdict (is_free))
+  SELECT place, place = (SELECT max(place) FROM outbox_home.outbox_held WHERE slot_name = slot), aggregate_hash, topic, state,
+         coalesce(home.nspname, 'public'), coalesce(class.relname, 'outbox'),
+         CASE WHEN is_free THEN column_names END, CASE WHEN is_free THEN column_types END, CASE WHEN is_free THEN column_texts END
+  FROM sized LEFT JOIN pg_class AS class ON class.oid = outbox_table LEFT JOIN pg_namespace AS home ON home.oid = class.relnamespace
+  WHERE bytes_before < max_bytes
+  ORDER BY place
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_held_page(text, bigint, integer, bigint) IS
+  'Private: the next held events of a slot. Those that are parked, or wait for an event before the page, come without their columns.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_hold(slot text, session uuid, events jsonb) RETURNS bigint
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  place_before bigint;
+  inherited bigint;
+  -- For the events of an outbox that was renamed or dropped, and for messages that name none.
+  default_outbox CONSTANT regclass := coalesce(
+    (SELECT min(outbox_table) FROM outbox_home.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching'))::regclass,
+    (SELECT min(outbox_table) FROM outbox_home.outbox_registry)::regclass);
+BEGIN
+  UPDATE outbox_home.outbox_held_slots SET last_place = last_place + jsonb_array_length(events)
+  WHERE slot_name = slot AND relay_session = session
+  RETURNING last_place - jsonb_array_length(events), session_place INTO place_before, inherited;
+  IF NOT FOUND THEN
+    RAISE EXCEPTION USING ERRCODE = 'object_in_use', MESSAGE = format('Another session has taken over slot "%s".', slot);
+  END IF;
+
+  -- After a restart, the slot repeats events that are stored here, and others that were in flight before them. Moving
+  -- each stored one to the end restores their order. A fallback row has no LSN, and can be the copy of a streamed event.
+  -- It is stored only when nothing is in flight, and is not repeated, so it and the events before it keep their places.
+  WITH outboxes AS MATERIALIZED (
+    SELECT outbox_table, nspname || '.' || relname AS table_name
+    FROM outbox_home.outbox_registry JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace),
+  given AS MATERIALIZED (
+    SELECT event.*, named.outbox, place_before + event.ordinality AS new_place,
+           (SELECT place FROM outbox_home.outbox_held AS held
+            WHERE held.event_id = event.id AND held.slot_name || '' = slot AND (held.aggregate_hash = event.hash) IS TRUE
+              AND CASE WHEN event.lsn IS NULL THEN held.outbox_table = named.outbox ELSE held.lsn = event.lsn END LIMIT 1) AS old_place
+    FROM ROWS FROM (jsonb_to_recordset(events) AS (
+      id uuid, table_name text, lsn pg_lsn, micros bigint, hash bigint, topic text, state text, reason text,
+      names text[], types text[], texts text[])) WITH ORDINALITY AS event,
+    LATERAL (SELECT coalesce(min(outbox_table)::regclass, default_outbox) FROM outboxes WHERE outboxes.table_name = event.table_name) AS named (outbox)),
+  moved AS (
+    UPDATE outbox_home.outbox_held AS held SET place = given.new_place, lsn = given.lsn FROM given
+    WHERE given.old_place IS NOT NULL AND (held.slot_name, held.place) = (slot, given.old_place) AND held.lsn IS NOT NULL AND NOT EXISTS (
+      SELECT FROM outbox_home.outbox_held AS later
+      WHERE later.lsn IS NULL AND later.aggregate_hash = held.aggregate_hash AND later.slot_name || '' = slot
+        AND later.place > held.place AND later.place <= inherited OFFSET 0))
+  INSERT INTO outbox_home.outbox_held (
+    slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts,
+    column_names, column_types, column_texts, bytes)
+  SELECT slot, new_place, outbox, id, lsn, least(now(), to_timestamp(micros / 1e6)), hash, topic, state, reason, (state = 'parked')::integer,
+         names, types, texts, (SELECT coalesce(sum(octet_length(value)), 0) FROM unnest(texts) AS value)
+  FROM given WHERE old_place IS NULL;
+  RETURN place_before;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_hold(text, uuid, jsonb) IS
+  'Private: appends events to outbox_held, and returns the place before the first.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_standby_behind(slot text, lsn pg_lsn) RETURNS name
+LANGUAGE sql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  -- A standby reports a catalog_xmin only if it has logical slots. The server itself waits for a listed one that is inactive or missing.
+  SELECT min(coalesce(standby.slot_name::text, listed.name))::name
+  FROM (SELECT * FROM pg_replication_slots WHERE slot_type = 'physical') AS standby
+  FULL JOIN regexp_split_to_table(lower(concat_ws(',',
+    current_setting('pg_failover_slots.standby_slot_names', true),
+    (SELECT current_setting('synchronized_standby_slots', true) FROM pg_replication_slots AS own
+     WHERE own.slot_name = slot::name AND to_jsonb(own) @> '{"failover": true}'))), '[^a-z0-9_]+') AS listed (name)
+    ON listed.name = standby.slot_name::text
+  WHERE (restart_lsn >= lsn) IS NOT TRUE AND (active AND catalog_xmin IS NOT NULL OR listed.name <> '')
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_standby_behind(text, pg_lsn) IS
+  'Private: the physical slot of a standby that may synchronize this slot and has not received an LSN, or NULL.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_correct(event_id uuid, corrections jsonb, outbox regclass DEFAULT 'outbox') RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+#variable_conflict use_variable
+DECLARE
+  parked CONSTANT regclass := outbox_home.outbox_need_parked_table('outbox_correct'::text, outbox);
+  texts jsonb;
+  is_parked boolean;
+BEGIN
+  IF (jsonb_typeof(corrections) = 'object' AND corrections - '{aggregate_type, aggregate_id, event_type, payload, headers}'::text[] = '{}') IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = 'outbox_correct: expected an object with some of aggregate_type, aggregate_id, event_type, payload and headers.',
+      HINT = 'For example ''{"event_type": "OrderPlaced", "payload": {"total": 12}}''.';
+  END IF;
+  SELECT jsonb_object_agg(key, CASE WHEN key IN ('payload', 'headers') THEN value::text ELSE value #>> '{}' END) INTO texts FROM jsonb_each(corrections);
+
+  -- The event keeps its place, and its aggregate's later events stay behind it.
+  UPDATE outbox_home.outbox_held AS held
+  SET column_texts = ARRAY(
+    SELECT coalesce(texts ->> name, value) FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
+  WHERE held.outbox_table = outbox AND held.event_id = event_id AND held.state <> 'queued' AND 'payload' = ANY (column_names);
+  is_parked := FOUND;
+  IF NOT is_parked AND parked IS NOT NULL THEN
+    EXECUTE format('SELECT true FROM %s WHERE event_id = $1 AND state = ''parked'' FOR UPDATE', parked) INTO is_parked USING event_id;
+  END IF;
+  IF is_parked IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('outbox_correct: %s is not a parked event of %s.', event_id, outbox),
+      HINT = 'outboxctl parked list shows the IDs. A message that holds no event can only be discarded.';
+  END IF;
+  EXECUTE format(
+    $sql$UPDATE %s SET
+      aggregate_type = coalesce($2 ->> 'aggregate_type', aggregate_type), aggregate_id = coalesce($2 ->> 'aggregate_id', aggregate_id),
+      event_type = coalesce($2 ->> 'event_type', event_type), payload = coalesce($2 -> 'payload', payload), headers = coalesce($2 -> 'headers', headers)
+    WHERE id = $1 AND published_at IS NULL$sql$, outbox)
+  USING event_id, corrections;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_correct(uuid, jsonb, regclass) IS
+  'Replaces columns of a parked event with the members of a JSON object. The event stays parked until outbox_release. It needs the owner role.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_correct_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean,
+  new_types text[], new_ids text[], new_event_types text[], new_payloads jsonb[], new_headers jsonb[]) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET enable_hashjoin = off
+SET enable_mergejoin = off
+SET jit = off
+AS $function$
+BEGIN
+  -- An event keeps its place and aggregate_hash. IS TRUE leaves only the index on the ID, whatever the statistics say.
+  UPDATE outbox_home.outbox_held AS held
+  SET state = 'queued', reason = NULL, attempts = 0, is_refused = false, holds_topic = false, column_texts = ARRAY(
+    SELECT coalesce(CASE name WHEN 'aggregate_type' THEN aggregate_type WHEN 'aggregate_id' THEN aggregate_id WHEN 'event_type' THEN event_type
+                              WHEN 'payload' THEN payload::text WHEN 'headers' THEN headers::text END, value)
+    FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
+  FROM unnest(event_ids, lsns, new_types, new_ids, new_event_types, new_payloads, new_headers)
+    AS given (id, lsn, aggregate_type, aggregate_id, event_type, payload, headers)
+  WHERE held.event_id = given.id AND (coalesce(held.lsn - '0/0', 0) = given.lsn AND outbox_table = outbox AND state <> 'spilled') IS TRUE;
+  EXECUTE format(
+    'UPDATE %s AS event SET
+       aggregate_type = coalesce(given.aggregate_type, event.aggregate_type), aggregate_id = coalesce(given.aggregate_id, event.aggregate_id),
+       event_type = coalesce(given.event_type, event.event_type), payload = coalesce(given.payload, event.payload), headers = coalesce(given.headers, event.headers)
+     FROM unnest($1, $2, $3, $4, $5, $6) AS given (id, aggregate_type, aggregate_id, event_type, payload, headers)
+     WHERE event.id = given.id AND num_nulls(published_at) = 1', outbox)
+  USING event_ids, new_types, new_ids, new_event_types, new_payloads, new_headers;
+  PERFORM outbox_home.outbox_resume_repaired(outbox, event_ids, is_last);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_correct_pending(regclass, uuid[], bigint[], boolean, text[], text[], text[], jsonb[], jsonb[]) IS
+  'Private: corrects and releases a batch of outbox_pending_events. NULL keeps a column.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_discard_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  held_ids uuid[];
+BEGIN
+  PERFORM outbox_home.outbox_need_owned(outbox);
+  WITH deleted AS (
+    DELETE FROM outbox_home.outbox_held
+    WHERE event_id = ANY (event_ids)
+      AND ((event_id, coalesce(lsn - '0/0', 0)::bigint) IN (SELECT * FROM unnest(event_ids, lsns)) AND outbox_table = outbox AND state <> 'spilled') IS TRUE
+    RETURNING event_id)
+  SELECT ARRAY(TABLE deleted) INTO held_ids;
+  EXECUTE format(
+    'WITH marked AS (UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND num_nulls(published_at) = 1 RETURNING id)
+     INSERT INTO %s SELECT $2, id FROM marked ON CONFLICT DO NOTHING', outbox, $name$outbox_home.outbox_discarded$name$)
+  USING event_ids, outbox;
+  PERFORM outbox_home.outbox_resume_repaired(outbox, held_ids, is_last);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_discard_pending(regclass, uuid[], bigint[], boolean) IS
+  'Private: outbox_discard for a batch of outbox_pending_events.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_held_problem(outbox regclass, OUT code text, OUT message text)
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+  SELECT 'held_stranded', format(
+    'Events of %s are held for slot "%s", but no connector releases them, and later events of their aggregates can pass them. Run OutboxCdcSource with on.violation=park on that slot until they are delivered (docs/operations/undeliverable-events.md).',
+    outbox, known.slot_name)
+  FROM (
+    SELECT slot_name FROM outbox_home.outbox_held_slots
+    WHERE NOT is_served OR slot_name NOT IN (SELECT slot_name FROM outbox_home.outbox_shards WHERE relay IN ('cdc', 'switching')) OFFSET 0) AS known,
+  LATERAL (SELECT FROM outbox_home.outbox_held WHERE slot_name = known.slot_name AND place > 0 AND outbox_table = outbox LIMIT 1) AS held
+  UNION ALL
+  SELECT 'held_stranded', format(
+    'Events of %s were spilled from slot "%s", but no connector sends them, and later events can pass them. Run OutboxCdcSource 0.5.0 or later on that slot until they are delivered (docs/operations/undeliverable-events.md).',
+    outbox, known.slot_name)
+  FROM (
+    SELECT slot_name FROM outbox_home.outbox_spills
+    WHERE NOT is_served OR slot_name NOT IN (SELECT slot_name FROM outbox_home.outbox_shards WHERE relay IN ('cdc', 'switching')) OFFSET 0) AS known,
+  LATERAL (SELECT FROM outbox_home.outbox_held WHERE slot_name = known.slot_name AND place < 0 AND outbox_table = outbox LIMIT 1) AS held
+  UNION ALL
+  SELECT waiting.state, format(waiting.text || ' If the topic is a mistake, correct or discard them by ID; the oldest is %s.', outbox, held.topic, held.event_id)
+  FROM (VALUES
+    ('topic_denied', 'Events of %s are held, because the connector may not write to topic "%s". Grant its producer Write on that topic; they then follow in order.'),
+    ('topic_missing', 'Events of %s are held, because topic "%s" does not exist and nothing creates it. Create it; they then follow in order.')
+  ) AS waiting (state, text),
+  LATERAL (SELECT topic, event_id FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = waiting.state ORDER BY committed_at LIMIT 1) AS held
+  UNION ALL
+  SELECT 'topic_held', format(
+    'All events of %s for topic "%s" are held, because several have failed with %s. They follow when event %s is retried or discarded.',
+    outbox, topic, reason, event_id)
+  FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = 'parked' AND holds_topic
+  LIMIT 1
+$function$;
+
+COMMENT ON FUNCTION outbox_held_problem(regclass) IS 'Private: part of outbox_status.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_pending_events(outbox regclass)
+RETURNS TABLE (event_id uuid, lsn bigint, state text, reason text, aggregate_hash bigint, aggregate_type text, topic text)
+LANGUAGE plpgsql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET jit = off
+AS $function$
+#variable_conflict use_column
+DECLARE
+  parked CONSTANT regclass := outbox_home.outbox_parked_table(outbox);
+BEGIN
+  PERFORM outbox_home.outbox_need_owned(outbox);
+  -- ID and LSN identify a held event, because its place changes when the slot repeats it.
+  RETURN QUERY
+  SELECT event_id, coalesce(lsn - '0/0', 0)::bigint, CASE WHEN holds_topic THEN 'holds_topic' WHEN state LIKE 'topic%' THEN 'awaits_topic' ELSE state END,
+         CASE state WHEN 'parked' THEN reason ELSE state END, aggregate_hash,
+         column_texts[array_position(column_names, 'aggregate_type')], nullif(topic, '')
+  FROM outbox_home.outbox_held WHERE outbox_table = outbox ORDER BY slot_name, place;
+  IF parked IS NOT NULL THEN
+    -- Under CDC, an unpublished row may have been sent. After outbox_correct, the reason is that of another aggregate type.
+    RETURN QUERY EXECUTE format(
+      $sql$SELECT id, -1::bigint, coalesce(parked.state, 'queued'),
+        CASE WHEN parked.aggregate_type <> event.aggregate_type THEN 'corrected' ELSE coalesce(parked.reason, 'queued') END,
+        hashtextextended(concat_ws(' ', event.aggregate_type, event.aggregate_id), 0), event.aggregate_type::text, NULL::text
+      FROM %1$s AS event LEFT JOIN %2$s AS parked ON parked.event_id = id AND parked.state = 'parked'
+      WHERE published_at IS NULL AND (parked.state IS NOT NULL OR $1 = 'polling' OR $1 = 'unknown' AND EXISTS (TABLE %2$s)) ORDER BY position$sql$,
+      outbox, parked)
+    USING (outbox_home.outbox_entry(outbox)).relay;
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_pending_events(regclass) IS
+  'Private: the held events of an outbox and those that the polling relay has yet to send, in order and without content.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_resolve_held(outbox regclass, event_ids uuid[], discard boolean) RETURNS uuid[]
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  stopped CONSTANT text[] := '{parked, topic_denied, topic_missing}';
+  resolved uuid[];
+BEGIN
+  -- First, as in outbox_cdc_hold. The relay reads all its held events again when it sees the new number.
+  UPDATE outbox_home.outbox_held_slots SET operator_changes = operator_changes + 1
+  WHERE slot_name IN (SELECT slot_name FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped));
+  -- An event that waits for its topic is resolved only by its ID.
+  IF discard THEN
+    WITH discarded AS (
+      DELETE FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped) AND event_id = ANY (event_ids) RETURNING event_id)
+    SELECT ARRAY(TABLE discarded) INTO resolved;
+  ELSE
+    WITH released AS (
+      UPDATE outbox_home.outbox_held SET state = 'queued', reason = NULL, attempts = 0, is_refused = false, holds_topic = false
+      WHERE outbox_table = outbox AND (state = 'parked' AND event_ids IS NULL OR state = ANY (stopped) AND event_id = ANY (event_ids))
+      RETURNING event_id)
+    SELECT ARRAY(TABLE released) INTO resolved;
+  END IF;
+  -- Recovery would bring a discarded event back, or the original of a corrected one.
+  DELETE FROM outbox_home.outbox_copies WHERE outbox_table = outbox AND event_id IN (SELECT unnest(resolved));
+  RETURN resolved;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_resolve_held(regclass, uuid[], boolean) IS
+  'Private: part of outbox_release and outbox_discard.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_resume_repaired(outbox regclass, event_ids uuid[], is_last boolean) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET jit = off
+AS $function$
+DECLARE
+  parked CONSTANT regclass := outbox_home.outbox_parked_table(outbox);
+BEGIN
+  -- Recovery would bring a discarded event back, or the original of a corrected one.
+  DELETE FROM outbox_home.outbox_copies WHERE outbox_table = outbox AND (event_id IN (SELECT unnest(event_ids))) IS TRUE;
+  -- The relays wait for the following locks, so only the last batch takes them.
+  IF is_last THEN
+    UPDATE outbox_home.outbox_held_slots SET operator_changes = operator_changes + 1;
+  END IF;
+  IF is_last AND parked IS NOT NULL THEN
+    -- This includes the events that the relay has parked since this transaction changed them.
+    EXECUTE format('LOCK TABLE %s IN SHARE ROW EXCLUSIVE MODE', parked);
+    EXECUTE format(
+      'DELETE FROM %s AS parked WHERE EXISTS (SELECT FROM %s WHERE id = parked.event_id AND xmin = pg_current_xact_id()::xid OFFSET 0)', parked, outbox);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_resume_repaired(regclass, uuid[], boolean) IS
+  'Private: part of outbox_correct_pending and outbox_discard_pending. Their batches share one transaction, without savepoints.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- NULL if nothing is known, or if what is known speaks of another server, slot or publication, or of other shards.
+CREATE FUNCTION outbox_baseline(outbox regclass, slot name, publication name, shards integer) RETURNS bigint
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, outbox_home, pg_temp
+AS $function$
+  SELECT mark.baseline
+  FROM outbox_marks AS mark
+  JOIN pg_catalog.pg_control_system() AS server ON server.system_identifier = mark.system_identifier
+  WHERE mark.outbox_table OPERATOR(pg_catalog.=) outbox
+    AND mark.slot_name = slot AND mark.shards = outbox_baseline.shards
+    AND mark.publication_entry = outbox_publication_entry(outbox, publication, outbox_baseline.shards)
+$function$;
+
+COMMENT ON FUNCTION outbox_baseline(regclass, name, name, integer) IS
+  'Part of outbox_mark_published and outbox_resend.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- It also accepts an adopted table, and keeps the rows that wait for a replay.
+CREATE FUNCTION outbox_cleanup(
+  keep interval, batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox'
+) RETURNS integer
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+AS $function$
+DECLARE
+  cutoff CONSTANT timestamptz := now() - keep;
+  is_adopted CONSTANT boolean := EXISTS (
+    SELECT FROM pg_trigger WHERE tgrelid = outbox AND tgname = 'outbox_forward' AND tgfoid::regproc::text ~ 'outbox_forward_[0-9a-f]{8}$');
+  deleted integer;
+BEGIN
+  PERFORM outbox_home.outbox_check_arguments(
+    'outbox_cleanup'::text, batch, CASE WHEN is_adopted THEN $name$outbox_home.outbox$name$::regclass ELSE outbox END);
+  -- Not keep itself: '1 month -29 days' is positive, but can end in the future.
+  IF (cutoff <= now()) IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('outbox_cleanup: expected a retention period for published rows, found %s.', coalesce(keep::text, 'NULL')),
+      HINT = 'For example outbox_cleanup(''7 days'').';
+  ELSIF is_adopted THEN
+    RETURN outbox_home.outbox_cleanup_adopted(outbox, cutoff, batch);
+  END IF;
+
+  PERFORM pg_advisory_xact_lock_shared(hashtextextended('org.outboxconnect.outbox_replay', outbox::oid::bigint));
+  EXECUTE format(
+    'DELETE FROM %1$s WHERE id = ANY (ARRAY(
+       SELECT id FROM %1$s AS event
+       WHERE published_at < $1 AND published_at <> created_at %2$s
+       ORDER BY published_at LIMIT $2
+       FOR UPDATE SKIP LOCKED))
+     AND published_at < $1 AND published_at <> created_at', -- partitions may have an id twice
+    outbox, CASE WHEN outbox_home.outbox_is_replaying(outbox) THEN format(
+      'AND NOT %s($3, position)', $name$outbox_home.outbox_is_replaying$name$) END)
+  USING cutoff, batch, outbox;
+  GET DIAGNOSTICS deleted = ROW_COUNT;
+  RETURN deleted;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cleanup(interval, integer, regclass) IS
+  'Deletes up to `batch` rows that were published more than `keep` ago, oldest first, and returns their number. It never deletes an unpublished row. The argument `outbox` can also be an adopted table. Repeat while it returns `batch`.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- What every shard has confirmed; NULL if one has no slot. The next one may be behind, so its rows would not
+-- be published.
+CREATE FUNCTION outbox_confirmed(slot name, shards integer) RETURNS pg_lsn
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT min(s.confirmed_flush_lsn)
+  FROM generate_series(0, shards - 1) AS shard
+  JOIN pg_replication_slots AS s ON s.slot_name = outbox_home.outbox_shard_name(slot::text, shards, shard)
+  HAVING count(s.confirmed_flush_lsn) = shards AND NOT bool_or(outbox_home.outbox_note_slot_skip(s.slot_name::text))
+$function$;
+
+COMMENT ON FUNCTION outbox_confirmed(name, integer) IS 'Part of outbox_mark_published and outbox_change_shards.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Debezium's own connector class does not publish fallback rows, and nothing else shows that its slot was recreated.
+CREATE FUNCTION outbox_discard_stale_marks(outbox regclass) RETURNS boolean
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  seen_after CONSTANT bigint := (SELECT baseline FROM outbox_home.outbox_marks WHERE outbox_table = outbox);
+  is_stale boolean := (outbox_home.outbox_entry(outbox)).relay = 'unknown'
+    AND seen_after < (SELECT max(position) FROM outbox_home.outbox_fallback WHERE outbox_table = outbox);
+BEGIN
+  -- No slot has seen the rows that a table had before it was attached as a partition.
+  IF is_stale IS NOT TRUE AND outbox_home.outbox_entry(outbox) IS DISTINCT FROM NULL AND outbox_home.outbox_is_owned(outbox)
+     AND EXISTS (SELECT FROM pg_inherits WHERE inhparent = outbox) THEN
+    EXECUTE format(
+      'SELECT EXISTS (
+         SELECT FROM %s AS event JOIN pg_inherits AS attached ON inhrelid = event.tableoid
+         WHERE published_at IS NULL AND position > $1 AND age(event.xmin) >= age(attached.xmin) AND age(attached.xmin) >= 0)', outbox)
+    INTO is_stale USING seen_after;
+  END IF;
+  IF is_stale THEN
+    DELETE FROM outbox_home.outbox_marks WHERE outbox_table = outbox;
+  END IF;
+  RETURN is_stale IS TRUE;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_discard_stale_marks(regclass) IS
+  'Private: discards what outbox_mark_published knew if rows have since entered the table without passing the slot.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Rows that were loaded with their own positions can lie above the sequence.
+CREATE FUNCTION outbox_highest_position(outbox regclass) RETURNS bigint
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  highest bigint;
+BEGIN
+  EXECUTE format('SELECT max(position) FROM %s WHERE published_at IS NULL', outbox) INTO highest;
+  RETURN greatest(highest, outbox_home.outbox_last_position(outbox));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_highest_position(regclass) IS 'Private: a position that no unpublished row exceeds.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Deliberately not max(position): rows that are not committed yet have positions, too.
+CREATE FUNCTION outbox_last_position(outbox regclass) RETURNS bigint
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, outbox_home, pg_temp
+AS $function$
+DECLARE
+  last_position bigint;
+BEGIN
+  EXECUTE pg_catalog.format(
+    'SELECT CASE WHEN is_called THEN last_value ELSE last_value - 1 END FROM %s',
+    pg_catalog.pg_get_serial_sequence(outbox::text, 'position'))
+  INTO STRICT last_position;
+  RETURN last_position;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_last_position(regclass) IS 'Part of outbox_mark_published and outbox_resend.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_mark_published(
+  batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox',
+  slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL) RETURNS integer
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
+BEGIN
+  IF entry.relay = 'polling' THEN
+    RAISE WARNING 'outbox_mark_published: nothing is marked, because the polling relay of % marks its rows itself.', outbox;
+    RETURN 0;
+  ELSIF outbox_home.outbox_discard_stale_marks(outbox) OR outbox_home.outbox_marks_await_read(outbox) THEN
+    RETURN 0;
+  END IF;
+  RETURN outbox_home.outbox_mark_rows(
+    batch, outbox, coalesce(slot, entry.slot_name::name, 'outbox'), coalesce(publication, entry.publication_name::name, 'outbox'),
+    coalesce(shards, entry.shards, 1));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_mark_published(integer, regclass, name, name, integer) IS
+  'Sets published_at of the retained rows that the previous call recorded, if the slot has confirmed them, and records up to `batch` more. Returns how many it marked, and logs a warning if it cannot mark. It does nothing for a polled outbox. Slot, publication and shards default to the registered ones.';
+
+CREATE FUNCTION outbox_marks_await_read(outbox regclass) RETURNS boolean
+LANGUAGE sql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  -- On a standby, the caller's first write then fails as read-only, which schedulers recognize.
+  SELECT NOT pg_is_in_recovery() AND EXISTS (
+    SELECT FROM outbox_home.outbox_marks AS mark
+    JOIN outbox_home.outbox_shards AS shard USING (outbox_table)
+    JOIN outbox_home.outbox_reads AS reads ON reads.outbox_table = outbox AND reads.slot_name = shard.slot_name
+    JOIN outbox_home.outbox_slots AS known ON known.slot_name = shard.slot_name AND known.relay_lsn = reads.relay_lsn
+    WHERE mark.outbox_table = outbox AND mark.noted_lsn > reads.read_lsn AND mark.noted_lsn <= pg_current_wal_insert_lsn()
+      AND outbox_home.outbox_slot_skip(shard.slot_name) IS NULL)
+  AND outbox_home.outbox_relay_obstacle(outbox, NULL::name, NULL::name, NULL::integer) IS NULL
+$function$;
+
+COMMENT ON FUNCTION outbox_marks_await_read(regclass) IS
+  'Private: whether OutboxCdcSource has yet to read a row or probe that is newer than the rows waiting to be marked.';
+
+-- Two phases, because no row says when it was committed: note visible rows and then the end of the WAL,
+-- which all their commits precede; mark them when the slot has confirmed that LSN. See
+-- docs/development/rationale.md#why-does-outbox_mark_published-need-two-calls.
+CREATE FUNCTION outbox_mark_rows(batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', shards integer DEFAULT 1)
+RETURNS integer
+LANGUAGE plpgsql
+SET enable_seqscan = off
+SET search_path = pg_catalog, outbox_home, pg_temp
+AS $function$
+DECLARE
+  is_not_held CONSTANT text := pg_catalog.format(
+    'AND NOT EXISTS (SELECT FROM outbox_held AS held WHERE held.event_id = event.id AND held.outbox_table OPERATOR(pg_catalog.=) %L::regclass OFFSET 0)', outbox);
+  obstacle text;
+  state record;
+  confirmed boolean;
+  marked integer := 0;
+  visible bigint[];
+  not_held text;
+BEGIN
+  PERFORM outbox_check_arguments('outbox_mark_published', batch, outbox);
+  IF pg_catalog.pg_current_xact_id_if_assigned() IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'active_sql_transaction',
+      MESSAGE = 'outbox_mark_published: expected a transaction that has written nothing yet, found one that has.',
+      HINT = 'Call it in a separate transaction. Otherwise the rows that this one has written would be recorded before they are committed.';
+  END IF;
+  obstacle := outbox_relay_obstacle(outbox, slot, publication, shards);
+  IF obstacle IS NOT NULL THEN
+    DELETE FROM outbox_marks AS mark
+    WHERE mark.outbox_table OPERATOR(pg_catalog.=) outbox
+      AND mark.slot_name = slot AND mark.shards = outbox_mark_rows.shards;
+    RAISE WARNING 'outbox_mark_published: nothing is marked, because %.', obstacle;
+    RETURN 0;
+  END IF;
+
+  IF outbox_baseline(outbox, slot, publication, shards) IS NULL THEN
+    PERFORM outbox_start_marks(outbox, slot, publication, shards);
+    RETURN 0;
+  END IF;
+  SELECT * INTO state FROM outbox_marks AS mark
+  WHERE mark.outbox_table OPERATOR(pg_catalog.=) outbox FOR UPDATE SKIP LOCKED;
+  IF NOT FOUND THEN
+    RETURN 0; -- another call is at it
+  END IF;
+
+  -- An LSN that lies ahead is one of another history: the note says nothing here.
+  IF state.noted_lsn <= pg_catalog.pg_current_wal_insert_lsn() THEN
+    confirmed := outbox_confirmed(slot, shards) >= state.noted_lsn;
+    IF confirmed IS NOT TRUE THEN
+      RETURN 0;
+    END IF;
+    -- Only now: an event is held before the slot passes it.
+    not_held := CASE WHEN pg_catalog.pg_relation_size('outbox_held') > 0 THEN is_not_held END;
+    PERFORM pg_catalog.set_config('outbox.marking', 'on', true);
+    EXECUTE pg_catalog.format(
+      'UPDATE %1$s SET published_at = pg_catalog.clock_timestamp()
+       WHERE published_at IS NULL AND position = ANY (ARRAY(
+         SELECT position FROM %1$s AS event
+         WHERE published_at IS NULL AND position = ANY ($1) %2$s
+         ORDER BY position
+         FOR NO KEY UPDATE SKIP LOCKED))', outbox, not_held)
+    USING state.noted_positions;
+    GET DIAGNOSTICS marked = ROW_COUNT;
+    PERFORM pg_catalog.set_config('outbox.marking', '', true);
+  END IF;
+
+  EXECUTE pg_catalog.format(
+    'SELECT pg_catalog.array_agg(position) FROM (
+       SELECT position FROM %s AS event
+       WHERE published_at IS NULL AND position > $1 %s
+       ORDER BY position LIMIT $2) AS visible',
+    outbox, CASE WHEN pg_catalog.pg_relation_size('outbox_held') > 0 THEN is_not_held END)
+  INTO visible
+  USING state.baseline, batch;
+  -- A statement of its own: the LSN has to be read after the snapshot.
+  UPDATE outbox_marks AS mark
+  SET noted_positions = visible,
+      noted_lsn = CASE WHEN visible IS NOT NULL THEN pg_catalog.pg_current_wal_insert_lsn() END
+  WHERE mark.outbox_table OPERATOR(pg_catalog.=) outbox;
+  RETURN marked;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_mark_rows(integer, regclass, name, name, integer) IS
+  'Private: part of outbox_mark_published.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- The position is read after the slot was seen: what gets a higher one is committed after it.
+CREATE FUNCTION outbox_start_marks(outbox regclass, slot name, publication name, shards integer) RETURNS void
+LANGUAGE sql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  -- The publication can be dropped after the caller's check. No earlier baseline may then remain.
+  WITH publishing AS (SELECT outbox_home.outbox_publication_entry(outbox, publication, shards) AS entry),
+  outdated AS (DELETE FROM outbox_home.outbox_marks USING publishing WHERE outbox_table = outbox AND entry IS NULL)
+  INSERT INTO outbox_home.outbox_marks (outbox_table, system_identifier, slot_name, shards, publication_entry, baseline)
+  SELECT outbox, server.system_identifier, slot, shards, entry, outbox_home.outbox_highest_position(outbox)
+  FROM pg_control_system() AS server, publishing WHERE entry IS NOT NULL
+  ON CONFLICT (outbox_table) DO UPDATE SET
+    system_identifier = excluded.system_identifier, slot_name = excluded.slot_name, shards = excluded.shards,
+    publication_entry = excluded.publication_entry, baseline = excluded.baseline,
+    noted_positions = NULL, noted_lsn = NULL
+$function$;
+
+COMMENT ON FUNCTION outbox_start_marks(regclass, name, name, integer) IS
+  'Part of outbox_mark_published and outbox_resend.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_align_owners() RETURNS regrole
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  shared CONSTANT regrole := to_regrole('outbox_owner');
+  blocker CONSTANT text := $name$outbox_home.outbox_emit()$name$;
+  owner regrole;
+  stray record;
+BEGIN
+  SELECT proowner INTO STRICT owner FROM pg_proc WHERE oid = $name$outbox_home.outbox_object_names()$name$::regprocedure;
+  IF NOT pg_has_role(owner, 'USAGE') THEN
+    RETURN NULL;
+  END IF;
+  FOR stray IN
+    SELECT oid::regclass AS name, relowner::regrole AS owner FROM pg_class
+    WHERE relowner <> owner AND oid IN (SELECT relation FROM outbox_home.outbox_installed_objects())
+  LOOP
+    IF owner = shared AND stray.owner::text ~ '^outbox_owner_[a-z0-9_]+$' THEN
+      RETURN stray.owner;
+    ELSIF pg_has_role(stray.owner, 'USAGE') THEN
+      EXECUTE format('ALTER TABLE %s OWNER TO %s', stray.name, owner);
+    END IF;
+  END LOOP;
+
+  -- The first release's admin/1_roles.sql calls none of our functions, and would leave most tables with their previous
+  -- owner. It grants everything named outbox_emit as a function, so a procedure with that name makes it fail.
+  SELECT relowner INTO owner FROM pg_class WHERE oid = to_regclass($name$outbox_home.outbox$name$) AND pg_has_role(relowner, 'USAGE');
+  IF NOT FOUND THEN
+    RETURN NULL;
+  ELSIF EXISTS (SELECT FROM pg_proc WHERE oid = to_regprocedure(blocker) AND strpos(prosrc, '-- Made by outbox_create') = 0) THEN
+    RETURN NULL; -- that routine is the user's
+  ELSIF owner = shared THEN
+    IF to_regprocedure(blocker) IS NOT NULL THEN
+      EXECUTE 'DROP PROCEDURE ' || blocker;
+    END IF;
+    RETURN NULL;
+  ELSIF to_regprocedure(blocker) IS NULL THEN
+    -- outbox_regenerate tolerates a routine with the second line. At the start, that line would mark a write function.
+    EXECUTE format('CREATE PROCEDURE %s LANGUAGE sql AS %L', blocker,
+                   E'-- Does nothing.\n-- Made by outbox_create; a change is lost when it is called again.');
+    EXECUTE format('REVOKE ALL ON PROCEDURE %s FROM PUBLIC', blocker);
+    EXECUTE format('COMMENT ON PROCEDURE %s IS %L', blocker, 'Private: stops an outdated admin/1_roles.sql. Run the current one.');
+  END IF;
+  IF (SELECT proowner <> owner FROM pg_proc WHERE oid = blocker::regprocedure) THEN
+    EXECUTE format('ALTER PROCEDURE %s OWNER TO %s', blocker, owner);
+  END IF;
+  RETURN NULL;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_align_owners() IS
+  'Private: gives the tables of the migrations to the owner of their functions. If they belong to an installation with its own roles, it returns that owner instead.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- A failed attempt releases the locks of all outboxes. Those of other owners are altered by their next outbox_regenerate.
+CREATE FUNCTION outbox_alter_each(alter_one regprocedure) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  deadline CONSTANT timestamptz := clock_timestamp() + interval '1 minute';
+  outbox regclass;
+BEGIN
+  LOOP
+    BEGIN
+      FOREACH outbox IN ARRAY ARRAY(
+        SELECT outbox_table FROM outbox_home.outbox_registry
+        WHERE outbox_home.outbox_is_outbox(outbox_table) AND outbox_home.outbox_is_owned(outbox_table))
+      LOOP
+        EXECUTE format('SELECT %s($1)', alter_one::regproc) USING outbox;
+      END LOOP;
+      RETURN;
+    EXCEPTION WHEN lock_not_available OR deadlock_detected THEN
+      IF clock_timestamp() > deadline THEN
+        RAISE EXCEPTION USING
+          ERRCODE = 'lock_not_available',
+          MESSAGE = 'Cannot alter the outbox tables, because other transactions have kept one locked for a minute.',
+          HINT = 'Run the migration again when no long transaction, such as pg_dump, uses an outbox.';
+      END IF;
+      PERFORM pg_sleep(0.5);
+    END;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_alter_each(regprocedure) IS
+  'Private: for migrations. Calls a function for each outbox, and retries while one is locked.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Covers the objects of one outbox, and those that all outboxes share.
+CREATE FUNCTION outbox_grants(outbox regclass, OUT kind text, OUT name text, OUT grantee oid) RETURNS SETOF record
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  WITH own AS (SELECT relnamespace AS schema, relname AS name, relowner AS owner FROM pg_class WHERE oid = outbox),
+  home AS (SELECT relowner AS owner FROM pg_class WHERE oid = $name$outbox_home.outbox$name$::regclass),
+  shared AS (SELECT relation, routine FROM outbox_home.outbox_installed_objects())
+  SELECT 'TABLE', class.oid::regclass::text, privilege.grantee
+  FROM own, home, pg_class AS class,
+  LATERAL (SELECT class.relacl UNION ALL SELECT attacl FROM pg_attribute WHERE attrelid = class.oid AND NOT attisdropped) AS granted (acl),
+  aclexplode(granted.acl) AS privilege
+  WHERE privilege.grantee <> class.relowner AND class.relowner IN (own.owner, home.owner)
+    AND (class.oid = outbox OR class.oid = to_regclass(pg_get_serial_sequence(outbox::text, 'position'))
+         OR class.oid IN (SELECT inhrelid FROM pg_inherits WHERE inhparent = outbox)
+         OR class.oid = (SELECT outbox_home.outbox_parked_table(outbox))
+         OR class.oid IN (SELECT shared.relation FROM shared))
+  UNION
+  SELECT 'ROUTINE', routine.oid::regprocedure::text, privilege.grantee
+  FROM own, home, pg_proc AS routine, aclexplode(coalesce(routine.proacl, acldefault('f', routine.proowner))) AS privilege
+  WHERE privilege.grantee <> routine.proowner AND routine.proowner IN (own.owner, home.owner)
+    AND CASE WHEN starts_with(routine.prosrc, '-- Made by outbox_create')
+      THEN routine.pronamespace = own.schema AND own.name::text = substring(routine.proname FROM '^(.*)_(?:write|append|emit)(?:_bytes|_tombstone)?(?:_to)?$')
+      ELSE routine.oid IN (SELECT shared.routine FROM shared) END
+    AND routine.proname <> 'outbox_check_event' -- whoever changes a row calls it
+    -- The owner of a partitioned adopted table needs its trigger function to create partitions.
+    AND NOT (starts_with(routine.proname, 'outbox_forward_')
+             AND privilege.grantee IN (SELECT relowner FROM pg_class JOIN outbox_home.outbox_adoptions ON source_table = pg_class.oid))
+$function$;
+
+COMMENT ON FUNCTION outbox_grants(regclass) IS
+  'Private: who has privileges on the objects of an outbox, apart from their owner. Grantee 0 is PUBLIC.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- scripts/migration writes the list. It is not a table, because tests truncate tables and a dump can omit their rows.
+CREATE FUNCTION outbox_installed_objects()
+RETURNS TABLE (kind text, name name, arguments text, relation regclass, routine regprocedure)
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  WITH listed (kind, name, arguments) AS (VALUES
+    ('function', 'outbox_accepts_binary', 'outbox_registry'),
+    ('procedure', 'outbox_adopt', 'regclass, text, text, jsonb, text[], text, text, boolean, regclass, integer, interval, interval, text, text, boolean, boolean, boolean'),
+    ('procedure', 'outbox_adopt_must_be_called_outside_a_transaction_block', ''),
+    ('function', 'outbox_adoption_attempt', 'outbox_adoptions, text[]'),
+    ('function', 'outbox_adoption_bypass', 'regclass'),
+    ('function', 'outbox_adoption_columns', 'outbox_adoptions'),
+    ('function', 'outbox_adoption_condition', 'outbox_adoptions, text'),
+    ('function', 'outbox_adoption_fault', 'outbox_adoptions'),
+    ('function', 'outbox_adoption_findings', 'outbox_adoptions, boolean'),
+    ('function', 'outbox_adoption_flags', 'text'),
+    ('function', 'outbox_adoption_forward', 'outbox_adoptions'),
+    ('function', 'outbox_adoption_hand_back', 'outbox_adoptions'),
+    ('function', 'outbox_adoption_has_marker', 'outbox_adoptions'),
+    ('function', 'outbox_adoption_has_triggers', 'outbox_adoptions'),
+    ('table', 'outbox_adoption_held', NULL),
+    ('function', 'outbox_adoption_id_problem', 'outbox_adoptions, boolean'),
+    ('function', 'outbox_adoption_is_schedule', 'text'),
+    ('function', 'outbox_adoption_mentions', 'text, text'),
+    ('function', 'outbox_adoption_named', 'outbox_adoptions'),
+    ('function', 'outbox_adoption_of', 'regclass'),
+    ('function', 'outbox_adoption_order', 'regclass, text'),
+    ('function', 'outbox_adoption_order_columns', 'outbox_adoptions'),
+    ('function', 'outbox_adoption_other_columns', 'outbox_adoptions'),
+    ('function', 'outbox_adoption_problem', 'regclass'),
+    ('table', 'outbox_adoption_queue', NULL),
+    ('table', 'outbox_adoption_rows', NULL),
+    ('function', 'outbox_adoption_state_columns', 'outbox_adoptions, boolean'),
+    ('function', 'outbox_adoption_step', 'outbox_adoptions, text, interval, timestamp with time zone'),
+    ('function', 'outbox_adoption_tables', 'regclass'),
+    ('function', 'outbox_adoption_trial', 'outbox_adoptions, boolean, interval, timestamp with time zone'),
+    ('function', 'outbox_adoption_trial_rows', 'outbox_adoptions, boolean'),
+    ('function', 'outbox_adoption_unique_keys', 'outbox_adoptions'),
+    ('function', 'outbox_adoption_unmarked', 'outbox_adoptions, text'),
+    ('function', 'outbox_adoption_waiting_index', 'outbox_adoptions'),
+    ('function', 'outbox_adoption_warn_order', 'outbox_adoptions'),
+    ('table', 'outbox_adoptions', NULL),
+    ('function', 'outbox_age', 'timestamp with time zone'),
+    ('function', 'outbox_align_owners', ''),
+    ('function', 'outbox_allow_binary', 'regclass'),
+    ('function', 'outbox_allow_topics', 'text[], regclass'),
+    ('function', 'outbox_allow_untyped', 'regclass'),
+    ('function', 'outbox_alter_each', 'regprocedure'),
+    ('function', 'outbox_await_slot', 'text'),
+    ('function', 'outbox_await_transactions', 'text'),
+    ('function', 'outbox_await_writers', 'regclass[]'),
+    ('function', 'outbox_baseline', 'regclass, name, name, integer'),
+    ('function', 'outbox_beat', 'text, timestamp with time zone'),
+    ('function', 'outbox_begin_repair', 'text'),
+    ('function', 'outbox_begin_retirement', 'text, text'),
+    ('function', 'outbox_cdc_check', 'text, text'),
+    ('function', 'outbox_cdc_confirm', 'text, pg_lsn'),
+    ('function', 'outbox_cdc_confirm_reads', 'text, pg_lsn, oid[], pg_lsn[]'),
+    ('function', 'outbox_cdc_copy', 'text, text, bigint, bigint[], bigint[], bigint, boolean[], bytea[]'),
+    ('function', 'outbox_cdc_delivered', 'regclass, pg_lsn[], bigint[], uuid[]'),
+    ('function', 'outbox_cdc_fallback', 'text, text, integer'),
+    ('function', 'outbox_cdc_held_aggregates', 'text, bigint, integer'),
+    ('function', 'outbox_cdc_held_among', 'text, bigint[]'),
+    ('function', 'outbox_cdc_held_begin', 'text, uuid'),
+    ('function', 'outbox_cdc_held_changes', 'text, bigint'),
+    ('function', 'outbox_cdc_held_outcomes', 'text, bigint[], text[], text[], text[]'),
+    ('function', 'outbox_cdc_held_page', 'text, bigint, integer, bigint'),
+    ('function', 'outbox_cdc_hold', 'text, uuid, jsonb'),
+    ('function', 'outbox_cdc_keep_quarantined', 'text, uuid, jsonb, boolean'),
+    ('function', 'outbox_cdc_messages_until', 'text, text, text'),
+    ('function', 'outbox_cdc_probe', 'text, regclass'),
+    ('function', 'outbox_cdc_probe_lost', 'text, regclass, text'),
+    ('function', 'outbox_cdc_register', 'text, text, boolean, boolean'),
+    ('function', 'outbox_cdc_secured', 'text, pg_lsn, timestamp with time zone, boolean'),
+    ('function', 'outbox_cdc_settle_copies', 'text, integer'),
+    ('function', 'outbox_cdc_spill', 'text, bigint[], text[], bigint[], bigint[], bigint[], integer[], bytea[], bytea[]'),
+    ('function', 'outbox_cdc_spill_confirm', 'text, integer, pg_lsn, bigint, bigint, bigint'),
+    ('function', 'outbox_cdc_spill_reader', 'text, uuid, text, bigint'),
+    ('function', 'outbox_cdc_spill_state', 'text, boolean'),
+    ('function', 'outbox_cdc_spilled_delete', 'text, bigint, bigint'),
+    ('function', 'outbox_cdc_spilled_page', 'text, uuid, bigint, integer, bigint'),
+    ('function', 'outbox_cdc_spilled_place', 'text, bigint, bigint'),
+    ('function', 'outbox_cdc_standby_behind', 'text, pg_lsn'),
+    ('function', 'outbox_cdc_undecodable', 'text'),
+    ('function', 'outbox_cdc_watch', 'text'),
+    ('function', 'outbox_change_obstacle', 'integer, integer, regclass, name, name'),
+    ('function', 'outbox_change_shards', 'integer, integer, regclass, name, name'),
+    ('function', 'outbox_check_adoptions', ''),
+    ('function', 'outbox_check_arguments', 'text, integer, regclass'),
+    ('function', 'outbox_check_event', 'oid, text, text, text, jsonb, jsonb, timestamp with time zone'),
+    ('function', 'outbox_check_names', 'text, text, text, integer'),
+    ('function', 'outbox_cleanup', 'interval, integer, regclass'),
+    ('function', 'outbox_cleanup_adopted', 'regclass, timestamp with time zone, integer'),
+    ('function', 'outbox_clear_gap', 'regclass'),
+    ('function', 'outbox_clear_quarantine', 'regclass'),
+    ('function', 'outbox_cluster', ''),
+    ('function', 'outbox_column_type', 'regclass, text'),
+    ('function', 'outbox_confirmed', 'name, integer'),
+    ('table', 'outbox_copies', NULL),
+    ('function', 'outbox_copies_since', 'regclass'),
+    ('table', 'outbox_copy_times', NULL),
+    ('table', 'outbox_copying', NULL),
+    ('function', 'outbox_copying_starts', 'outbox_copying, interval'),
+    ('function', 'outbox_correct', 'uuid, jsonb, regclass'),
+    ('function', 'outbox_correct_pending', 'regclass, uuid[], bigint[], boolean, text[], text[], text[], jsonb[], jsonb[]'),
+    ('function', 'outbox_count_unsent', 'outbox_adoptions'),
+    ('function', 'outbox_create', 'text, text, text, text, integer'),
+    ('function', 'outbox_create_aliases', 'outbox_adoptions'),
+    ('function', 'outbox_create_function', 'regclass, text, regtype, text, text, text, text, regprocedure, text'),
+    ('function', 'outbox_create_overload', 'regclass, text, text, text, text, text, text'),
+    ('function', 'outbox_create_partitioned', 'text, text, integer, text, text, integer'),
+    ('function', 'outbox_create_partitions', 'regclass, integer, date'),
+    ('function', 'outbox_create_polling', 'regclass'),
+    ('function', 'outbox_create_replay_trigger', 'regclass'),
+    ('function', 'outbox_create_table', 'regclass, text, text'),
+    ('function', 'outbox_create_wrapper', 'regclass, text, text, text, text, text'),
+    ('function', 'outbox_describe_adoption', 'outbox_adoptions'),
+    ('function', 'outbox_discard', 'uuid[], regclass'),
+    ('function', 'outbox_discard_pending', 'regclass, uuid[], bigint[], boolean'),
+    ('function', 'outbox_discard_stale_marks', 'regclass'),
+    ('table', 'outbox_discarded', NULL),
+    ('function', 'outbox_drain_queue', 'outbox_adoptions'),
+    ('function', 'outbox_drop_partition', 'regclass, regclass, name[]'),
+    ('procedure', 'outbox_drop_partitions', 'regclass, interval, name[], integer'),
+    ('function', 'outbox_end_adoption', 'regclass, text'),
+    ('function', 'outbox_end_copying', 'text'),
+    ('function', 'outbox_end_repair', 'text, text'),
+    ('function', 'outbox_end_retirement', 'text, integer'),
+    ('function', 'outbox_entry', 'regclass'),
+    ('function', 'outbox_event_id', 'uuid, text'),
+    ('function', 'outbox_event_of_message', 'regclass, bytea, timestamp with time zone'),
+    ('function', 'outbox_event_of_row', 'regclass, jsonb'),
+    ('function', 'outbox_expired_partitions', 'regclass, interval, name[]'),
+    ('function', 'outbox_explicit_topics', 'regclass'),
+    ('table', 'outbox_fallback', NULL),
+    ('function', 'outbox_filter_obstacle', 'regclass, text, text'),
+    ('function', 'outbox_find_problem', 'regclass'),
+    ('function', 'outbox_flag_fallback', 'regclass, bigint[], uuid[], text[], boolean'),
+    ('function', 'outbox_forget_slots', 'text[]'),
+    ('function', 'outbox_function_name', 'regclass, text'),
+    ('table', 'outbox_gap_starts', NULL),
+    ('function', 'outbox_generate_functions', 'outbox_registry'),
+    ('function', 'outbox_generate_writers', 'outbox_registry'),
+    ('function', 'outbox_grants', 'regclass'),
+    ('function', 'outbox_has_copies', 'text'),
+    ('table', 'outbox_heartbeat', NULL),
+    ('table', 'outbox_held', NULL),
+    ('function', 'outbox_held_problem', 'regclass'),
+    ('table', 'outbox_held_slots', NULL),
+    ('function', 'outbox_highest_position', 'regclass'),
+    ('function', 'outbox_installed_objects', ''),
+    ('function', 'outbox_installed_version', ''),
+    ('function', 'outbox_is_forwarded', 'regclass'),
+    ('function', 'outbox_is_outbox', 'regclass'),
+    ('function', 'outbox_is_owned', 'regclass'),
+    ('function', 'outbox_is_plain_name', 'text'),
+    ('function', 'outbox_is_published', 'regclass, text'),
+    ('function', 'outbox_is_replaying', 'regclass, bigint'),
+    ('function', 'outbox_is_replaying_day', 'regclass, timestamp with time zone, timestamp with time zone'),
+    ('function', 'outbox_last_position', 'regclass'),
+    ('function', 'outbox_list_adopted', 'outbox_adoptions, text, text[]'),
+    ('function', 'outbox_map_adoption', 'regclass, regclass, jsonb, jsonb, text[], text, text'),
+    ('function', 'outbox_map_columns', 'regclass, jsonb, jsonb'),
+    ('function', 'outbox_map_headers', 'regclass, text[]'),
+    ('function', 'outbox_mark_published', 'integer, regclass, name, name, integer'),
+    ('function', 'outbox_mark_rows', 'integer, regclass, name, name, integer'),
+    ('function', 'outbox_marker_obstacle', 'outbox_adoptions'),
+    ('table', 'outbox_marks', NULL),
+    ('function', 'outbox_marks_await_read', 'regclass'),
+    ('function', 'outbox_merge_constraints', ''),
+    ('function', 'outbox_merge_headers', 'text, jsonb'),
+    ('function', 'outbox_missed_rows', 'regclass'),
+    ('function', 'outbox_need_owned', 'regclass'),
+    ('function', 'outbox_need_parked_table', 'text, regclass'),
+    ('function', 'outbox_needs_copies', 'text[], interval'),
+    ('function', 'outbox_note_gap', 'text, text'),
+    ('function', 'outbox_note_partition_ends', 'regclass'),
+    ('function', 'outbox_note_payloads', 'regclass, text, boolean'),
+    ('function', 'outbox_note_slot_skip', 'text'),
+    ('function', 'outbox_note_topics', 'regclass, text, text[]'),
+    ('function', 'outbox_note_undecodable', 'text'),
+    ('function', 'outbox_note_unmarked', ''),
+    ('function', 'outbox_notify', 'boolean, regclass'),
+    ('function', 'outbox_notify_relay', ''),
+    ('function', 'outbox_object_names', ''),
+    ('function', 'outbox_parked_table', 'regclass'),
+    ('table', 'outbox_partition_ends', NULL),
+    ('function', 'outbox_partition_kept_because', 'regclass, regclass, name[]'),
+    ('function', 'outbox_partition_open_because', 'regclass, timestamp with time zone'),
+    ('function', 'outbox_partition_undelivered', 'regclass, regclass, name[]'),
+    ('function', 'outbox_partitions', 'regclass'),
+    ('function', 'outbox_pause_writers', 'regclass, interval, timestamp with time zone, text'),
+    ('function', 'outbox_pending_events', 'regclass'),
+    ('function', 'outbox_plan_adoption', 'outbox_adoptions, text, text, boolean'),
+    ('function', 'outbox_plan_backlog', 'outbox_adoptions, boolean'),
+    ('function', 'outbox_polled_until', 'regclass'),
+    ('function', 'outbox_polling_register', 'regclass, boolean'),
+    ('function', 'outbox_properties', 'text'),
+    ('function', 'outbox_prove_slot', 'text, text, boolean'),
+    ('function', 'outbox_prune_flags', 'regclass'),
+    ('function', 'outbox_publication_entry', 'regclass, name, integer'),
+    ('table', 'outbox_quarantine_resolved', NULL),
+    ('table', 'outbox_quarantined', NULL),
+    ('function', 'outbox_queue_backlog', 'outbox_adoptions'),
+    ('function', 'outbox_queue_held', 'outbox_adoptions'),
+    ('function', 'outbox_queue_rows', 'outbox_adoptions, text, text, text'),
+    ('function', 'outbox_read_integer', 'bytea, integer, integer'),
+    ('function', 'outbox_read_slot', 'text, text, pg_lsn, name, oid[]'),
+    ('function', 'outbox_read_status', ''),
+    ('function', 'outbox_read_string', 'bytea'),
+    ('function', 'outbox_read_until', 'text'),
+    ('table', 'outbox_reads', NULL),
+    ('function', 'outbox_record_gap', 'text, text, boolean'),
+    ('function', 'outbox_recovery_deadline', ''),
+    ('function', 'outbox_recovery_slots', 'regclass'),
+    ('function', 'outbox_refuse', 'text, text, text'),
+    ('function', 'outbox_refuse_adoption', 'regclass, text, text'),
+    ('function', 'outbox_refuse_null', 'text, text, text'),
+    ('function', 'outbox_refuse_trigger', 'text, bigint, bigint'),
+    ('function', 'outbox_regenerate', 'regclass'),
+    ('table', 'outbox_registry', NULL),
+    ('function', 'outbox_relax_constraints', 'regclass'),
+    ('function', 'outbox_relay_obstacle', 'regclass, name, name, integer'),
+    ('function', 'outbox_relay_problem', 'regclass'),
+    ('function', 'outbox_relay_report', 'regclass, text, integer, text, integer'),
+    ('table', 'outbox_relay_topics', NULL),
+    ('function', 'outbox_release', 'uuid[], regclass'),
+    ('function', 'outbox_replay_as_copies', 'regclass, uuid[], timestamp with time zone[], jsonb'),
+    ('function', 'outbox_replay_cancel', 'regclass'),
+    ('function', 'outbox_replay_check', 'regclass'),
+    ('function', 'outbox_replay_check_payloads', 'regclass, uuid[]'),
+    ('function', 'outbox_replay_events', 'uuid[], text, text, text, timestamp with time zone, timestamp with time zone, regclass'),
+    ('function', 'outbox_replay_fits', 'text, text, jsonb'),
+    ('function', 'outbox_replay_obstacle', 'regclass'),
+    ('table', 'outbox_replay_queue', NULL),
+    ('function', 'outbox_replay_start', 'uuid[], text, text, text, timestamp with time zone, timestamp with time zone, regclass, text, text'),
+    ('function', 'outbox_replay_step', 'integer, regclass'),
+    ('function', 'outbox_replay_through_slot', 'regclass, uuid[], timestamp with time zone[], jsonb'),
+    ('function', 'outbox_replay_unmarked', ''),
+    ('table', 'outbox_replays', NULL),
+    ('function', 'outbox_report_adoption', 'outbox_adoptions'),
+    ('function', 'outbox_report_grants', 'regclass'),
+    ('function', 'outbox_require_sequence_ahead', 'regclass'),
+    ('function', 'outbox_resend', 'boolean, integer, regclass, name, name, integer'),
+    ('function', 'outbox_resend_rows', 'boolean, integer, regclass, name, name, integer'),
+    ('function', 'outbox_resolve_held', 'regclass, uuid[], boolean'),
+    ('function', 'outbox_restore_batch', 'outbox_registry, tid[], pg_lsn'),
+    ('function', 'outbox_restore_copies', 'text, integer'),
+    ('function', 'outbox_restore_events', 'text, text, pg_lsn, name'),
+    ('function', 'outbox_restore_shard', 'text, regclass, integer, integer, pg_lsn, integer, pg_lsn'),
+    ('function', 'outbox_resume_repaired', 'regclass, uuid[], boolean'),
+    ('function', 'outbox_role', 'text'),
+    ('function', 'outbox_rules', 'regclass'),
+    ('function', 'outbox_save_adoption', 'outbox_adoptions'),
+    ('function', 'outbox_secure_objects', 'text[]'),
+    ('function', 'outbox_secured_until', 'text'),
+    ('function', 'outbox_set_copy_after', 'text, regclass'),
+    ('function', 'outbox_set_relay', 'text, boolean, regclass'),
+    ('function', 'outbox_shard_filter', 'integer, integer'),
+    ('function', 'outbox_shard_name', 'text, integer, integer'),
+    ('function', 'outbox_shard_obstacle', 'regclass, text, text, text'),
+    ('view', 'outbox_shards', NULL),
+    ('function', 'outbox_slot_behind_because', 'name, pg_lsn'),
+    ('function', 'outbox_slot_check', 'regclass, text, text, text'),
+    ('function', 'outbox_slot_gone', 'name, integer'),
+    ('function', 'outbox_slot_made', 'name, name, boolean, integer'),
+    ('function', 'outbox_slot_skip', 'text'),
+    ('table', 'outbox_slots', NULL),
+    ('function', 'outbox_spill_obstacle', 'text'),
+    ('table', 'outbox_spills', NULL),
+    ('function', 'outbox_start_marks', 'regclass, name, name, integer'),
+    ('view', 'outbox_status', NULL),
+    ('function', 'outbox_take_slot', 'outbox_adoptions'),
+    ('function', 'outbox_takeover_problem', 'text, text'),
+    ('function', 'outbox_template_append', 'regclass, text, regproc'),
+    ('function', 'outbox_template_backlog', 'outbox_adoptions'),
+    ('function', 'outbox_template_backlog_order', 'outbox_adoptions'),
+    ('function', 'outbox_template_call', 'regclass, text'),
+    ('function', 'outbox_template_copy', 'regclass, text'),
+    ('function', 'outbox_template_copy_setting', 'regclass'),
+    ('function', 'outbox_template_emit', 'regclass, text, regproc, regproc'),
+    ('function', 'outbox_template_emit_refusal', 'regclass'),
+    ('function', 'outbox_template_events', ''),
+    ('function', 'outbox_template_fallback', 'regclass'),
+    ('function', 'outbox_template_fingerprint', 'outbox_adoptions'),
+    ('function', 'outbox_template_forwarder', 'outbox_adoptions'),
+    ('function', 'outbox_template_mapping', 'outbox_adoptions, text'),
+    ('function', 'outbox_template_marker', 'outbox_adoptions'),
+    ('function', 'outbox_template_order', 'outbox_adoptions'),
+    ('function', 'outbox_template_refusal', 'regclass, regproc, text'),
+    ('function', 'outbox_template_relay', 'regclass, text[], text[], text[]'),
+    ('function', 'outbox_template_topics', 'regclass'),
+    ('function', 'outbox_template_unsent', 'outbox_adoptions'),
+    ('function', 'outbox_template_waiting', 'outbox_adoptions'),
+    ('function', 'outbox_template_write', 'regclass, text, regproc'),
+    ('function', 'outbox_topic_condition', 'regclass'),
+    ('function', 'outbox_track_copies', 'text'),
+    ('function', 'outbox_try_adoption', 'outbox_adoptions, integer, interval, interval'),
+    ('function', 'outbox_unadopted_tables', 'text'),
+    ('table', 'outbox_unmarked', NULL),
+    ('function', 'outbox_uuidv7', ''),
+    ('function', 'outbox_wal_end', '')
+  ), home AS (SELECT $name$outbox_home$name$::regnamespace AS schema)
+  SELECT kind, name::name, arguments,
+    (SELECT oid::regclass FROM pg_class
+     WHERE relnamespace = schema AND relname = name::name
+       AND (kind = 'table' AND relkind IN ('r', 'p') OR kind = 'view' AND relkind = 'v')),
+    (SELECT oid::regprocedure FROM pg_proc
+     WHERE pronamespace = schema AND proname = name::name AND replace(oidvectortypes(proargtypes), schema || '.', '') = arguments)
+  FROM listed, home
+  UNION ALL
+  SELECT 'function', proname, '', NULL, pg_proc.oid::regprocedure FROM pg_proc JOIN home ON pronamespace = schema
+  WHERE proname ~ '^outbox_forward_[0-9a-f]{8}$' AND prorettype = 'trigger'::regtype AND prosecdef
+$function$;
+
+COMMENT ON FUNCTION outbox_installed_objects() IS
+  'Lists the tables, views and routines that all outboxes of this schema share, with the argument types of each routine. relation and routine are NULL if the object is missing. Each outbox in outbox_registry also has its table, its write functions and its table of parked events.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- scripts/migration sets the number. Roles without privileges read it from pg_proc, so that line must keep its form.
+CREATE FUNCTION outbox_installed_version() RETURNS integer
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT 24 -- of Outbox Connect
+$function$;
+
+COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the last outbox migration that this schema has.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_is_owned(outbox regclass) RETURNS boolean
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT EXISTS (SELECT FROM pg_class WHERE oid = outbox AND pg_has_role(relowner, 'USAGE'))
+$function$;
+
+COMMENT ON FUNCTION outbox_is_owned(regclass) IS
+  'Private: whether the current role has the privileges of the table''s owner.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_need_owned(outbox regclass) RETURNS void
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  IF outbox_home.outbox_entry(outbox) IS NULL OR NOT outbox_home.outbox_is_owned(outbox) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'wrong_object_type',
+      MESSAGE = format('%s is not a registered outbox of %I.', outbox, current_user),
+      HINT = 'Run admin/1_roles.sql for it.';
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_need_owned(regclass) IS
+  'Private: refuses a table whose triggers must not run with the owner''s privileges.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Released tools read this literal. Everything else uses outbox_installed_objects, because a name does not prove that
+-- an object is ours. Do not add names here: privileges.sql and outbox_secure_objects extend the installed list.
+CREATE FUNCTION outbox_object_names() RETURNS name[]
+LANGUAGE sql STABLE
+AS $function$
+  SELECT '{
+    outbox_accepts_binary, outbox_adopt, outbox_adopt_must_be_called_outside_a_transaction_block,
+    outbox_adoption_attempt, outbox_adoption_bypass, outbox_adoption_columns, outbox_adoption_condition,
+    outbox_adoption_fault, outbox_adoption_findings, outbox_adoption_flags, outbox_adoption_forward,
+    outbox_adoption_hand_back, outbox_adoption_has_marker, outbox_adoption_has_triggers, outbox_adoption_held,
+    outbox_adoption_id_problem, outbox_adoption_is_schedule, outbox_adoption_mentions, outbox_adoption_named,
+    outbox_adoption_of, outbox_adoption_order, outbox_adoption_order_columns, outbox_adoption_other_columns,
+    outbox_adoption_problem, outbox_adoption_queue, outbox_adoption_rows, outbox_adoption_state_columns,
+    outbox_adoption_step, outbox_adoption_tables, outbox_adoption_trial, outbox_adoption_trial_rows,
+    outbox_adoption_unique_keys, outbox_adoption_unmarked, outbox_adoption_waiting_index, outbox_adoption_warn_order,
+    outbox_adoptions, outbox_age, outbox_align_owners, outbox_allow_binary, outbox_allow_topics, outbox_allow_untyped,
+    outbox_alter_each, outbox_await_slot, outbox_await_transactions, outbox_await_writers, outbox_baseline, outbox_beat,
+    outbox_begin_repair, outbox_begin_retirement, outbox_cdc_check, outbox_cdc_confirm, outbox_cdc_confirm_reads,
+    outbox_cdc_copy, outbox_cdc_delivered, outbox_cdc_fallback, outbox_cdc_held_aggregates, outbox_cdc_held_among,
+    outbox_cdc_held_begin, outbox_cdc_held_changes, outbox_cdc_held_outcomes, outbox_cdc_held_page, outbox_cdc_hold,
+    outbox_cdc_keep_quarantined, outbox_cdc_messages_until, outbox_cdc_probe, outbox_cdc_probe_lost,
+    outbox_cdc_register, outbox_cdc_secured, outbox_cdc_settle_copies, outbox_cdc_spill, outbox_cdc_spill_confirm,
+    outbox_cdc_spill_reader, outbox_cdc_spill_state, outbox_cdc_spilled_delete, outbox_cdc_spilled_page,
+    outbox_cdc_spilled_place, outbox_cdc_standby_behind, outbox_cdc_undecodable, outbox_cdc_watch,
+    outbox_change_obstacle, outbox_change_shards, outbox_check_adoptions, outbox_check_arguments, outbox_check_event,
+    outbox_check_names, outbox_cleanup, outbox_cleanup_adopted, outbox_clear_gap, outbox_clear_quarantine,
+    outbox_cluster, outbox_column_type, outbox_confirmed, outbox_copies, outbox_copies_since, outbox_copy_times,
+    outbox_copying, outbox_copying_starts, outbox_correct, outbox_correct_pending, outbox_count_unsent, outbox_create,
+    outbox_create_aliases, outbox_create_function, outbox_create_overload, outbox_create_partitioned,
+    outbox_create_partitions, outbox_create_polling, outbox_create_replay_trigger, outbox_create_table,
+    outbox_create_wrapper, outbox_describe_adoption, outbox_discard, outbox_discard_pending, outbox_discard_stale_marks,
+    outbox_discarded, outbox_drain_queue, outbox_drop_partition, outbox_drop_partitions, outbox_end_adoption,
+    outbox_end_copying, outbox_end_repair, outbox_end_retirement, outbox_entry, outbox_event_id,
+    outbox_event_of_message, outbox_event_of_row, outbox_expired_partitions, outbox_explicit_topics, outbox_fallback,
+    outbox_filter_obstacle, outbox_find_problem, outbox_flag_fallback, outbox_forget_slots, outbox_function_name,
+    outbox_gap_starts, outbox_generate_functions, outbox_generate_writers, outbox_grants, outbox_has_copies,
+    outbox_heartbeat, outbox_held, outbox_held_problem, outbox_held_slots, outbox_highest_position, outbox_is_forwarded,
+    outbox_is_outbox, outbox_is_owned, outbox_is_plain_name, outbox_is_published, outbox_is_replaying,
+    outbox_is_replaying_day, outbox_last_position, outbox_list_adopted, outbox_map_adoption, outbox_map_columns,
+    outbox_map_headers, outbox_mark_published, outbox_mark_rows, outbox_marker_obstacle, outbox_marks,
+    outbox_marks_await_read, outbox_merge_constraints, outbox_merge_headers, outbox_missed_rows, outbox_need_owned,
+    outbox_need_parked_table, outbox_needs_copies, outbox_note_gap, outbox_note_partition_ends, outbox_note_payloads,
+    outbox_note_slot_skip, outbox_note_topics, outbox_note_undecodable, outbox_note_unmarked, outbox_notify,
+    outbox_notify_relay, outbox_object_names, outbox_parked_table, outbox_partition_ends, outbox_partition_kept_because,
+    outbox_partition_open_because, outbox_partition_undelivered, outbox_partitions, outbox_pause_writers,
+    outbox_pending_events, outbox_plan_adoption, outbox_plan_backlog, outbox_polled_until, outbox_polling_register,
+    outbox_properties, outbox_prove_slot, outbox_prune_flags, outbox_publication_entry, outbox_quarantine_resolved,
+    outbox_quarantined, outbox_queue_backlog, outbox_queue_held, outbox_queue_rows, outbox_read_integer,
+    outbox_read_slot, outbox_read_status, outbox_read_string, outbox_read_until, outbox_reads, outbox_record_gap,
+    outbox_recovery_deadline, outbox_recovery_slots, outbox_refuse, outbox_refuse_adoption, outbox_refuse_null,
+    outbox_refuse_trigger, outbox_regenerate, outbox_registry, outbox_relax_constraints, outbox_relay_obstacle,
+    outbox_relay_problem, outbox_relay_report, outbox_relay_topics, outbox_release, outbox_replay_as_copies,
+    outbox_replay_cancel, outbox_replay_check, outbox_replay_check_payloads, outbox_replay_events, outbox_replay_fits,
+    outbox_replay_obstacle, outbox_replay_queue, outbox_replay_start, outbox_replay_step, outbox_replay_through_slot,
+    outbox_replay_unmarked, outbox_replays, outbox_report_adoption, outbox_report_grants, outbox_require_sequence_ahead,
+    outbox_resend, outbox_resend_rows, outbox_resolve_held, outbox_restore_batch, outbox_restore_copies,
+    outbox_restore_event, outbox_restore_events, outbox_restore_shard, outbox_resume_repaired, outbox_role,
+    outbox_rules, outbox_save_adoption, outbox_secure_objects, outbox_secured_until, outbox_set_copy_after,
+    outbox_set_relay, outbox_shard_filter, outbox_shard_name, outbox_shard_obstacle, outbox_shards,
+    outbox_slot_behind_because, outbox_slot_check, outbox_slot_gone, outbox_slot_made, outbox_slot_skip, outbox_slots,
+    outbox_spill_obstacle, outbox_spills, outbox_start_marks, outbox_status, outbox_take_slot, outbox_takeover_problem,
+    outbox_template_append, outbox_template_backlog, outbox_template_backlog_order, outbox_template_call,
+    outbox_template_copy, outbox_template_copy_setting, outbox_template_emit, outbox_template_emit_refusal,
+    outbox_template_events, outbox_template_fallback, outbox_template_fingerprint, outbox_template_forwarder,
+    outbox_template_mapping, outbox_template_marker, outbox_template_order, outbox_template_refusal,
+    outbox_template_relay, outbox_template_topics, outbox_template_unsent, outbox_template_waiting,
+    outbox_template_write, outbox_topic_condition, outbox_track_copies, outbox_try_adoption, outbox_unadopted_tables,
+    outbox_unmarked, outbox_uuidv7, outbox_wal_end}'::pg_catalog.name[]
+$function$;
+
+COMMENT ON FUNCTION outbox_object_names() IS 'Private: the tables, views and routines that the migrations created for all outboxes.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- It only warns, because a service may depend on such a grant.
+CREATE FUNCTION outbox_report_grants(outbox regclass) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  other record;
+  displaced regrole;
+BEGIN
+  -- Released versions of admin/1_roles.sql end with this call, and know only the tables of their time. A caller that has
+  -- written nothing only wants the report.
+  IF pg_current_xact_id_if_assigned() IS NOT NULL THEN
+    displaced := outbox_home.outbox_align_owners();
+  END IF;
+  IF displaced IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = format('The installation of %s has its own roles, such as %s, and cannot belong to the shared role outbox_owner. Nothing was changed.', outbox, displaced),
+      HINT = 'Use outboxctl install or admin/1_roles.sql of the current release.';
+  END IF;
+
+  FOR other IN
+    SELECT role, string_agg(format('REVOKE ALL ON %s %s FROM %s CASCADE;', kind, names, role), ' ' ORDER BY kind) AS commands
+    FROM (
+      SELECT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END, kind, string_agg(name, ', ' ORDER BY name)
+      FROM outbox_home.outbox_grants(outbox) GROUP BY grantee, kind) AS granted (role, kind, names)
+    WHERE role NOT IN (
+      SELECT outbox_home.outbox_role(purpose)::text
+      FROM unnest('{owner, writer, inserter, relay, poller, monitor, housekeeper}'::text[]) AS purpose)
+    GROUP BY role ORDER BY role
+  LOOP
+    RAISE WARNING 'Role % has privileges on the tables or functions of %, from GRANT or ALTER DEFAULT PRIVILEGES. It may be able to write or read events.', other.role, outbox
+      USING HINT = 'Unless that is intended, run: ' || other.commands;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_report_grants(regclass) IS
+  'Private: completes a change of owner, and warns about each grantee that is not a role of admin/1_roles.sql.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_role(purpose text) RETURNS name
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT concat('outbox_', purpose, (
+    SELECT suffix FROM pg_class, substring(pg_get_userbyid(relowner) FROM '^outbox_owner(_[a-z0-9_]+)$') AS suffix
+    WHERE oid = $name$outbox_home.outbox$name$::regclass AND to_regrole('outbox_relay' || suffix) IS NOT NULL))::name
+$function$;
+
+COMMENT ON FUNCTION outbox_role(text) IS
+  'The name of this installation''s owner, writer, inserter, relay, poller, monitor or housekeeper role.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- It goes by name alone, which is safe only for the random name of a forwarder. New migrations use privileges.sql.
+CREATE FUNCTION outbox_secure_objects(names text[]) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  home oid;
+  owner regrole;
+  object text;
+BEGIN
+  SELECT relnamespace, relowner INTO STRICT home, owner FROM pg_class WHERE oid = $name$outbox_home.outbox$name$::regclass;
+  FOR object IN
+    SELECT 'ROUTINE ' || oid::regprocedure FROM pg_proc
+    WHERE pronamespace = home AND proname = ANY (names) AND pg_get_userbyid(proowner) = current_user
+    UNION ALL
+    SELECT 'TABLE ' || oid::regclass FROM pg_class WHERE relnamespace = home AND relname = ANY (names)
+  LOOP
+    EXECUTE format('REVOKE ALL ON %s FROM PUBLIC', object);
+    EXECUTE format('ALTER %s OWNER TO %s', object, owner);
+  END LOOP;
+  -- A function, unlike the rows of a table, is part of a schema-only dump.
+  EXECUTE format(
+    'CREATE OR REPLACE FUNCTION %s RETURNS name[] LANGUAGE sql STABLE AS %L', $name$outbox_home.outbox_object_names()$name$,
+    format('SELECT %L::pg_catalog.name[]', ARRAY(SELECT DISTINCT unnest(outbox_home.outbox_object_names() || names::name[]) ORDER BY 1)));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_secure_objects(text[]) IS
+  'Private: gives the objects of a migration the owner of table outbox and no public privileges, and adds them to outbox_object_names.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_create_partitioned(
+  schema_name text, table_name text, days_ahead integer DEFAULT 7,
+  slot_name text DEFAULT NULL, publication_name text DEFAULT NULL, shards integer DEFAULT NULL
+) RETURNS regclass
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  name text;
+BEGIN
+  IF table_name ~ '[^[:space:]]' IS NOT TRUE
+     OR NOT EXISTS (SELECT FROM pg_namespace WHERE nspname = schema_name AND nspname !~ '^pg_') THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_name',
+      MESSAGE = format('Partitioned outbox: expected a schema of database %I and a name for the table, found schema %L and table %L.',
+                       current_database(), schema_name, table_name),
+      HINT = 'Create the schema first, and give the names as they appear in the catalog, without quotes.';
+  END IF;
+  name := format('%I.%I', schema_name, table_name);
+
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  IF to_regclass(name) IS NULL THEN
+    EXECUTE format(
+      'CREATE TABLE %s (LIKE %s INCLUDING CONSTRAINTS INCLUDING DEFAULTS INCLUDING IDENTITY INCLUDING STORAGE INCLUDING COMPRESSION INCLUDING COMMENTS, PRIMARY KEY (id, created_at)) PARTITION BY RANGE (created_at)',
+      name, $name$outbox_home.outbox$name$);
+    EXECUTE format('CREATE INDEX ON %s (position) WHERE published_at IS NULL', name);
+    EXECUTE format('COMMENT ON TABLE %s IS %L', name,
+      'Events to publish on Kafka, partitioned by day. Write through the function with suffix _append, and run outbox_create_partitions every day.');
+  END IF;
+  PERFORM outbox_home.outbox_create_partitions(name::regclass, days_ahead, (now() AT TIME ZONE 'UTC')::date);
+  RETURN outbox_home.outbox_create(schema_name, table_name, slot_name, publication_name, shards);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_create_partitioned(text, text, integer, text, text, integer) IS
+  'Like outbox_create, for an outbox of retained events that is partitioned by day. It also creates the first partitions. The table name has at most 50 bytes.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- A new table that is attached, and not CREATE TABLE … PARTITION OF: that would lock out all writers.
+-- It is empty, so there is nothing to scan and no CHECK is needed to spare the scan.
+CREATE FUNCTION outbox_create_partitions(
+  outbox regclass, days_ahead integer DEFAULT 7, first_day date DEFAULT (now() AT TIME ZONE 'UTC')::date
+) RETURNS integer
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET timezone = 'UTC'
+SET datestyle = 'ISO'
+AS $function$
+DECLARE
+  default_partition regclass;
+  home regnamespace;
+  outbox_name name;
+  outbox_owner regrole;
+  gap tstzrange;
+  partition_name text;
+  made integer := 0;
+BEGIN
+  SELECT partition INTO default_partition FROM outbox_home.outbox_partitions(outbox) WHERE starts IS NULL;
+  IF FOUND THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = format('%s has a default partition: each new partition would lock and scan %s.', outbox, default_partition),
+      HINT = 'Detach it, create the partitions, then move its rows.';
+  END IF;
+  IF (days_ahead BETWEEN 0 AND 366 AND isfinite(first_day)) IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('Partitions of %s: expected 0 to 366 days ahead of a day, found %s days ahead of %s.',
+                       outbox, coalesce(days_ahead::text, 'NULL'), coalesce(first_day::text, 'NULL'));
+  END IF;
+  SELECT relnamespace, relname, relowner INTO STRICT home, outbox_name, outbox_owner FROM pg_class WHERE oid = outbox;
+  IF octet_length(outbox_name) > 50 THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_name',
+      MESSAGE = format('Partitioned outbox %s: expected a name of at most 50 bytes, found %s bytes.',
+                       outbox, octet_length(outbox_name)),
+      HINT = 'PostgreSQL truncates names to 63 bytes, and partitions are named <table>_p<yyyymmdd>.';
+  END IF;
+
+  -- Two calls at once would make the same partitions. Writers wait neither for this lock nor behind it.
+  EXECUTE format('LOCK TABLE ONLY %s IN SHARE UPDATE EXCLUSIVE MODE', outbox);
+
+  -- What counts is the bounds, not the names: somebody may have made partitions of other lengths.
+  FOR gap IN
+    SELECT unnest(tstzmultirange(tstzrange(day, day + interval '1 day')) - taken)
+    FROM generate_series(first_day::timestamptz, first_day::timestamptz + make_interval(days => days_ahead), interval '1 day') AS day,
+         (SELECT coalesce(range_agg(tstzrange(starts, ends)), '{}') FROM outbox_home.outbox_partitions(outbox)) AS partitions (taken)
+    ORDER BY 1
+  LOOP
+    SELECT format('%s.%I', home, candidate) INTO STRICT partition_name
+    FROM generate_series(0, 99) AS nr,
+         concat(outbox_name, to_char(lower(gap), '"_p"YYYYMMDD'), '_' || nullif(nr, 0)) AS candidate
+    WHERE to_regclass(format('%s.%I', home, candidate)) IS NULL
+    ORDER BY nr
+    LIMIT 1;
+    -- No INCLUDING IDENTITY: positions come from the parent.
+    EXECUTE format('CREATE TABLE %s (LIKE %s INCLUDING CONSTRAINTS INCLUDING DEFAULTS INCLUDING STORAGE INCLUDING COMPRESSION)', partition_name, outbox);
+    EXECUTE format('ALTER TABLE %s OWNER TO %s', partition_name, outbox_owner);
+    EXECUTE format('ALTER TABLE %s ATTACH PARTITION %s FOR VALUES FROM (%L) TO (%L)', outbox, partition_name, lower(gap), upper(gap));
+    made := made + 1;
+  END LOOP;
+  RETURN made;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_create_partitions(regclass, integer, date) IS
+  'Creates the missing daily (UTC) partitions from first_day to days_ahead days later, and returns their number. It blocks neither readers nor writers, and fills only the gaps between partitions of your own. A name that is taken gets a number. Run it daily: an event is rejected if its day has no partition.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- It commits after each step, which excludes SET clauses.
+CREATE PROCEDURE outbox_drop_partitions(outbox regclass, keep interval, slots name[], attempts integer DEFAULT 20)
+LANGUAGE plpgsql
+AS $procedure$
+DECLARE
+  expired CONSTANT regclass[] := ARRAY(SELECT partition FROM outbox_home.outbox_expired_partitions(outbox, keep, slots));
+  names CONSTANT text[] := expired;
+  attempts_left integer := attempts;
+  attempt record;
+BEGIN
+  IF (attempts >= 1) IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = pg_catalog.format('Partitions of %s: expected 1 or more attempts, found %s.', outbox, coalesce(attempts::text, 'NULL'));
+  END IF;
+  COMMIT;
+  SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+  PERFORM outbox_home.outbox_note_partition_ends(outbox);
+
+  FOR nr IN 1 .. pg_catalog.cardinality(expired) LOOP
+    LOOP
+      COMMIT;
+      SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+      attempt := outbox_home.outbox_drop_partition(outbox, expired[nr], slots);
+      COMMIT;
+      attempts_left := attempts_left - 1;
+      EXIT WHEN attempt.kept_because IS NULL OR NOT attempt.try_again OR attempts_left < 1;
+      PERFORM pg_catalog.pg_sleep(0.5); -- holds no lock
+    END LOOP;
+    IF attempt.kept_because IS NULL THEN
+      RAISE NOTICE 'Dropped partition %.', names[nr];
+    ELSE
+      RAISE WARNING 'Kept partition %: %.', names[nr], attempt.kept_because;
+    END IF;
+  END LOOP;
+END
+$procedure$;
+
+COMMENT ON PROCEDURE outbox_drop_partitions(regclass, interval, name[], integer) IS
+  'Drops the partitions that ended at least `keep` ago, hold only published rows, and are confirmed by every slot in `slots` (an empty array under polling). A warning explains each expired partition that stays. Attempts to lock the table are half a second apart. It commits after each step, so CALL it outside a transaction block.';
+
+CREATE FUNCTION outbox_note_partition_ends(outbox regclass) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  ended record;
+BEGIN
+  DELETE FROM outbox_home.outbox_partition_ends AS note
+  WHERE NOT EXISTS (SELECT FROM pg_class WHERE oid = note.partition AND relispartition)
+     OR EXISTS (
+       SELECT FROM outbox_home.outbox_partitions(outbox) AS found
+       WHERE found.partition = note.partition AND (found.ends, outbox_home.outbox_cluster()) IS DISTINCT FROM (note.ends, note.cluster));
+
+  FOR ended IN
+    SELECT found.partition, found.ends FROM outbox_home.outbox_partitions(outbox) AS found
+    WHERE found.ends <= now()
+      AND NOT EXISTS (SELECT FROM outbox_home.outbox_partition_ends AS note WHERE note.partition = found.partition)
+  LOOP
+    IF outbox_home.outbox_partition_open_because(ended.partition, ended.ends) IS NULL THEN
+      INSERT INTO outbox_home.outbox_partition_ends (partition, ends, cluster, lsn)
+      VALUES (ended.partition, ended.ends, outbox_home.outbox_cluster(), outbox_home.outbox_wal_end())
+      ON CONFLICT DO NOTHING;
+    END IF;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_note_partition_ends(regclass) IS 'Part of outbox_drop_partitions.';
+
+-- One attempt in one transaction. Never waits for long: all writers wait behind a waiting lock.
+CREATE FUNCTION outbox_drop_partition(
+  outbox regclass, candidate regclass, slots name[], OUT kept_because text, OUT try_again boolean
+)
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET lock_timeout = '100ms'
+AS $function$
+BEGIN
+  IF current_setting('transaction_isolation') <> 'read committed' THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'active_sql_transaction',
+      MESSAGE = 'outbox_drop_partition: expected READ COMMITTED, because it checks the rows after taking the lock.',
+      HINT = 'CALL outbox_drop_partitions.';
+  END IF;
+
+  try_again := true;
+  IF NOT pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_drop_partition', outbox::oid::bigint)) THEN
+    kept_because := 'another outbox_drop_partitions is running';
+    RETURN;
+  END IF;
+  kept_because := outbox_home.outbox_partition_kept_because(outbox, candidate, slots);
+  IF kept_because IS NOT NULL THEN
+    try_again := false;
+    RETURN;
+  END IF;
+
+  -- Whoever has used the table for a second may go on for an hour.
+  SELECT format('%s uses it%s',
+                coalesce('process ' || pid, 'a prepared transaction (see pg_prepared_xacts)'),
+                CASE WHEN xact_start IS NOT NULL THEN ' and has been in a transaction for longer than a second' END)
+  INTO kept_because
+  FROM pg_locks LEFT JOIN pg_stat_activity AS activity USING (pid)
+  WHERE locktype = 'relation' AND granted AND relation IN (outbox, candidate)
+    AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
+    AND pid IS DISTINCT FROM pg_backend_pid()
+    AND (xact_start < clock_timestamp() - interval '1 second') IS NOT FALSE
+  LIMIT 1;
+  IF FOUND THEN
+    RETURN;
+  END IF;
+
+  -- The parent first, as everybody does: the other way round there would be deadlocks.
+  BEGIN
+    EXECUTE format('LOCK TABLE ONLY %s IN ACCESS EXCLUSIVE MODE', outbox);
+    IF NOT EXISTS (SELECT FROM pg_inherits WHERE inhrelid = candidate AND inhparent = outbox) THEN
+      kept_because := format('it is no longer a partition of %s', outbox);
+      try_again := false;
+      RETURN;
+    END IF;
+    EXECUTE format('LOCK TABLE %s IN ACCESS EXCLUSIVE MODE', candidate);
+    kept_because := outbox_home.outbox_partition_kept_because(outbox, candidate, slots); -- nobody writes any more
+    IF kept_because IS NULL THEN
+      EXECUTE format('DROP TABLE %s', candidate);
+      DELETE FROM outbox_home.outbox_partition_ends WHERE partition = candidate;
+    END IF;
+    try_again := false;
+  EXCEPTION
+    WHEN lock_not_available THEN
+      kept_because := 'other transactions are using it continuously';
+    WHEN dependent_objects_still_exist THEN
+      kept_because := 'other objects depend on it: ' || SQLERRM;
+      try_again := false;
+  END;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_drop_partition(regclass, regclass, name[]) IS 'Part of outbox_drop_partitions.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_expired_partitions(
+  outbox regclass, keep interval, slots name[],
+  OUT partition regclass, OUT ends timestamptz, OUT kept_because text
+) RETURNS SETOF record
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET timezone = 'UTC' -- a day of keep has 24 hours
+AS $function$
+#variable_conflict use_column
+BEGIN
+  IF (keep >= interval '0' AND isfinite(keep)) IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('Partitions of %s: expected a retention period of 0 or more, found %s.', outbox, coalesce(keep::text, 'NULL'));
+  END IF;
+  IF slots IS NULL OR array_position(slots, NULL) IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('Partitions of %s: expected the names of all slots that must have confirmed them, found NULL.', outbox),
+      HINT = 'Give ''{outbox}'', or ''{}'' if no relay reads this outbox through a slot.';
+  END IF;
+
+  RETURN QUERY
+  SELECT partition, ends, outbox_home.outbox_partition_kept_because(outbox, partition, slots)
+  FROM outbox_home.outbox_partitions(outbox)
+  WHERE ends + keep <= now();
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_expired_partitions(regclass, interval, name[]) IS
+  'Lists the partitions that ended at least `keep` ago. kept_because is the reason why outbox_drop_partitions would keep one, or NULL.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_partition_kept_because(outbox regclass, candidate regclass, slots name[]) RETURNS text
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT nullif(concat_ws('; ', outbox_home.outbox_partition_undelivered(outbox, candidate, slots), (
+    SELECT 'it holds rows that wait for a replay' FROM outbox_home.outbox_partitions(outbox)
+    WHERE partition = candidate AND outbox_home.outbox_is_replaying_day(outbox, starts, ends))), '')
+$function$;
+
+COMMENT ON FUNCTION outbox_partition_kept_because(regclass, regclass, name[]) IS 'Part of outbox_drop_partitions.';
+
+-- All reasons against dropping a partition, or NULL.
+CREATE FUNCTION outbox_partition_undelivered(outbox regclass, candidate regclass, slots name[]) RETURNS text
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  upper_bound timestamptz;
+  partition_name text;
+  end_lsn pg_lsn;
+  unpublished bigint;
+  reasons text[];
+BEGIN
+  -- Its name, because the regclass of a table that is dropped meanwhile turns into a number.
+  SELECT ends, format('%s.%I', relnamespace::regnamespace, relname) INTO upper_bound, partition_name
+  FROM outbox_home.outbox_partitions(outbox) JOIN pg_class ON oid = partition
+  WHERE partition = candidate;
+  IF NOT FOUND THEN
+    RETURN format('it is no longer a partition of %s', outbox);
+  END IF;
+
+  SELECT lsn INTO end_lsn FROM outbox_home.outbox_partition_ends
+  WHERE partition = candidate AND ends = upper_bound AND cluster = outbox_home.outbox_cluster();
+  IF NOT FOUND THEN
+    reasons := ARRAY[coalesce(outbox_home.outbox_partition_open_because(candidate, upper_bound), 'its end LSN is not recorded yet')];
+  END IF;
+
+  BEGIN
+    EXECUTE format('SELECT min(position) FROM %s WHERE published_at IS NULL', partition_name) INTO unpublished;
+  EXCEPTION
+    WHEN undefined_table THEN
+      RETURN format('it is no longer a partition of %s', outbox);
+  END;
+  IF unpublished IS NOT NULL THEN
+    reasons := reasons || format('it holds rows that are not known to be published, the first at position %s', unpublished);
+  END IF;
+
+  reasons := reasons || ARRAY(SELECT outbox_home.outbox_slot_behind_because(slot, end_lsn) FROM unnest(slots) AS slot);
+  RETURN nullif(array_to_string(reasons, '; '), '');
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_partition_undelivered(regclass, regclass, name[]) IS 'Part of outbox_drop_partitions.';
+
+-- Why a slot has not confirmed everything before lsn, or NULL.
+CREATE FUNCTION outbox_slot_behind_because(slot name, lsn pg_lsn) RETURNS text
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT CASE
+    WHEN found.slot_name IS NULL THEN format('slot %I does not exist', slot)
+    WHEN found.database IS DISTINCT FROM current_database() OR found.confirmed_flush_lsn IS NULL
+    THEN format('slot %I is not a logical slot of this database, or is not ready', slot)
+    WHEN found.wal_status = 'lost' THEN format('slot %I is lost', slot)
+    WHEN found.confirmed_flush_lsn < lsn
+    THEN format('slot %I has confirmed %s, but must reach %s', slot, found.confirmed_flush_lsn, lsn)
+  END
+  FROM (VALUES (slot)) AS named (slot_name) LEFT JOIN pg_replication_slots AS found USING (slot_name)
+$function$;
+
+COMMENT ON FUNCTION outbox_slot_behind_because(name, pg_lsn) IS 'Part of outbox_drop_partitions.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- created_at is the start of the transaction: one that began before the end may still add a row.
+CREATE FUNCTION outbox_partition_open_because(partition regclass, ends timestamptz) RETURNS text
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT CASE
+    -- now(), because pg_stat_activity doesn't change any more once this transaction has looked at it.
+    WHEN (ends <= now()) IS NOT TRUE THEN 'it has not ended'
+    WHEN EXISTS (
+      SELECT FROM pg_locks
+      WHERE locktype = 'relation' AND relation = partition AND pid IS NULL
+        AND database = (SELECT oid FROM pg_database WHERE datname = current_database()))
+    THEN 'a prepared transaction has rows in it (see pg_prepared_xacts)'
+    ELSE (
+      SELECT CASE WHEN xact_start IS NOT NULL THEN format('process %s is in a transaction that began before the end', pid)
+             ELSE format('the transaction of process %s is hidden and may have begun before the end (GRANT pg_read_all_stats TO %I)', pid, current_user)
+             END
+      FROM pg_locks JOIN pg_stat_activity USING (pid)
+      WHERE locktype = 'virtualxid' AND mode = 'ExclusiveLock'
+        AND datname = current_database() AND pid <> pg_backend_pid()
+        AND backend_type IS DISTINCT FROM 'autovacuum worker'
+        AND (xact_start < ends OR xact_start IS NULL AND (query = '<insufficient privilege>' OR state = 'disabled'))
+      ORDER BY xact_start
+      LIMIT 1)
+  END
+$function$;
+
+COMMENT ON FUNCTION outbox_partition_open_because(regclass, timestamp with time zone) IS
+  'Part of outbox_drop_partitions.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_partitions(
+  outbox regclass, OUT partition regclass, OUT starts timestamptz, OUT ends timestamptz
+) RETURNS SETOF record
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+SET timezone = 'UTC' -- bounds are printed and read here
+SET datestyle = 'ISO'
+AS $function$
+BEGIN
+  IF NOT EXISTS (
+    SELECT FROM pg_partitioned_table AS partitioned JOIN pg_attribute AS key ON key.attrelid = partrelid
+    WHERE partrelid = outbox AND partstrat = 'r' AND partnatts = 1
+      AND key.attname = 'created_at' AND key.attnum = partattrs[0]) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'wrong_object_type',
+      MESSAGE = format('%s is not a partitioned outbox: expected a table that is partitioned by range of created_at.',
+                       coalesce(outbox::text, 'NULL')),
+      HINT = 'Create one with outbox_create_partitioned.';
+  END IF;
+
+  RETURN QUERY
+  SELECT inhrelid::regclass,
+         CASE bound[1] WHEN 'MINVALUE' THEN '-infinity' ELSE trim('''' FROM bound[1])::timestamptz END AS lower_bound,
+         CASE bound[2] WHEN 'MAXVALUE' THEN 'infinity' ELSE trim('''' FROM bound[2])::timestamptz END
+  FROM pg_inherits JOIN pg_class ON pg_class.oid = inhrelid,
+       LATERAL pg_get_expr(relpartbound, inhrelid) AS bounds,
+       LATERAL (SELECT regexp_match(bounds, '^FOR VALUES FROM \((.+)\) TO \((.+)\)$')) AS match (bound)
+  WHERE inhparent = outbox AND bounds IS NOT NULL -- as they are for a table that has just been dropped
+  ORDER BY lower_bound;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_partitions(regclass) IS
+  'Lists the partitions of an outbox. `starts` is inclusive and `ends` exclusive; both are NULL for a default partition.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_create_polling(outbox regclass DEFAULT 'outbox') RETURNS regclass
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, outbox_home, pg_temp
+AS $function$
+DECLARE
+  home text;
+  plain_name text;
+  owner regrole;
+  name text;
+BEGIN
+  PERFORM outbox_check_arguments('outbox_create_polling', 1, outbox);
+  SELECT c.relnamespace::regnamespace, c.relname::text || '_parked'::text, c.relowner::regrole INTO STRICT home, plain_name, owner
+  FROM pg_catalog.pg_class AS c WHERE c.oid OPERATOR(pg_catalog.=) outbox;
+  IF pg_catalog.octet_length(plain_name) > 63 THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_name',
+      MESSAGE = pg_catalog.format('outbox_create_polling: expected an outbox with a name of at most 56 bytes, found %s.', outbox),
+      HINT = 'PostgreSQL truncates names to 63 bytes, and the table of its parked events is named <table>_parked.';
+  END IF;
+
+  -- Two calls at once would both find no table.
+  PERFORM pg_catalog.pg_advisory_xact_lock(pg_catalog.hashtextextended('org.outboxconnect.outbox_create', 0));
+  IF outbox_parked_table(outbox) IS NOT NULL THEN
+    RETURN outbox_parked_table(outbox);
+  END IF;
+  name := pg_catalog.format('%s.%I', home, plain_name);
+  IF pg_catalog.to_regclass(name) IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'duplicate_table',
+      MESSAGE = pg_catalog.format('%s exists, and is not a table of parked events that belongs to %s.', name, owner),
+      HINT = pg_catalog.format('Outbox %s needs that name: rename the existing object, or change its owner with ALTER TABLE.', outbox);
+  END IF;
+
+  EXECUTE pg_catalog.format($sql$
+    CREATE TABLE %1$s (
+      event_id       uuid        PRIMARY KEY,
+      aggregate_type text        NOT NULL,
+      aggregate_id   text        NOT NULL,
+      reason         text        NOT NULL,
+      attempts       integer     NOT NULL DEFAULT 0,
+      first_at       timestamptz NOT NULL DEFAULT now(),
+      last_at        timestamptz NOT NULL DEFAULT now(),
+      state          text        NOT NULL CHECK (state IN ('retrying', 'parked', 'released'))
+    );
+    COMMENT ON TABLE %1$s IS
+      'Events that the polling relay could not publish. The relay maintains the rows; operators call outbox_release or outbox_discard.';
+    COMMENT ON COLUMN %1$s.event_id IS 'The ID of the event, whose row in the outbox is unchanged.';
+    COMMENT ON COLUMN %1$s.reason IS 'The violated rule or the class of the error. It contains no event data.';
+    COMMENT ON COLUMN %1$s.attempts IS 'Attempts to publish it. Each is counted when it starts, so a crash counts too.';
+    COMMENT ON COLUMN %1$s.first_at IS 'When the relay first failed to publish it.';
+    COMMENT ON COLUMN %1$s.last_at IS 'When the relay last tried.';
+    COMMENT ON COLUMN %1$s.state IS
+      'retrying, parked (the relay has stopped retrying) or released (an operator has requested a retry).';
+    $sql$, name);
+  EXECUTE pg_catalog.format('ALTER TABLE %s OWNER TO %s', name, owner);
+  RETURN name::regclass;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_create_polling(regclass) IS
+  'Creates and returns the table <table>_parked, which the polling relay needs, unless it exists. Run admin/1_roles.sql afterwards.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Only what is parked: the relay may just be sending an event in another state.
+CREATE FUNCTION outbox_discard(event_ids uuid[], outbox regclass DEFAULT 'outbox')
+RETURNS integer
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  parked CONSTANT regclass := outbox_home.outbox_need_parked_table('outbox_discard'::text, outbox);
+  discarded uuid[] := '{}';
+  unknown text;
+BEGIN
+  IF event_ids IS NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = 'outbox_discard: expected the ids of parked events, found NULL.',
+      HINT = format('Pass the ID of each event to discard. They are listed in %s, and by outboxctl parked list.', coalesce(parked, $name$outbox_home.outbox_held$name$));
+  END IF;
+
+  IF parked IS NOT NULL THEN
+    EXECUTE format(
+      'WITH discarded AS (DELETE FROM %s WHERE event_id = ANY ($1) AND state = ''parked'' RETURNING event_id)
+       SELECT ARRAY(TABLE discarded)', parked)
+    INTO STRICT discarded USING event_ids;
+  END IF;
+  IF pg_relation_size($name$outbox_home.outbox_held$name$) > 0 THEN
+    discarded := discarded || outbox_home.outbox_resolve_held(outbox, event_ids, true);
+  END IF;
+  SELECT coalesce(given.id::text, 'NULL') INTO unknown
+  FROM unnest(event_ids) AS given (id) WHERE (given.id = ANY (discarded)) IS NOT TRUE LIMIT 1;
+  IF FOUND THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('outbox_discard: expected the ids of parked events, found %s, which is not parked.', unknown),
+      HINT = format('Look for it in %s: only events in state parked can be discarded. Nothing has been changed.', coalesce(parked, $name$outbox_home.outbox_held$name$));
+  END IF;
+
+  EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND published_at IS NULL', outbox) USING discarded;
+  -- Released versions of admin/1_roles.sql grant nothing on outbox_discarded.
+  IF has_table_privilege($name$outbox_home.outbox_discarded$name$, 'INSERT') THEN
+    -- Cleanup has deleted these events since.
+    EXECUTE format(
+      'DELETE FROM %s AS old WHERE outbox_table = $1 AND NOT EXISTS (SELECT FROM %s WHERE id = old.id)',
+      $name$outbox_home.outbox_discarded$name$, outbox)
+    USING outbox;
+    INSERT INTO outbox_home.outbox_discarded SELECT outbox, unnest(discarded) ON CONFLICT DO NOTHING;
+  ELSE
+    RAISE WARNING USING
+      MESSAGE = format('outbox_discard: %I may not record discarded events, so a replay can send these.', current_user),
+      HINT = 'Run outboxctl install, or the current admin/1_roles.sql.';
+  END IF;
+  RETURN cardinality(discarded);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_discard(uuid[], regclass) IS
+  'Gives up parked events, so that later events of their aggregates follow. A retained row is marked as published, and a replay sends it only by its ID; a transient event is gone. Returns their number. It changes nothing if one of them neither is parked nor waits for its topic.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- The parameters are named as the arguments of the public functions, and errors name the one that was called.
+CREATE FUNCTION outbox_need_parked_table(called text, outbox regclass)
+RETURNS regclass
+LANGUAGE plpgsql
+STABLE
+SET search_path = pg_catalog, outbox_home, pg_temp
+AS $function$
+DECLARE
+  parked CONSTANT regclass := outbox_parked_table(outbox);
+BEGIN
+  PERFORM outbox_check_arguments(called, 1, outbox);
+  IF parked IS NULL AND (outbox_entry(outbox)).relay IS DISTINCT FROM 'cdc' AND pg_catalog.pg_relation_size('outbox_held') = 0 THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'undefined_table',
+      MESSAGE = pg_catalog.format('%s: outbox %s has no table of parked events.', called, outbox),
+      HINT = 'Create it with outbox_create_polling.';
+  END IF;
+  RETURN parked;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_need_parked_table(text, regclass) IS 'Part of outbox_release and outbox_discard.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Writers queue behind a lock that waits, so it gives up; but not before the server has sent an autovacuum
+-- away that is in its way (deadlock_timeout, 1 s).
+CREATE FUNCTION outbox_notify(enabled boolean, outbox regclass DEFAULT 'outbox') RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET lock_timeout = '2s'
+SET search_path = pg_catalog, outbox_home, pg_temp
+AS $function$
+DECLARE
+  is_enabled CONSTANT boolean := EXISTS (
+    SELECT FROM pg_catalog.pg_trigger AS t
+    WHERE t.tgrelid OPERATOR(pg_catalog.=) outbox AND t.tgname = 'outbox_notify'::name
+      AND t.tgfoid IN (SELECT oid FROM pg_catalog.pg_proc WHERE proname = 'outbox_notify_relay'::name));
+BEGIN
+  PERFORM outbox_check_arguments('outbox_notify', 1, outbox);
+  IF enabled IS NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = 'outbox_notify: expected enabled to be true or false, found NULL.',
+      HINT = 'Pass true to make writers notify the polling relay, or false to rely on polling alone.';
+  END IF;
+
+  IF enabled AND NOT is_enabled THEN
+    EXECUTE pg_catalog.format(
+      'CREATE TRIGGER outbox_notify AFTER INSERT ON %s FOR EACH STATEMENT EXECUTE FUNCTION outbox_notify_relay()', outbox);
+  ELSIF is_enabled AND NOT enabled THEN
+    EXECUTE pg_catalog.format('DROP TRIGGER outbox_notify ON %s', outbox);
+  END IF;
+EXCEPTION
+  WHEN lock_not_available THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'lock_not_available',
+      MESSAGE = pg_catalog.format('outbox_notify: nothing was changed, because other transactions have locked %s for 2 seconds.', outbox),
+      HINT = 'Call it again when no long transaction writes to the table.';
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_notify(boolean, regclass) IS
+  'Creates or drops the trigger that wakes the polling relay at each commit with new events, on channel outbox.<oid>. It waits at most 2 seconds for its lock. PostgreSQL serializes notifying commits across the server, and PREPARE TRANSACTION rejects them. Transient events notify too, so use it only with polling.';
+
+-- An empty payload: PostgreSQL sends equal notifications of a transaction once. Without a SET clause, which
+-- would cost each insert more; so all names are qualified.
+CREATE FUNCTION outbox_notify_relay() RETURNS trigger
+LANGUAGE plpgsql VOLATILE
+AS $function$
+BEGIN
+  PERFORM pg_catalog.pg_notify(pg_catalog.concat('outbox.', TG_RELID), '');
+  RETURN NULL;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_notify_relay() IS 'Part of outbox_notify.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Only one of the outbox's owner: in a schema where others may create, they could have put one there.
+CREATE FUNCTION outbox_parked_table(outbox regclass) RETURNS regclass
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, outbox_home, pg_temp
+AS $function$
+  SELECT parked.oid::regclass
+  FROM pg_catalog.pg_class AS owned
+  JOIN pg_catalog.pg_class AS parked
+    ON parked.relnamespace = owned.relnamespace AND parked.relowner = owned.relowner AND parked.relkind = 'r'
+       AND parked.relname::text = owned.relname::text || '_parked'::text
+  JOIN pg_catalog.pg_attribute AS attribute
+    ON attribute.attrelid = parked.oid AND NOT attribute.attisdropped
+       AND attribute.attname = ANY ('{event_id, aggregate_type, aggregate_id, reason, attempts, first_at, last_at, state}'::name[])
+  WHERE owned.oid OPERATOR(pg_catalog.=) outbox
+  GROUP BY parked.oid HAVING pg_catalog.count(*) = 8
+$function$;
+
+COMMENT ON FUNCTION outbox_parked_table(regclass) IS
+  'Returns the table of parked events of an outbox, or NULL if it has none.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_polled_until(outbox regclass, OUT oldest timestamptz, OUT oldest_sendable timestamptz)
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  parked CONSTANT regclass := outbox_home.outbox_parked_table(outbox);
+  first_row CONSTANT text :=
+    'SELECT coalesce((SELECT created_at FROM %s AS event WHERE published_at IS NULL %s ORDER BY position LIMIT 1), ''infinity'')';
+BEGIN
+  EXECUTE format(first_row, outbox, '') INTO oldest;
+  oldest_sendable := oldest;
+  IF parked IS NOT NULL THEN
+    EXECUTE format(first_row, outbox, format('AND NOT EXISTS (SELECT FROM %s WHERE event_id = event.id AND state = ''parked'')', parked))
+    INTO oldest_sendable;
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_polled_until(regclass) IS 'Private: part of outbox_status.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_polling_register(outbox regclass, carries_bytes boolean DEFAULT NULL) RETURNS text
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  registered CONSTANT text := (outbox_home.outbox_entry(outbox)).relay;
+BEGIN
+  IF registered IS NULL THEN
+    RETURN NULL;
+  ELSIF NOT outbox_home.outbox_is_owned(outbox) THEN
+    RETURN format('%s does not belong to %I, so its relay cannot be registered. Run admin/1_roles.sql for it.', outbox, current_user);
+  ELSIF registered IN ('unknown', 'cdc') THEN
+    PERFORM outbox_home.outbox_set_relay(CASE registered WHEN 'cdc' THEN 'switching' ELSE 'polling' END::text, false, outbox);
+  END IF;
+  PERFORM outbox_home.outbox_note_payloads(outbox, 'polling relay'::text, carries_bytes);
+  PERFORM outbox_home.outbox_prune_flags(outbox);
+  RETURN outbox_home.outbox_relay_problem(outbox);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_polling_register(regclass, boolean) IS
+  'Private: registers the polling relay, and returns a warning for its log or NULL.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_release(event_ids uuid[] DEFAULT NULL, outbox regclass DEFAULT 'outbox') RETURNS integer
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  parked CONSTANT regclass := outbox_home.outbox_need_parked_table('outbox_release'::text, outbox);
+  released integer := 0;
+BEGIN
+  IF parked IS NOT NULL THEN
+    EXECUTE format(
+      'UPDATE %s SET state = ''released'', attempts = 0
+       WHERE state <> ''released'' AND ($1 IS NULL OR event_id = ANY ($1))', parked)
+    USING event_ids;
+    GET DIAGNOSTICS released = ROW_COUNT;
+  END IF;
+  IF pg_relation_size($name$outbox_home.outbox_held$name$) > 0 THEN
+    released := released + cardinality(outbox_home.outbox_resolve_held(outbox, event_ids, false));
+  END IF;
+  RETURN released;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_release(uuid[], regclass) IS
+  'Makes the relay retry these parked events, or all of them, and resets their attempts. Returns their number.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Kafka Connect stops a task asynchronously.
+CREATE FUNCTION outbox_await_slot(slot text) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  deadline CONSTANT timestamptz := outbox_home.outbox_recovery_deadline();
+  reader integer;
+BEGIN
+  LOOP
+    reader := (SELECT active_pid FROM pg_replication_slots WHERE slot_name = slot);
+    EXIT WHEN reader IS NULL;
+    IF clock_timestamp() > deadline THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'object_in_use',
+        MESSAGE = format('Slot "%s" is still in use by process %s. The slot was not changed.', slot, reader),
+        HINT = 'Stop the connector that reads it, then run this file again.';
+    END IF;
+    PERFORM pg_sleep(0.1);
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_await_slot(text) IS 'Private: part of the files in recovery/.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Includes transactions that have not written yet. The second round catches those that the first saw being prepared.
+CREATE FUNCTION outbox_await_transactions(slot text) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  deadline CONSTANT timestamptz := outbox_home.outbox_recovery_deadline();
+  awaited text[];
+BEGIN
+  FOR round IN 1 .. 2 LOOP
+    awaited := NULL;
+    LOOP
+      PERFORM pg_stat_clear_snapshot();
+      awaited := ARRAY(
+        SELECT name FROM (
+          SELECT format('transaction %s of process %s', virtualxid, pid) FROM pg_locks JOIN pg_stat_activity USING (pid)
+          WHERE locktype = 'virtualxid' AND virtualxid = virtualtransaction
+            AND datname = current_database() AND usesysid IS NOT NULL AND pid <> pg_backend_pid()
+          UNION ALL
+          SELECT format('prepared transaction %L', gid) FROM pg_prepared_xacts WHERE database = current_database()
+        ) AS open (name)
+        WHERE awaited IS NULL OR name = ANY (awaited));
+      EXIT WHEN awaited = '{}';
+      IF clock_timestamp() > deadline THEN
+        RAISE EXCEPTION USING
+          ERRCODE = 'object_in_use',
+          MESSAGE = format('Cannot read slot "%s" to its end while %s is open. The slot was not changed.', slot, awaited[1]),
+          HINT = 'Let it finish, then run this file again. Until then, writers keep their rows.';
+      END IF;
+      PERFORM pg_sleep(0.05);
+    END LOOP;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_await_transactions(text) IS 'Private: part of the files in recovery/.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_begin_repair(slot text) RETURNS void
+LANGUAGE sql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  -- Another reader has moved the slot, so writers may have stopped copying. That is unknown once the slot is dropped.
+  UPDATE outbox_home.outbox_copying SET healthy_age = NULL WHERE slot_name = slot AND outbox_home.outbox_slot_skip(slot) IS NOT NULL;
+  INSERT INTO outbox_home.outbox_slots (slot_name, in_repair) VALUES (slot, true)
+  ON CONFLICT (slot_name) DO UPDATE SET in_repair = true
+$function$;
+
+COMMENT ON FUNCTION outbox_begin_repair(text) IS 'Private: part of the files in recovery/.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_begin_retirement(slot text, publication text) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  heartbeat CONSTANT regclass := $name$outbox_home.outbox_heartbeat$name$;
+  code CONSTANT text := outbox_home.outbox_slot_check(heartbeat, slot, publication, NULL::text);
+  outbox regclass;
+BEGIN
+  IF code IN ('slot_invalidated', 'slot_in_repair', 'slot_undecodable')
+     OR code = 'publication_missing' AND current_setting('server_version_num')::integer < 180000 THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = format('The events cannot be copied, because %s. Nothing was changed.',
+                       outbox_home.outbox_shard_obstacle(heartbeat, slot, publication, NULL::text)),
+      HINT = 'Run recovery/repair_slot.sql first.';
+  END IF;
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  -- Retiring a slot must not hide an earlier gap.
+  PERFORM outbox_home.outbox_note_slot_skip(slot);
+  IF code = 'slot_missing' THEN
+    PERFORM outbox_home.outbox_end_repair(slot, publication);
+  END IF;
+  FOR outbox IN
+    UPDATE outbox_home.outbox_registry SET retired_after = outbox_home.outbox_last_position(outbox_table)
+    WHERE retired_after IS NULL AND outbox_table IN (
+      SELECT outbox_table FROM outbox_home.outbox_shards
+      WHERE slot_name = slot
+        AND (relay = 'cdc' OR code = 'publication_missing' OR outbox_home.outbox_is_published(outbox_table, publication_name)))
+    RETURNING outbox_table
+  LOOP
+    PERFORM outbox_home.outbox_regenerate(outbox);
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_begin_retirement(text, text) IS 'Private: part of the files in recovery/.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_clear_gap(outbox regclass DEFAULT NULL) RETURNS boolean
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  DELETE FROM outbox_home.outbox_gap_starts WHERE outbox_table = outbox OR outbox IS NULL;
+  UPDATE outbox_home.outbox_registry SET possible_gap = NULL, possible_gap_at = NULL
+  WHERE (outbox_table = outbox OR outbox IS NULL) AND possible_gap IS NOT NULL;
+  RETURN FOUND;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_clear_gap(regclass) IS
+  'Acknowledges the possible gap that outbox_status shows for an outbox, or for all outboxes. Returns whether there was one.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- The slot is now either decodable or gone.
+CREATE FUNCTION outbox_end_repair(slot text, publication text) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  is_gone CONSTANT boolean := NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot);
+BEGIN
+  IF is_gone THEN
+    PERFORM outbox_home.outbox_slot_gone(slot::name, 1);
+  ELSE
+    PERFORM outbox_home.outbox_note_slot_skip(slot);
+    INSERT INTO outbox_home.outbox_slots (slot_name, decodable_with)
+    VALUES (slot, (SELECT oid FROM pg_publication WHERE pubname = publication))
+    ON CONFLICT (slot_name) DO UPDATE SET decodable_with = excluded.decodable_with, undecodable_at = NULL, in_repair = false;
+  END IF;
+  -- Without OutboxCdcSource, nothing shows that a slot was recreated by hand. With no marks, every unpublished row is resent.
+  DELETE FROM outbox_home.outbox_marks
+  WHERE outbox_table IN (SELECT outbox_table FROM outbox_home.outbox_shards WHERE slot_name = slot AND (is_gone OR relay <> 'cdc'));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_end_repair(text, text) IS 'Private: part of the files in recovery/.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_event_of_message(outbox regclass, content bytea, committed_at timestamptz) RETURNS json
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  message jsonb;
+BEGIN
+  message := convert_from(content, 'UTF8');
+  RETURN (
+    SELECT json_object_agg(key, value) FROM jsonb_each(message || jsonb_build_object('created_at', committed_at))
+    WHERE key IN ('id', 'aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers')
+       OR key = 'created_at' AND (SELECT relkind = 'r' FROM pg_class WHERE oid = outbox) -- its partition may be gone
+    HAVING num_nulls((message ->> 'id')::uuid, message ->> 'aggregate_type', message ->> 'aggregate_id', message ->> 'event_type',
+                     message -> 'payload', message ->> 'headers') = 0);
+EXCEPTION WHEN data_exception THEN
+  RETURN NULL;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_event_of_message(regclass, bytea, timestamp with time zone) IS
+  'Private: a logical decoding message as outbox_copies stores it, or NULL if it is not an event.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_event_of_row(outbox regclass, column_texts jsonb) RETURNS json
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  RETURN (
+    SELECT json_object_agg(key, CASE WHEN typoutput IN ('json_out'::regproc, 'jsonb_out'::regproc) THEN value::json ELSE to_json(value) END)
+    FROM jsonb_each_text(column_texts) JOIN pg_attribute ON attrelid = outbox AND attname = key::name JOIN pg_type ON pg_type.oid = atttypid
+    -- While a publication lacks event columns, writers keep their rows.
+    HAVING column_texts ?& '{id, aggregate_type, aggregate_id, event_type, payload, headers}');
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_event_of_row(regclass, jsonb) IS
+  'Private: a decoded insert as outbox_copies stores it, or NULL.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Called when the undelivered events of the slots are in the tables, in the transaction that drops the slots.
+CREATE FUNCTION outbox_forget_slots(slots text[]) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  entry outbox_home.outbox_registry;
+BEGIN
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  FOR entry IN
+    SELECT * FROM outbox_home.outbox_registry
+    WHERE outbox_table IN (
+      SELECT outbox_table FROM outbox_home.outbox_shards
+      WHERE slot_name = ANY (slots) AND outbox_home.outbox_is_published(outbox_table, publication_name))
+  LOOP
+    IF entry.retired_after IS NULL THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'object_not_in_prerequisite_state',
+        MESSAGE = format('The writers of %s rely on slot "%s" again. The slot was not changed.', entry.outbox_table, entry.slot_name),
+        HINT = 'Another session ran admin/3_slot.sql or added an outbox. Run this file again.';
+    END IF;
+    -- The slots have delivered the retained rows that they saw and no longer hold.
+    IF entry.relay = 'cdc' THEN
+      EXECUTE format(
+        'UPDATE %s AS event SET published_at = now()
+         WHERE published_at IS NULL AND position > $1 AND position <= $2
+           AND NOT EXISTS (SELECT FROM %s WHERE (outbox_table, position, id) = ($3, event.position, event.id))
+           AND NOT EXISTS (SELECT FROM %s AS held WHERE (held.event_id, held.outbox_table) = (event.id, $3))',
+        entry.outbox_table, $name$outbox_home.outbox_fallback$name$, $name$outbox_home.outbox_held$name$)
+      USING outbox_home.outbox_baseline(entry.outbox_table, entry.slot_name::name, entry.publication_name::name, entry.shards),
+            entry.retired_after, entry.outbox_table;
+    END IF;
+    DELETE FROM outbox_home.outbox_marks WHERE outbox_table = entry.outbox_table;
+  END LOOP;
+  PERFORM outbox_home.outbox_end_copying(slot) FROM unnest(slots) AS slot;
+  DELETE FROM outbox_home.outbox_slots WHERE slot_name = ANY (slots);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_forget_slots(text[]) IS 'Private: part of the files in recovery/.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_note_gap(slot text, reason text) RETURNS void
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  PERFORM outbox_home.outbox_record_gap(slot, reason, false);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_note_gap(text, text) IS 'Private: records a possible gap for the outboxes of a slot.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_note_undecodable(slot text) RETURNS void
+LANGUAGE sql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT outbox_home.outbox_record_gap(
+    slot, format('slot "%s" was undecodable, and recovery skipped the changes that were written without its publication', slot), true);
+  UPDATE outbox_home.outbox_slots SET relay_lsn = NULL WHERE slot_name = slot;
+  DELETE FROM outbox_home.outbox_marks
+  WHERE outbox_table IN (SELECT outbox_table FROM outbox_home.outbox_shards WHERE slot_name = slot);
+$function$;
+
+COMMENT ON FUNCTION outbox_note_undecodable(text) IS 'Private: part of the files in recovery/.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- The inserts into some tables, and the transactional messages, that a slot holds up to an LSN. It consumes nothing. The
+-- message formats are those of the logical replication protocol, version 1. "reader" is a role that may replicate.
+CREATE FUNCTION outbox_read_slot(slot text, publication text, upto pg_lsn, reader name, tables oid[])
+RETURNS TABLE(change_lsn pg_lsn, committed_at timestamptz, table_oid oid, column_texts jsonb, prefix text, content bytea)
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET client_encoding = 'UTF8'
+AS $function$
+DECLARE
+  callers_role CONSTANT name := current_user;
+  changes NO SCROLL CURSOR FOR
+    SELECT lsn, data FROM pg_logical_slot_peek_binary_changes(
+      slot::name, upto, NULL, 'proto_version', '1', 'publication_names', quote_ident(publication), 'messages', 'true');
+  columns_of jsonb := '{}'; -- column names by table OID
+  columns text[];
+  message bytea;
+  rest bytea;
+  size integer;
+BEGIN
+  -- The first FETCH decodes everything.
+  EXECUTE format('SET LOCAL ROLE %I', reader);
+  OPEN changes;
+  FETCH changes INTO change_lsn, message;
+  EXECUTE format('SET LOCAL ROLE %I', callers_role);
+
+  WHILE message IS NOT NULL LOOP
+    table_oid := NULL;
+    prefix := NULL;
+    content := NULL;
+    CASE chr(get_byte(message, 0))
+      WHEN 'B' THEN -- final LSN, commit time in microseconds since 2000
+        committed_at := to_timestamp(946684800 + outbox_home.outbox_read_integer(message, 10, 8) / 1e6);
+      WHEN 'R' THEN -- OID, schema, table, replica identity, column count; per column: flags, name, type, modifier
+        rest := substr((outbox_home.outbox_read_string((outbox_home.outbox_read_string(substr(message, 6))).rest)).rest, 4);
+        columns := '{}';
+        WHILE rest <> '' LOOP
+          SELECT substr(field.rest, 9), columns || field.value INTO rest, columns
+          FROM outbox_home.outbox_read_string(substr(rest, 2)) AS field;
+        END LOOP;
+        columns_of := columns_of || jsonb_build_object(outbox_home.outbox_read_integer(message, 2, 4), columns);
+      WHEN 'I' THEN -- OID, 'N', column count; per column: 'n' for NULL, or 't', length, text
+        table_oid := outbox_home.outbox_read_integer(message, 2, 4);
+        IF table_oid = ANY (tables) THEN
+          columns := ARRAY(SELECT jsonb_array_elements_text(columns_of -> table_oid::text));
+          rest := substr(message, 9);
+          column_texts := '{}';
+          FOR i IN 1 .. cardinality(columns) LOOP
+            size := CASE chr(get_byte(rest, 0)) WHEN 't' THEN outbox_home.outbox_read_integer(rest, 2, 4) END;
+            column_texts := column_texts || jsonb_build_object(columns[i], convert_from(substr(rest, 6, size), 'UTF8'));
+            rest := substr(rest, coalesce(6 + size, 2));
+          END LOOP;
+          IF NOT column_texts @> '{"aggregate_type": "outbox-probe", "event_type": "org.outboxconnect.Probe"}' THEN
+            RETURN NEXT;
+          END IF;
+        END IF;
+      WHEN 'M' THEN -- flags, LSN, prefix, length, content
+        IF get_byte(message, 1) = 1 THEN
+          SELECT field.value, substr(field.rest, 5) INTO prefix, content FROM outbox_home.outbox_read_string(substr(message, 11)) AS field;
+          column_texts := NULL;
+          RETURN NEXT;
+        END IF;
+      ELSE -- commit, type, origin, and changes other than inserts
+    END CASE;
+    FETCH changes INTO change_lsn, message;
+  END LOOP;
+  CLOSE changes;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_read_slot(text, text, pg_lsn, name, oid[]) IS 'Private: part of the files in recovery/.';
+
+-- Reads a big-endian integer, which is unsigned unless it has 8 bytes. The first byte is number 1.
+CREATE FUNCTION outbox_read_integer(data bytea, first integer, bytes integer) RETURNS bigint
+LANGUAGE sql IMMUTABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT ('x' || lpad(encode(substr(data, first, bytes), 'hex'), 16, '0'))::bit(64)::bigint
+$function$;
+
+COMMENT ON FUNCTION outbox_read_integer(bytea, integer, integer) IS 'Private: part of the files in recovery/.';
+
+-- Splits the next field off a pgoutput message: a string that ends with a zero byte.
+CREATE FUNCTION outbox_read_string(INOUT rest bytea, OUT value text)
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT substr(rest, terminator + 1), convert_from(substr(rest, 1, terminator - 1), 'UTF8')
+  FROM position('\x00'::bytea IN rest) AS terminator
+$function$;
+
+COMMENT ON FUNCTION outbox_read_string(bytea) IS 'Private: part of the files in recovery/.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_record_gap(slot text, reason text, is_slot_loss boolean) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  noted CONSTANT timestamptz := clock_timestamp();
+  entry outbox_home.outbox_registry;
+  copied_since timestamptz;
+BEGIN
+  FOR entry IN
+    SELECT registered.* FROM outbox_home.outbox_registry AS registered JOIN outbox_home.outbox_shards AS shard USING (outbox_table)
+    WHERE shard.slot_name = slot AND shard.relay <> 'polling'
+      -- An outbox has a slot name by default, also if it never uses a slot.
+      AND (shard.relay <> 'unknown' OR EXISTS (SELECT FROM pg_publication_rel WHERE prrelid = shard.outbox_table)
+           OR EXISTS (SELECT FROM pg_publication WHERE pubname = shard.publication_name AND puballtables)
+           OR NOT EXISTS (SELECT FROM pg_publication WHERE pubname = shard.publication_name))
+    FOR UPDATE OF registered
+  LOOP
+    SELECT greatest(starts, enabled_at) INTO copied_since
+    FROM outbox_home.outbox_copying AS state,
+      outbox_home.outbox_copying_starts(state, (SELECT copy_after FROM outbox_home.outbox_copy_times WHERE outbox_table = entry.outbox_table)) AS starts
+    WHERE is_slot_loss AND slot_name = slot AND starts IS NOT NULL AND relay_cluster = outbox_home.outbox_cluster()
+      -- The migration may have been unable to regenerate the write functions.
+      AND EXISTS (
+        SELECT FROM pg_class JOIN pg_proc ON pronamespace = relnamespace AND proname = (relname || '_write')::name
+        WHERE pg_class.oid = entry.outbox_table AND strpos(prosrc, outbox_home.outbox_template_copy_setting(entry.outbox_table)) > 0)
+      -- Whoever may delete rows can write transient events without the functions, and so without copies.
+      AND NOT EXISTS (
+        SELECT FROM pg_class, aclexplode(relacl) AS granted
+        WHERE oid = entry.outbox_table AND privilege_type = 'DELETE' AND grantee <> relowner
+          AND pg_get_userbyid(grantee) !~ '^outbox_housekeeper(_|$)');
+    CONTINUE WHEN copied_since <= outbox_home.outbox_secured_until(slot);
+
+    UPDATE outbox_home.outbox_registry SET possible_gap = reason, possible_gap_at = noted WHERE outbox_table = entry.outbox_table;
+    INSERT INTO outbox_home.outbox_gap_starts (outbox_table, since)
+    SELECT entry.outbox_table, min(secured) FROM outbox_home.outbox_shards, outbox_home.outbox_secured_until(slot_name) AS secured
+    WHERE outbox_table = entry.outbox_table AND entry.possible_gap IS NULL AND outbox_home.outbox_is_plain_name(entry.publication_name)
+    HAVING count(secured) = count(*) AND count(*) > 0
+    ON CONFLICT DO NOTHING;
+    -- The period includes an earlier gap that has not been cleared.
+    UPDATE outbox_home.outbox_gap_starts
+    SET noted_at = noted,
+        until = greatest(least(copied_since, noted), CASE WHEN noted_at = entry.possible_gap_at THEN until ELSE entry.possible_gap_at END)
+    WHERE outbox_table = entry.outbox_table;
+  END LOOP;
+  UPDATE outbox_home.outbox_copying SET read_from = NULL, copied_lsn = NULL WHERE slot_name = slot AND is_slot_loss;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_record_gap(text, text, boolean) IS
+  'Private: records a possible gap for the outboxes of a slot. If the slot has lost its events, the gap omits the time with safety copies, and those become due.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_recovery_deadline() RETURNS timestamptz
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT clock_timestamp() + coalesce(nullif(current_setting('outbox.recovery_timeout', true), ''), '60s')::interval
+$function$;
+
+COMMENT ON FUNCTION outbox_recovery_deadline() IS 'Private: part of the files in recovery/.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- The slots of an outbox, or those that the settings name, after checking that they are safe to work on.
+CREATE FUNCTION outbox_recovery_slots(outbox regclass) RETURNS SETOF jsonb
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
+  base_slot CONSTANT text := coalesce(nullif(current_setting('outbox.slot_name', true), ''), entry.slot_name);
+  base_publication CONSTANT text := coalesce(nullif(current_setting('outbox.publication_name', true), ''), entry.publication_name);
+  shard_count CONSTANT integer := coalesce(nullif(current_setting('outbox.shards', true), '')::integer, entry.shards);
+  registered regclass[] := '{}';
+  home regnamespace;
+  slot text;
+  publication text;
+  refusal text;
+BEGIN
+  IF entry IS NULL THEN
+    RETURN;
+  END IF;
+  FOR home IN SELECT pronamespace FROM pg_proc WHERE proname = 'outbox_recovery_slots' AND pg_get_userbyid(proowner) = current_user LOOP
+    EXECUTE format('SELECT $1 || array_agg(outbox_table) FROM %s.outbox_registry', home) INTO registered USING registered;
+  END LOOP;
+
+  FOR shard IN 0 .. shard_count - 1 LOOP
+    slot := outbox_home.outbox_shard_name(base_slot, shard_count, shard);
+    publication := outbox_home.outbox_shard_name(base_publication, shard_count, shard);
+    refusal := CASE
+      -- With a wrong publication, a slot would look undecodable or empty. An outbox can have left a slot, though.
+      WHEN NOT EXISTS (
+             SELECT FROM outbox_home.outbox_shards WHERE outbox_table = outbox AND slot_name = slot AND publication_name = publication)
+           AND (EXISTS (SELECT FROM outbox_home.outbox_shards WHERE slot_name = slot AND publication_name <> publication)
+                OR NOT outbox_home.outbox_is_published(outbox, publication)
+                OR NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot))
+        THEN format('Outbox %s does not write to slot "%s" and publication "%s".', outbox, slot, publication)
+      WHEN EXISTS (
+        SELECT FROM pg_replication_slots
+        WHERE slot_name = slot AND (database = current_database() AND plugin = 'pgoutput' AND NOT temporary) IS NOT TRUE)
+        THEN format('Slot "%s" is not a permanent pgoutput slot of database %I.', slot, current_database())
+    END;
+    IF refusal IS NOT NULL THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'invalid_parameter_value',
+        MESSAGE = refusal || ' Nothing was changed.',
+        HINT = 'Check the database. Unset outbox.slot_name, outbox.publication_name and outbox.shards to use the registered values.';
+    END IF;
+
+    SELECT string_agg(class.oid::regclass::text, ', ') INTO refusal
+    FROM pg_class AS class
+    WHERE class.relkind IN ('r', 'p') AND class.oid::regclass <> ALL (registered)
+      AND outbox_home.outbox_is_published(class.oid::regclass, publication) AND outbox_home.outbox_is_outbox(class.oid::regclass);
+    IF refusal IS NOT NULL THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'object_not_in_prerequisite_state',
+        MESSAGE = format('Publication "%s" contains unregistered outboxes, whose events would be lost: %s. Nothing was changed.', publication, refusal),
+        HINT = 'Run all migrations and admin/1_roles.sql in their schemas, or register them with outbox_create.';
+    END IF;
+    RETURN NEXT jsonb_build_object('slot_name', slot, 'publication', publication, 'relay', entry.relay);
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_recovery_slots(regclass) IS 'Private: part of the files in recovery/.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_resend(
+  keep_rows boolean, batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox',
+  slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL) RETURNS integer
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
+  polling_hint CONSTANT text := CASE entry.relay WHEN 'polling' THEN
+    'The polling relay sends unpublished rows by itself. To send published events again, run outboxctl replay.' END;
+  obstacle text;
+  resent integer;
+BEGIN
+  IF NOT keep_rows AND entry.relay IN ('polling', 'switching') THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = format('outbox_resend: no row was sent, because the relay of %s is "%s", and a polling relay needs the rows.', outbox, entry.relay),
+      HINT = coalesce(polling_hint, 'Pass keep_rows => true, or finish the switch to CDC with outbox_set_relay. The rows are unchanged.');
+  ELSIF entry.retired_after IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = format('outbox_resend: no row was sent, because the slot of %s has been retired.', outbox),
+      HINT = coalesce(polling_hint, 'Run admin/2_publication.sql and admin/3_slot.sql first. The rows are unchanged.');
+  ELSIF entry.relay = 'polling' AND keep_rows AND batch > 0 THEN
+    -- outbox_resend_rows refuses too, but its hint would create a slot that nothing reads.
+    obstacle := outbox_home.outbox_relay_obstacle(outbox, slot, publication, shards);
+    IF obstacle IS NOT NULL THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'object_not_in_prerequisite_state',
+        MESSAGE = format('outbox_resend: no row was sent, because %s.', obstacle),
+        HINT = polling_hint;
+    END IF;
+  END IF;
+  PERFORM outbox_home.outbox_discard_stale_marks(outbox);
+  IF keep_rows THEN
+    PERFORM outbox_home.outbox_require_sequence_ahead(outbox);
+  END IF;
+  resent := outbox_home.outbox_resend_rows(
+    keep_rows, batch, outbox, coalesce(slot, entry.slot_name::name, 'outbox'),
+    coalesce(publication, entry.publication_name::name, 'outbox'), coalesce(shards, entry.shards, 1));
+  IF resent < batch AND has_function_privilege($name$outbox_home.outbox_prune_flags(regclass)$name$, 'EXECUTE') THEN
+    PERFORM outbox_home.outbox_prune_flags(outbox);
+  END IF;
+  RETURN resent;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_resend(boolean, integer, regclass, name, name, integer) IS
+  'Sends up to `batch` unpublished rows through the slot again, with the same IDs and in the order of `position`, and returns their number. Repeat until it returns 0. With keep_rows => true it takes only rows that the slot has not seen; with false it takes all, and deletes them. It refuses unless the slot works. Slot, publication and shards default to the registered ones.';
+
+-- A resent row takes a new position. Unless that is above the baseline, it would be resent again.
+CREATE FUNCTION outbox_require_sequence_ahead(outbox regclass) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  highest bigint;
+BEGIN
+  PERFORM outbox_home.outbox_check_arguments('outbox_resend'::text, 1, outbox);
+  highest := outbox_home.outbox_highest_position(outbox);
+  IF highest > outbox_home.outbox_last_position(outbox) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = format('outbox_resend: no row was sent, because %s has a row at position %s, which is above its sequence.', outbox, highest),
+      HINT = format('Run SELECT setval(%1$L, %2$s) WHERE nextval(%1$L) < %2$s, then resend again.', pg_get_serial_sequence(outbox::text, 'position'), highest);
+  END IF;
+  -- The sequence was restarted after the baseline was taken.
+  UPDATE outbox_home.outbox_marks SET baseline = highest, noted_positions = NULL, noted_lsn = NULL
+  WHERE outbox_table = outbox AND baseline > outbox_home.outbox_last_position(outbox);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_require_sequence_ahead(regclass) IS 'Private: part of outbox_resend.';
+
+-- There is no default for keep_rows, so that nobody deletes a retained history by accident.
+CREATE FUNCTION outbox_resend_rows(keep_rows boolean, batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', shards integer DEFAULT 1)
+RETURNS integer
+LANGUAGE plpgsql
+SET enable_seqscan = off
+SET search_path = pg_catalog, outbox_home, pg_temp
+AS $function$
+DECLARE
+  obstacle text;
+  last_kept bigint := 9223372036854775807;
+  columns text;
+  taken bigint;
+  resent_ids uuid[];
+  deleted bigint;
+BEGIN
+  PERFORM outbox_check_arguments('outbox_resend', batch, outbox);
+  IF keep_rows IS NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = 'outbox_resend: expected keep_rows to be true or false, found NULL.',
+      HINT = 'True for an outbox whose rows are kept (RETAINED), false for one whose rows are deleted at once (TRANSIENT).';
+  END IF;
+
+  obstacle := outbox_relay_obstacle(outbox, slot, publication, shards);
+  IF obstacle IS NULL AND keep_rows THEN
+    -- The slot delivers the rows above the baseline. This lock also blocks outbox_mark_published.
+    IF outbox_baseline(outbox, slot, publication, shards) IS NULL THEN
+      PERFORM outbox_start_marks(outbox, slot, publication, shards);
+    END IF;
+    SELECT mark.baseline INTO STRICT last_kept FROM outbox_marks AS mark
+    WHERE mark.outbox_table OPERATOR(pg_catalog.=) outbox FOR UPDATE;
+  END IF;
+
+  IF obstacle IS NULL THEN
+    SELECT pg_catalog.string_agg(pg_catalog.quote_ident(attribute.attname), ', ' ORDER BY attribute.attnum) INTO columns
+    FROM pg_catalog.pg_attribute AS attribute
+    WHERE attribute.attrelid OPERATOR(pg_catalog.=) outbox AND attribute.attnum > 0 AND NOT attribute.attisdropped
+      AND attribute.attidentity = '' AND attribute.attgenerated = '' AND attribute.attname <> 'published_at'::name;
+    -- The sort reads all of "kept" before the first insert, so no id is there twice. Rows that will be
+    -- deleted again get published_at, as those of outbox_write do.
+    EXECUTE pg_catalog.format(
+      'WITH taken AS (
+         SELECT id FROM %1$s AS event
+         WHERE published_at IS NULL AND position <= $1 %3$s
+         ORDER BY position LIMIT $2
+         FOR UPDATE),
+       kept AS (
+         DELETE FROM %1$s
+         WHERE id = ANY (ARRAY(SELECT id FROM taken)) AND published_at IS NULL AND position <= $1
+         RETURNING *),
+       resent AS (
+         INSERT INTO %1$s (%2$s, published_at)
+         SELECT %2$s, CASE WHEN NOT $3 THEN created_at END FROM kept ORDER BY position
+         RETURNING id)
+       SELECT (SELECT pg_catalog.count(*) FROM taken), pg_catalog.array_agg(id) FROM resent', outbox, columns,
+      CASE WHEN pg_catalog.pg_relation_size('outbox_held') > 0 THEN
+        'AND NOT EXISTS (SELECT FROM outbox_held AS held WHERE held.event_id = event.id AND held.outbox_table OPERATOR(pg_catalog.=) $4 OFFSET 0)' END)
+    INTO taken, resent_ids
+    USING last_kept, batch, keep_rows, outbox;
+    IF taken <> coalesce(pg_catalog.cardinality(resent_ids), 0) THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'triggered_action_exception',
+        MESSAGE = pg_catalog.format('outbox_resend: deleted %s rows of %s, but reinserted %s.',
+                                    taken, outbox, coalesce(pg_catalog.cardinality(resent_ids), 0)),
+        HINT = 'Look for a trigger on the table that skips rows: an event would be lost. Nothing has been changed.';
+    END IF;
+    IF NOT keep_rows THEN
+      EXECUTE pg_catalog.format('DELETE FROM %s WHERE id = ANY ($1) AND published_at = created_at', outbox) USING resent_ids;
+      GET DIAGNOSTICS deleted = ROW_COUNT;
+    END IF;
+    IF deleted <> taken THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'triggered_action_exception',
+        MESSAGE = pg_catalog.format('outbox_resend: sent %s rows of %s, but could delete only %s of them.', taken, outbox, deleted),
+        HINT = 'Look for a trigger on the table that keeps or changes rows. Nothing has been changed.';
+    END IF;
+    -- Large rows take their time, and the slot may have been lost meanwhile.
+    obstacle := outbox_relay_obstacle(outbox, slot, publication, shards);
+  END IF;
+
+  IF obstacle IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = pg_catalog.format('outbox_resend: no row was sent, because %s.', obstacle),
+      HINT = 'Run admin/2_publication.sql and admin/3_slot.sql first. The rows are unchanged.';
+  END IF;
+  RETURN coalesce(pg_catalog.cardinality(resent_ids), 0);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_resend_rows(boolean, integer, regclass, name, name, integer) IS
+  'Private: part of outbox_resend.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Copies the events that a slot holds up to an LSN into their outbox tables.
+CREATE FUNCTION outbox_restore_events(slot text, publication text, upto pg_lsn, reader name) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  outboxes CONSTANT oid[] := ARRAY(SELECT oid FROM outbox_home.outbox_registry JOIN pg_class ON pg_class.oid = outbox_table);
+  -- Rises in commit order, and stays below the commit record of the event.
+  flag_lsn pg_lsn := (SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = slot);
+  change record;
+  outbox regclass;
+  found_event json;
+BEGIN
+  PERFORM outbox_home.outbox_restore_copies(slot, NULL::integer) WHERE outbox_home.outbox_has_copies(slot); -- what the slot has skipped is older
+  FOR change IN SELECT * FROM outbox_home.outbox_read_slot(slot, publication, upto, reader, outboxes) LOOP
+    IF change.prefix IS NULL THEN
+      outbox := change.table_oid;
+      found_event := outbox_home.outbox_event_of_row(outbox, change.column_texts);
+    ELSE
+      -- Every slot sees every message. Take the ones that OutboxCdcSource would accept.
+      SELECT outbox_table INTO outbox
+      FROM outbox_home.outbox_registry
+      JOIN pg_class AS class ON class.oid = outbox_table
+      JOIN pg_namespace AS home ON home.oid = class.relnamespace
+      WHERE change.prefix = concat('outbox.', home.nspname, '.', class.relname);
+      CONTINUE WHEN NOT FOUND OR (change.committed_at <= outbox_home.outbox_cdc_messages_until(slot, publication, change.prefix)) IS NOT TRUE;
+      found_event := outbox_home.outbox_event_of_message(outbox, change.content, change.committed_at);
+      IF found_event IS NULL THEN
+        RAISE WARNING 'Skipped a logical decoding message with prefix "%": it is not an event.', change.prefix;
+      END IF;
+    END IF;
+    CONTINUE WHEN found_event IS NULL;
+    flag_lsn := greatest(flag_lsn + 1, change.change_lsn);
+    INSERT INTO outbox_home.outbox_copies (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
+    VALUES (outbox, 0, 0, flag_lsn, 0, change.committed_at, (found_event ->> 'id')::uuid, found_event);
+  END LOOP;
+  PERFORM outbox_home.outbox_restore_shard(slot, registered::regclass, 0, 0, flag_lsn + 1, NULL::integer, NULL::pg_lsn) FROM unnest(outboxes) AS registered;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_restore_events(text, text, pg_lsn, name) IS 'Private: part of the files in recovery/.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_restore_shard(
+  slot text, outbox regclass, of_shards integer, of_shard integer, before pg_lsn, max_rows integer, flag_lsn pg_lsn) RETURNS bigint
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
+AS $function$
+DECLARE
+  batch tid[];
+  reached pg_lsn := '0/0';
+  restored bigint := 0;
+BEGIN
+  WHILE (restored >= max_rows) IS NOT TRUE LOOP
+    SELECT array_agg(ctid), '0/0'::pg_lsn + max(lsn - '0/0') INTO batch, reached
+    FROM (
+      SELECT ctid, lsn FROM outbox_home.outbox_copies
+      WHERE outbox_table = outbox AND shards = of_shards AND shard = of_shard AND lsn >= reached AND lsn < before
+      ORDER BY lsn, tiebreaker LIMIT least(max_rows, 10000)) AS due;
+    EXIT WHEN batch IS NULL;
+    IF outbox_home.outbox_restore_batch(outbox_home.outbox_entry(outbox), batch, flag_lsn) > 0 THEN
+      PERFORM outbox_home.outbox_note_gap(slot, format('recovery dropped events of %s that repeat the ID of another event with different content', outbox));
+    END IF;
+    restored := restored + cardinality(batch);
+  END LOOP;
+  RETURN restored;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_restore_shard(text, regclass, integer, integer, pg_lsn, integer, pg_lsn) IS
+  'Private: restores the copies of one shard before an LSN, oldest first. Each row is due at flag_lsn, or else where it was written.';
+
+CREATE FUNCTION outbox_restore_batch(entry outbox_registry, copies tid[], flag_lsn pg_lsn) RETURNS bigint
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off SET enable_nestloop = off
+AS $function$
+DECLARE
+  defaults text;
+  columns text;
+  hstores text;
+  repeats bigint;
+BEGIN
+  -- A default can depend on the writer's session, so it is evaluated only where it is needed.
+  SELECT string_agg(CASE WHEN fill IS NULL THEN 'NULL' ELSE format('CASE WHEN event -> %L IS NULL THEN %s END', attname, fill) END, ', ' ORDER BY attnum),
+         string_agg(quote_ident(attname), ', ' ORDER BY attnum)
+           FILTER (WHERE attgenerated = '' AND attname NOT IN ('payload', 'position', 'published_at')),
+         -- to_json makes an object of an hstore, which that type cannot read. Of two equal keys, the last counts.
+         string_agg(format($sql$|| CASE json_typeof(event -> %1$L) WHEN 'object' THEN concat(',', to_json(%1$L::text), ':', (
+           SELECT to_json(concat(%2$s.hstore(array_agg(key), array_agg(value)))) FROM json_each_text(event -> %1$L))) ELSE '' END$sql$,
+           attname, typnamespace::regnamespace), ' ') FILTER (WHERE typname = 'hstore')
+  INTO defaults, columns, hstores
+  FROM pg_attribute JOIN pg_type ON pg_type.oid = atttypid LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum),
+  LATERAL (SELECT CASE
+    WHEN attgenerated <> '' OR attname IN ('headers', 'position') THEN NULL
+    WHEN attidentity <> '' THEN format('nextval(%L)', pg_get_serial_sequence(attrelid::regclass::text, attname))
+    ELSE pg_get_expr(adbin, adrelid) END) AS own (fill)
+  WHERE attrelid = entry.outbox_table AND attnum > 0 AND NOT attisdropped;
+
+  -- A second row for a held or spilled event would change its place. Negative positions put the rows before all that writers have left in the table.
+  EXECUTE format($restore$
+    WITH taken AS (DELETE FROM %2$s WHERE ctid = ANY ($2) RETURNING lsn, tiebreaker, event_id AS id, event),
+    numbered AS (
+      SELECT *, row_number() OVER (PARTITION BY id ORDER BY lsn, tiebreaker) = 1 AS is_first FROM taken
+      WHERE NOT EXISTS (SELECT FROM %6$s AS held WHERE held.event_id = taken.id AND held.outbox_table::oid::bigint = $1::oid::bigint OFFSET 0)),
+    existing AS (
+      SELECT id, position, aggregate_type, aggregate_id, event_type, payload, headers, published_at FROM %1$s
+      WHERE id = ANY (ARRAY(SELECT id FROM taken))),
+    inserted AS (
+      INSERT INTO %1$s (%4$s, payload, position) OVERRIDING SYSTEM VALUE
+      SELECT %4$s, coalesce(payload, 'null'), outbox_position
+      FROM (
+        SELECT (restored).*, number + (
+                 SELECT coalesce(max(position), -4611686018427387904) FROM %1$s WHERE published_at IS NULL AND position < 0) AS outbox_position
+        FROM (
+          SELECT json_populate_record(ROW(%5$s)::%1$s, %7$s) AS restored, row_number() OVER (ORDER BY lsn, tiebreaker) AS number
+          FROM numbered WHERE is_first AND id NOT IN (SELECT id FROM existing) OFFSET 0) AS parsed) AS restored
+      RETURNING id, position, aggregate_type, aggregate_id, event_type, payload, headers, published_at),
+    stored AS (SELECT *, false AS existed FROM inserted UNION ALL SELECT *, true FROM existing),
+    flagged AS (
+      INSERT INTO %3$s (outbox_table, lsn, position, id, shard_hash, system_identifier, retained)
+      SELECT $1, coalesce($3, lsn), position, id, hashtextextended(aggregate_id, 0) & 9223372036854775807,
+             (SELECT system_identifier FROM pg_control_system()), existed
+      FROM stored JOIN numbered USING (id) WHERE $4 AND is_first AND published_at IS NULL
+      ON CONFLICT DO NOTHING)
+    SELECT count(*) FROM numbered LEFT JOIN stored USING (id)
+    WHERE CASE WHEN is_first AND NOT existed THEN false
+      ELSE (event ->> 'aggregate_type', event ->> 'aggregate_id', event ->> 'event_type', (event -> 'payload')::jsonb, (event -> 'headers')::jsonb)
+        IS DISTINCT FROM (aggregate_type, aggregate_id, event_type, payload, headers) END$restore$,
+    entry.outbox_table, $name$outbox_home.outbox_copies$name$, $name$outbox_home.outbox_fallback$name$, columns, defaults, $name$outbox_home.outbox_held$name$,
+    coalesce('(left(event::text, -1) ' || hstores || $sql$ || '}')::json$sql$, 'event'))
+  INTO repeats USING entry.outbox_table, copies, flag_lsn, entry.relay <> 'polling';
+  RETURN repeats;
+EXCEPTION WHEN integrity_constraint_violation OR data_exception OR syntax_error OR undefined_object THEN -- their details contain the event
+  RAISE EXCEPTION USING
+    ERRCODE = SQLSTATE,
+    MESSAGE = format('Cannot restore an undelivered event, because %s does not accept it: %s. No event is lost.',
+                     entry.outbox_table, CASE WHEN starts_with(SQLSTATE, '23') OR SQLSTATE = '42704' THEN SQLERRM ELSE 'a value does not fit its column' END),
+    HINT = 'Drop or relax that constraint, default or column until the restored events are delivered, and repeat this step.';
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_restore_batch(outbox_registry, tid[], pg_lsn) IS
+  'Private: turns safety copies into fallback rows, unless their events are held. Returns how many it dropped, because the table has another event with their ID.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_slot_gone(slot name DEFAULT 'outbox', shards integer DEFAULT 1) RETURNS boolean
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  gone text;
+  was_known boolean := false;
+BEGIN
+  FOR gone IN
+    DELETE FROM outbox_home.outbox_slots AS known
+    WHERE known.slot_name IN (SELECT outbox_home.outbox_shard_name(slot::text, shards, shard) FROM generate_series(0, shards - 1) AS shard)
+      AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = known.slot_name AND s.wal_status <> 'lost')
+    RETURNING known.slot_name
+  LOOP
+    PERFORM outbox_home.outbox_record_gap(gone, format('slot "%s" was dropped or invalidated, with any events that it had not delivered', gone), true);
+    was_known := true;
+  END LOOP;
+  -- Before a new slot exists, which would deliver the restored rows again and have to retain their WAL.
+  FOR gone IN SELECT outbox_home.outbox_shard_name(slot::text, shards, shard) FROM generate_series(0, shards - 1) AS shard LOOP
+    IF outbox_home.outbox_has_copies(gone) THEN
+      PERFORM outbox_home.outbox_restore_copies(gone, NULL::integer);
+      was_known := true;
+    END IF;
+  END LOOP;
+  DELETE FROM outbox_home.outbox_marks AS mark WHERE mark.slot_name = slot AND mark.shards = outbox_slot_gone.shards;
+  RETURN FOUND OR was_known;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_slot_gone(name, integer) IS
+  'For a missing or invalidated slot, restores the safety copies and discards what outbox_mark_published has recorded. Returns whether there was anything. If you create a slot without admin/3_slot.sql, call it and commit beforehand.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_slot_made(slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', only_without_marks boolean DEFAULT false, shards integer DEFAULT 1) RETURNS integer
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  outbox regclass;
+  obstacle text;
+  outboxes integer := 0;
+BEGIN
+  PERFORM outbox_home.outbox_prove_slot(
+    outbox_home.outbox_shard_name(slot::text, shards, shard), outbox_home.outbox_shard_name(publication::text, shards, shard),
+    NOT only_without_marks)
+  FROM generate_series(0, shards - 1) AS shard;
+  -- Before outbox_marks, which is the order in which a connector locks them.
+  PERFORM outbox_home.outbox_end_retirement(slot::text, shards);
+  -- The copies of transactions that were open while the slot was missing.
+  PERFORM outbox_home.outbox_restore_copies(made, NULL::integer)
+  FROM generate_series(0, shards - 1) AS shard, outbox_home.outbox_shard_name(slot::text, shards, shard) AS made WHERE outbox_home.outbox_has_copies(made);
+
+  FOR outbox IN
+    SELECT class.oid
+    FROM pg_publication_tables AS published
+    JOIN pg_namespace AS home ON home.nspname = published.schemaname
+    JOIN pg_class AS class ON class.relnamespace = home.oid AND class.relname = published.tablename
+    WHERE published.pubname = outbox_home.outbox_shard_name(publication::text, shards, 0)
+      AND outbox_home.outbox_is_outbox(class.oid::regclass) AND pg_has_role(class.relowner, 'USAGE')
+  LOOP
+    CONTINUE WHEN only_without_marks AND outbox_home.outbox_baseline(outbox, slot, publication, shards) IS NOT NULL;
+    -- Another set of shards is still being read. outbox_change_shards takes over its marks.
+    CONTINUE WHEN EXISTS (
+      SELECT FROM outbox_home.outbox_marks AS mark
+      WHERE mark.outbox_table = outbox AND mark.slot_name = slot AND mark.shards <> outbox_slot_made.shards);
+    obstacle := outbox_home.outbox_relay_obstacle(outbox, slot, publication, shards);
+    CONTINUE WHEN only_without_marks AND obstacle IS NOT NULL;
+    IF obstacle IS NOT NULL THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'object_not_in_prerequisite_state',
+        MESSAGE = format('outbox_slot_made: expected a slot that a relay can read, but %s.', obstacle),
+        HINT = 'Run admin/3_slot.sql, which creates the slot and then calls this function.';
+    END IF;
+    PERFORM outbox_home.outbox_start_marks(outbox, slot, publication, shards);
+    outboxes := outboxes + 1;
+  END LOOP;
+  RETURN outboxes;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_slot_made(name, name, boolean, integer) IS
+  'Records which rows precede a new slot, so that they are not marked as published when it advances. If you create a slot without admin/3_slot.sql, call it right afterwards. For an existing slot, only_without_marks starts marking for outboxes that have joined it. Returns the number of outboxes.';
+
+CREATE FUNCTION outbox_end_retirement(slot text, shard_count integer) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  outbox regclass;
+BEGIN
+  -- Taking the lock needlessly could deadlock with a connector that is registering several outboxes.
+  IF NOT EXISTS (SELECT FROM outbox_home.outbox_registry WHERE retired_after IS NOT NULL AND slot_name = slot) THEN
+    RETURN;
+  END IF;
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  FOR outbox IN
+    UPDATE outbox_home.outbox_registry SET retired_after = NULL, publication_entry = NULL
+    WHERE retired_after IS NOT NULL AND slot_name = slot AND shards = shard_count
+      AND outbox_home.outbox_relay_obstacle(outbox_table, NULL::name, NULL::name, NULL::integer) IS NULL
+    RETURNING outbox_table
+  LOOP
+    PERFORM outbox_home.outbox_regenerate(outbox);
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_end_retirement(text, integer) IS
+  'Private: lets writers rely on a slot again after recovery/retire_slot.sql.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- The parameters are named as the arguments of the public functions, and errors name the one that was called.
+CREATE FUNCTION outbox_check_arguments(called text, batch integer, outbox regclass) RETURNS void
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, outbox_home, pg_temp
+AS $function$
+BEGIN
+  IF (batch >= 1) IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = pg_catalog.format('%s: expected a batch of at least 1 row, found %s.', called, coalesce(batch::text, 'NULL')),
+      HINT = 'The batch is the maximum number of rows per call. Omit it to use the default.';
+  END IF;
+  IF outbox_is_outbox(outbox) IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'wrong_object_type',
+      MESSAGE = pg_catalog.format('%s: expected an outbox, found %s.', called, coalesce(outbox::text, 'NULL')),
+      HINT = 'An outbox is the table of migrations/outbox, or one that outbox_create has created.';
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_check_arguments(text, integer, regclass) IS 'Part of the housekeeping functions.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_create(
+  schema_name text, table_name text, slot_name text DEFAULT NULL, publication_name text DEFAULT NULL,
+  shards integer DEFAULT NULL
+) RETURNS regclass
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+#variable_conflict use_variable
+DECLARE
+  registered outbox_home.outbox_registry;
+  outbox regclass;
+BEGIN
+  -- Two concurrent calls would both find no table.
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  registered := outbox_home.outbox_entry((
+    SELECT class.oid::regclass FROM pg_class AS class JOIN pg_namespace AS home ON home.oid = class.relnamespace
+    WHERE home.nspname = schema_name AND class.relname = table_name));
+  slot_name := coalesce(slot_name, registered.slot_name, 'outbox');
+  publication_name := coalesce(publication_name, registered.publication_name, 'outbox');
+  shards := coalesce(shards, registered.shards, 1);
+  PERFORM outbox_home.outbox_check_names(table_name, slot_name, publication_name, shards);
+  outbox := outbox_home.outbox_create_table($name$outbox_home.outbox$name$::regclass, schema_name, table_name);
+
+  IF registered IS NULL THEN
+    INSERT INTO outbox_home.outbox_registry (outbox_table, slot_name, publication_name, shards)
+    VALUES (outbox, slot_name, publication_name, shards);
+  ELSIF (slot_name, publication_name, shards) <> (registered.slot_name, registered.publication_name, registered.shards) THEN
+    -- The connector of the new slot has not said yet whether it reads messages.
+    UPDATE outbox_home.outbox_registry AS entry
+    SET slot_name = slot_name, publication_name = publication_name, shards = shards, publication_entry = NULL,
+        relay = CASE entry.relay WHEN 'cdc' THEN 'unknown' ELSE entry.relay END, relay_since = now(),
+        messages_until = least(entry.messages_until, now() + interval '1 day')
+    WHERE entry.outbox_table = outbox;
+  END IF;
+  PERFORM outbox_home.outbox_regenerate(outbox);
+  IF registered IS NULL THEN
+    PERFORM outbox_home.outbox_report_grants(outbox);
+  END IF;
+  RETURN outbox;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_create(text, text, text, text, integer) IS
+  'Creates and registers an outbox with its write functions, or changes the slot, publication or shard count of an existing one. Names are unquoted, and the table name has at most 56 bytes. Omitted arguments keep their registered values; for a new outbox they are `outbox`, `outbox` and 1. Owner and privileges stay. It does not move events out of a previous slot.';
+
+CREATE FUNCTION outbox_check_names(table_name text, slot_name text, publication_name text, shards integer) RETURNS void
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  -- The last shard has the longest names.
+  last_slot CONSTANT text := outbox_home.outbox_shard_name(slot_name, shards, shards - 1);
+  last_publication CONSTANT text := outbox_home.outbox_shard_name(publication_name, shards, shards - 1);
+BEGIN
+  IF table_name ~ '[^[:space:]]' IS NOT TRUE OR octet_length(table_name) > 56 THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_name',
+      MESSAGE = format('Outbox table %L: expected a name of 1 to 56 bytes, found %s bytes.', table_name, octet_length(table_name)),
+      HINT = 'PostgreSQL truncates names to 63 bytes, and the functions are named <table>_write, <table>_append and <table>_emit.';
+  ELSIF shards NOT BETWEEN 1 AND 64 THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('Outbox table %L: expected 1 to 64 shards, found %s.', table_name, shards),
+      HINT = 'Each shard needs its own slot and connector, and each slot reads the whole WAL.';
+  ELSIF shards > 1 AND current_setting('server_version_num')::integer < 150000 THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'feature_not_supported',
+      MESSAGE = format('Outbox table %L: %s shards need row filters, which require PostgreSQL 15 or later.', table_name, shards),
+      HINT = 'Use one shard, or a newer server.';
+  ELSIF last_slot !~ '^[a-z0-9_]{1,63}$' THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_name',
+      MESSAGE = format('Slot %L: expected 1 to 63 characters, each one of a-z, 0-9 and _.', last_slot),
+      HINT = 'PostgreSQL allows no other characters in the name of a replication slot.';
+  ELSIF publication_name !~ '[^[:space:]]' OR octet_length(last_publication) > 63 THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_name',
+      MESSAGE = format('Publication %L: expected a name of 1 to 63 bytes, found %s bytes.', last_publication, octet_length(last_publication)),
+      HINT = 'Give the name as it appears in the catalog, without quotes.';
+  ELSIF NOT outbox_home.outbox_is_plain_name(publication_name) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_name',
+      MESSAGE = format('Publication %L: expected a name without capitals, whitespace, commas, quotes or backslashes.', publication_name),
+      HINT = 'Debezium sends the name unquoted, so the slot would skip every event. Pass another publication_name, such as order_events.';
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_check_names(text, text, text, integer) IS 'Private: part of outbox_create.';
+
+-- Makes an empty copy of a table, unless there is an outbox of that name.
+CREATE FUNCTION outbox_create_table(original regclass, schema_name text, table_name text) RETURNS regclass
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  name text;
+  copy regclass;
+  unlike text;
+  options text;
+  owner regrole;
+BEGIN
+  IF schema_name ~ '^pg_|^information_schema$' OR NOT EXISTS (SELECT FROM pg_namespace WHERE nspname = schema_name) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_schema_name',
+      MESSAGE = format('Cannot use schema %L for an outbox in database %I.', schema_name, current_database()),
+      HINT = 'Give the name as it appears in the catalog, without quotes, and create the schema first.';
+  END IF;
+  name := format('%I.%I', schema_name, table_name);
+  copy := to_regclass(name);
+
+  IF copy IS NULL THEN
+    EXECUTE format('CREATE TABLE %s (LIKE %s INCLUDING ALL)', name, original);
+    copy := name::regclass;
+    SELECT string_agg(option, ', ') INTO options
+    FROM (
+      SELECT unnest(reloptions) FROM pg_class WHERE oid = original
+      UNION ALL
+      SELECT 'toast.' || unnest(toast.reloptions)
+      FROM pg_class AS class JOIN pg_class AS toast ON toast.oid = class.reltoastrelid
+      WHERE class.oid = original
+    ) AS of_original (option);
+    IF options IS NOT NULL THEN
+      EXECUTE format('ALTER TABLE %s SET (%s)', copy, options);
+    END IF;
+    EXECUTE format('COMMENT ON TABLE %s IS %L', copy, obj_description(original, 'pg_class'));
+    RETURN copy;
+  END IF;
+
+  -- One of ours, perhaps with more columns or partitioned, or somebody's own table. The functions run with
+  -- the rights of its owner, so it must be one of us.
+  SELECT relowner::regrole INTO STRICT owner FROM pg_class WHERE oid = copy;
+  IF owner NOT IN (SELECT relowner FROM pg_class WHERE oid = original
+                   UNION ALL SELECT oid FROM pg_roles WHERE rolname = current_user) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'insufficient_privilege',
+      MESSAGE = format('%s exists and belongs to %s; expected %I or the owner of %s.', copy, owner, current_user, original),
+      HINT = 'Choose another name, or change its owner with ALTER TABLE.';
+  END IF;
+  SELECT string_agg(format('column %I %s', attname, format_type(atttypid, atttypmod)), ', ' ORDER BY attnum) INTO unlike
+  FROM pg_attribute AS expected
+  WHERE attrelid = original AND attnum BETWEEN 1 AND 9 AND NOT EXISTS ( -- later ones are the service's
+    SELECT FROM pg_attribute AS found
+    WHERE found.attrelid = copy AND NOT found.attisdropped
+      AND found.attname = expected.attname AND found.atttypid = expected.atttypid);
+  SELECT concat_ws(', ', unlike, string_agg(format('constraint %I', conname), ', ' ORDER BY conname)) INTO unlike
+  FROM pg_constraint AS expected
+  WHERE conrelid = original AND contype = 'c' AND starts_with(conname, 'outbox_') AND NOT EXISTS (
+    SELECT FROM pg_constraint AS found
+    WHERE found.conrelid = copy AND found.contype = 'c' AND found.conname = expected.conname);
+  IF unlike <> '' OR NOT EXISTS (SELECT FROM pg_class WHERE oid = copy AND relkind IN ('r', 'p') AND relpersistence = 'p') THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'wrong_object_type',
+      MESSAGE = format('%s exists and is not an outbox%s.', copy,
+                       coalesce(': it lacks ' || nullif(unlike, ''), ', but must be an ordinary logged table')),
+      HINT = 'Choose another name: outbox_create creates the table itself.';
+  END IF;
+  RETURN copy;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_create_table(regclass, text, text) IS 'Part of outbox_create.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_entry(outbox regclass) RETURNS outbox_registry
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT * FROM outbox_home.outbox_registry WHERE outbox_table = outbox
+$function$;
+
+COMMENT ON FUNCTION outbox_entry(regclass) IS 'Private: the registry''s row of an outbox, or NULL.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Whether it is an outbox that rows can be written to: not a view, nor a partition.
+CREATE FUNCTION outbox_is_outbox(outbox regclass) RETURNS boolean
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, outbox_home, pg_temp
+AS $function$
+  SELECT pg_catalog.count(*) = 9
+  FROM pg_catalog.pg_class AS relation
+  JOIN pg_catalog.pg_attribute AS attribute ON attribute.attrelid = relation.oid
+  JOIN (VALUES
+    ('id'::name, 'uuid'::regtype), ('aggregate_type', 'text'), ('aggregate_id', 'text'), ('event_type', 'text'),
+    ('payload', 'jsonb'), ('headers', 'jsonb'), ('created_at', 'timestamptz'), ('published_at', 'timestamptz'),
+    ('position', 'bigint')) AS expected (column_name, column_type)
+    ON expected.column_name = attribute.attname AND expected.column_type OPERATOR(pg_catalog.=) attribute.atttypid
+  WHERE relation.oid OPERATOR(pg_catalog.=) outbox AND relation.relkind IN ('r', 'p') AND NOT relation.relispartition
+    AND NOT attribute.attisdropped AND (attribute.attname <> 'position'::name OR attribute.attidentity <> '')
+$function$;
+
+COMMENT ON FUNCTION outbox_is_outbox(regclass) IS 'Part of the housekeeping functions.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_set_relay(relay text, messages boolean DEFAULT NULL, outbox regclass DEFAULT 'outbox') RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+#variable_conflict use_variable
+DECLARE
+  previous outbox_home.outbox_registry;
+  abandoned text[];
+BEGIN
+  PERFORM outbox_home.outbox_check_arguments('outbox_set_relay'::text, 1, outbox);
+  IF relay IN ('cdc', 'polling', 'switching', 'unknown') IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('outbox_set_relay: expected cdc, polling, switching or unknown, found %L.', relay),
+      HINT = 'cdc is OutboxCdcSource. For Debezium''s own connector class, use unknown.';
+  END IF;
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  previous := outbox_home.outbox_entry(outbox);
+  IF previous.relay <> 'polling' AND (relay = 'polling' OR relay = 'switching' AND previous.relay = 'cdc' AND previous.retired_after IS NOT NULL)
+     AND EXISTS (SELECT FROM outbox_home.outbox_held AS held WHERE held.outbox_table = outbox) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = format('%s has held or spilled events, which the polling relay would never send. Its relay was not changed.', outbox),
+      HINT = 'Let OutboxCdcSource deliver them, and retry or discard parked ones. If its slot is retired, run outboxctl recover first.';
+  END IF;
+  UPDATE outbox_home.outbox_registry AS entry
+  SET relay = relay,
+      relay_since = CASE WHEN entry.relay = relay THEN entry.relay_since ELSE now() END,
+      publication_entry = CASE WHEN relay IN ('cdc', 'switching') THEN entry.publication_entry END,
+      binary_payloads = entry.binary_payloads AND relay <> 'unknown',
+      -- Open transactions can still commit messages after the function has changed.
+      messages_until = CASE
+        WHEN messages THEN 'infinity'
+        WHEN messages IS NULL AND entry.relay = relay THEN entry.messages_until
+        ELSE least(entry.messages_until, now() + interval '1 day') END
+  WHERE entry.outbox_table = outbox;
+  PERFORM outbox_home.outbox_regenerate(outbox);
+
+  -- Once OutboxCdcSource has left a slot, its records would make the slot look skipped or stalled.
+  abandoned := ARRAY(
+    SELECT shard.slot_name FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_slots AS known USING (slot_name)
+    WHERE known.relay_cluster IS NOT NULL
+    GROUP BY shard.slot_name
+    HAVING bool_or(shard.outbox_table = outbox) AND bool_and(shard.relay IN ('polling', 'unknown')));
+  PERFORM outbox_home.outbox_end_copying(slot) FROM unnest(abandoned) AS slot;
+  UPDATE outbox_home.outbox_slots SET relay_publication = NULL, relay_cluster = NULL, relay_lsn = NULL WHERE slot_name = ANY (abandoned);
+  DELETE FROM outbox_home.outbox_heartbeat WHERE slot_name = ANY (abandoned);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_set_relay(text, boolean, regclass) IS
+  'Declares the relay of an outbox and regenerates its write functions. With `polling` or `switching`, every event stays in the table. `messages => true` declares that the relay reads logical decoding messages. The connectors of this project register themselves, but only this call ends `switching`.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Which rows a shard publishes, as PostgreSQL prints it; NULL for all of them. The sign is masked because mod
+-- would keep it. admin/2_publication.sql says the same, and has to.
+CREATE FUNCTION outbox_shard_filter(shards integer, shard integer) RETURNS text
+LANGUAGE sql IMMUTABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT CASE WHEN shards > 1 THEN format(
+    '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (%s)::bigint) = %s)',
+    shards, shard) END
+$function$;
+
+COMMENT ON FUNCTION outbox_shard_filter(integer, integer) IS 'Returns the row filter of the publication of a shard.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Slots and publications of an outbox that several relays share carry the number of shards, so that the next
+-- set can be made beside the one that is read.
+CREATE FUNCTION outbox_shard_name(name text, shards integer, shard integer) RETURNS text
+LANGUAGE sql IMMUTABLE STRICT
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT CASE WHEN shards = 1 THEN name ELSE format('%s_%s_%s', name, shards, shard) END
+$function$;
+
+COMMENT ON FUNCTION outbox_shard_name(text, integer, integer) IS
+  'Returns the name of the slot or publication of a shard.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- An AFTER trigger with a condition: marking a row as published neither locks it again nor calls a function.
+CREATE FUNCTION outbox_create_replay_trigger(outbox regclass) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET lock_timeout = '3s'
+AS $function$
+BEGIN
+  IF NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = outbox AND tgname = 'outbox_replay') THEN
+    -- This lock lets writers pass while it waits for autovacuum to yield. They queue behind the next one.
+    EXECUTE format('LOCK TABLE %s IN SHARE UPDATE EXCLUSIVE MODE', outbox);
+    SET LOCAL lock_timeout = '200ms';
+    EXECUTE format(
+      'CREATE TRIGGER outbox_replay AFTER UPDATE OF published_at ON %s FOR EACH ROW
+       WHEN (NEW.published_at IS NULL AND OLD.published_at IS NOT NULL) EXECUTE FUNCTION %s()',
+      outbox, $name$outbox_home.outbox_note_unmarked$name$);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_create_replay_trigger(regclass) IS 'Private: part of outbox_regenerate.';
+
+-- An UPDATE visits rows in any order, so they are collected here and sent at commit, in the order of their positions.
+CREATE FUNCTION outbox_note_unmarked() RETURNS trigger
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  IF NEW.headers ? '__connect.outbox.payload' THEN
+    PERFORM outbox_home.outbox_replay_check_payloads(coalesce(pg_partition_root(TG_RELID), TG_RELID::regclass), ARRAY[NEW.id]);
+  END IF;
+  INSERT INTO outbox_home.outbox_unmarked
+  SELECT outbox_table, NEW.position, NEW.id, NEW.created_at FROM outbox_home.outbox_registry
+  WHERE outbox_table = coalesce(pg_partition_root(TG_RELID), TG_RELID::regclass) AND relay <> 'polling'
+  ON CONFLICT DO NOTHING;
+  RETURN NULL;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_note_unmarked() IS 'Private: collects the rows whose published_at is set to NULL.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_is_replaying(outbox regclass, row_position bigint DEFAULT NULL) RETURNS boolean
+LANGUAGE plpgsql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  IF row_position IS NULL THEN
+    RETURN EXISTS (SELECT FROM outbox_home.outbox_replays WHERE outbox_table = outbox AND state = 'running');
+  END IF;
+  RETURN EXISTS (SELECT FROM outbox_home.outbox_replay_queue WHERE outbox_table = outbox AND position = row_position);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_is_replaying(regclass, bigint) IS
+  'Private: whether an outbox, or one of its rows, waits for a replay.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_is_replaying_day(outbox regclass, starts timestamptz, ends timestamptz) RETURNS boolean
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT EXISTS (SELECT FROM outbox_home.outbox_replay_queue WHERE outbox_table = outbox AND created_at >= starts AND created_at < ends)
+$function$;
+
+COMMENT ON FUNCTION outbox_is_replaying_day(regclass, timestamp with time zone, timestamp with time zone) IS
+  'Private: part of outbox_drop_partitions.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_replay_cancel(outbox regclass DEFAULT 'outbox') RETURNS bigint
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  unsent bigint := 0;
+BEGIN
+  UPDATE outbox_home.outbox_replays SET state = 'cancelled', ended_at = clock_timestamp() WHERE outbox_table = outbox AND state = 'running';
+  IF FOUND THEN
+    DELETE FROM outbox_home.outbox_replay_queue WHERE outbox_table = outbox;
+    GET DIAGNOSTICS unsent = ROW_COUNT;
+  END IF;
+  RETURN unsent;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_replay_cancel(regclass) IS
+  'Ends the running replay of an outbox, and returns the number of events that it had not sent.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_replay_check(outbox regclass) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  obstacle CONSTANT text := outbox_home.outbox_replay_obstacle(outbox);
+BEGIN
+  IF obstacle IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = format('Cannot replay events of %s, because %s.', outbox, obstacle),
+      HINT = 'Repair the relay first. The view outbox_status shows the problem.';
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_replay_check(regclass) IS 'Private: raises outbox_replay_obstacle as an error.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_replay_check_payloads(outbox regclass, ids uuid[]) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  binary_event uuid;
+  unlisted text;
+BEGIN
+  IF NOT outbox_home.outbox_accepts_binary(outbox_home.outbox_entry(outbox)) THEN
+    EXECUTE format('SELECT id FROM %s WHERE id = ANY ($1) AND headers ? ''__connect.outbox.payload''', outbox) INTO binary_event USING ids;
+  END IF;
+  IF binary_event IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'feature_not_supported',
+      MESSAGE = format('Cannot replay event %s: it is binary or a tombstone, and the relay of %s would stop at it.', binary_event, outbox),
+      HINT = 'Give the connector value.converter=org.outboxconnect.connect.OutboxConverter, or leave such events out.';
+  END IF;
+  EXECUTE format(
+    'SELECT topic FROM (SELECT payload ->> ''topic'' AS topic FROM %s WHERE id = ANY ($1) AND headers ? ''__connect.outbox.payload'') AS event
+     WHERE topic IS NOT NULL AND NOT (%s)', outbox, outbox_home.outbox_topic_condition(outbox))
+  INTO unlisted USING ids;
+  IF unlisted IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'feature_not_supported',
+      MESSAGE = format('Cannot replay events for topic "%s": the relay of %s does not list it.', left(unlisted, 250), outbox),
+      HINT = 'Add it to the relay''s explicit.topics, or leave such events out.';
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_replay_check_payloads(regclass, uuid[]) IS
+  'Private: fails if the relay cannot carry one of these events.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Leaves out rows that the relay has yet to send from the table, and the copies of earlier replays.
+CREATE FUNCTION outbox_replay_events(
+  ids uuid[] DEFAULT NULL, aggregate_type text DEFAULT NULL, aggregate_id text DEFAULT NULL, event_type text DEFAULT NULL,
+  since timestamptz DEFAULT NULL, until timestamptz DEFAULT NULL, outbox regclass DEFAULT 'outbox')
+RETURNS TABLE (event_position bigint, event_id uuid, event_time timestamptz, event_aggregate_type text, fits boolean)
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  PERFORM outbox_home.outbox_check_arguments('outbox_replay_events'::text, 1, outbox);
+  RETURN QUERY EXECUTE format(
+    'SELECT position, id, created_at, aggregate_type, %s(aggregate_id, event_type, headers) FROM %s AS event
+     WHERE ($1 IS NULL OR id = ANY ($1)) AND ($2 IS NULL OR aggregate_type = $2) AND ($3 IS NULL OR aggregate_id = $3)
+       AND ($4 IS NULL OR event_type = $4) AND ($5 IS NULL OR created_at >= $5) AND ($6 IS NULL OR created_at < $6)
+       AND NOT headers ? ''__outbox.eventId''
+       AND (published_at IS NOT NULL OR $7 AND NOT EXISTS (
+         SELECT FROM %s AS flag WHERE (flag.outbox_table, flag.position, flag.id) = ($8, event.position, event.id)))
+       AND ($1 IS NOT NULL OR NOT EXISTS (SELECT FROM %s AS discarded WHERE (discarded.outbox_table, discarded.id) = ($8, event.id)))',
+    $name$outbox_home.outbox_replay_fits$name$, outbox, $name$outbox_home.outbox_fallback$name$, $name$outbox_home.outbox_discarded$name$)
+  USING ids, aggregate_type, aggregate_id, event_type, since, until, (outbox_home.outbox_entry(outbox)).relay <> 'polling', outbox;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_replay_events(uuid[], text, text, text, timestamp with time zone, timestamp with time zone, regclass) IS
+  'Lists the retained events that outbox_replay_start would queue. NULL matches everything; `since` is inclusive and `until` exclusive. It omits fallback rows, under polling all unpublished rows, and discarded events unless `ids` names them.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Leaves room for the replay's headers within constraint outbox_key_and_headers_size.
+CREATE FUNCTION outbox_replay_fits(aggregate_id text, event_type text, headers jsonb) RETURNS boolean
+LANGUAGE sql STABLE
+RETURN pg_catalog.octet_length(aggregate_id) + pg_catalog.octet_length(event_type) + pg_catalog.octet_length(headers::text) <= 64000;
+
+COMMENT ON FUNCTION outbox_replay_fits(text, text, jsonb) IS
+  'Private: whether an event has room for the replay headers.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_replay_obstacle(outbox regclass DEFAULT 'outbox') RETURNS text
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
+BEGIN
+  RETURN CASE
+    WHEN entry.relay IS NULL THEN 'it is not a registered outbox'
+    WHEN entry.relay = 'polling' THEN NULL
+    WHEN entry.relay = 'switching' THEN 'it is switching between relays'
+    WHEN entry.retired_after IS NOT NULL THEN 'its slot has been retired'
+    ELSE outbox_home.outbox_relay_obstacle(outbox, NULL::name, NULL::name, NULL::integer)
+  END;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_replay_obstacle(regclass) IS
+  'Returns why events of an outbox cannot be replayed now, or NULL.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_replay_start(
+  ids uuid[] DEFAULT NULL, aggregate_type text DEFAULT NULL, aggregate_id text DEFAULT NULL, event_type text DEFAULT NULL,
+  since timestamptz DEFAULT NULL, until timestamptz DEFAULT NULL, outbox regclass DEFAULT 'outbox',
+  for_consumer text DEFAULT NULL, label text DEFAULT NULL
+) RETURNS uuid
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  replay CONSTANT uuid := outbox_home.outbox_uuidv7();
+  queued bigint;
+  too_large text;
+BEGIN
+  PERFORM outbox_home.outbox_replay_check(outbox);
+  IF for_consumer !~ '^\S(.*\S)?$' OR length(for_consumer) > 200 THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = 'Expected a consumer name of 1 to 200 characters, without surrounding whitespace.',
+      HINT = 'Use the name in column consumer of its inbox.';
+  END IF;
+  -- outbox_cleanup cannot see the queue before this transaction commits.
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_replay', outbox::oid::bigint));
+  INSERT INTO outbox_home.outbox_replays (id, outbox_table, label, for_consumer) VALUES (replay, outbox, label, for_consumer)
+  ON CONFLICT DO NOTHING;
+  IF NOT FOUND THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_in_use',
+      MESSAGE = format('Another replay of %s has not finished.', outbox),
+      HINT = 'Finish it with outbox_replay_step, or end it with outbox_replay_cancel.';
+  END IF;
+
+  WITH event AS (SELECT * FROM outbox_home.outbox_replay_events(ids, aggregate_type, aggregate_id, event_type, since, until, outbox)),
+  inserted AS (INSERT INTO outbox_home.outbox_replay_queue SELECT outbox, event_position, event_id, event_time FROM event)
+  SELECT count(*), min(event_id::text) FILTER (WHERE NOT fits) INTO queued, too_large FROM event;
+  IF too_large IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'program_limit_exceeded',
+      MESSAGE = format('Event %s is too large for the replay headers: its aggregate ID, event type and headers exceed 64,000 bytes.', too_large),
+      HINT = 'Leave it out of the selection, and set its published_at to NULL to send it without them.';
+  END IF;
+  UPDATE outbox_home.outbox_replays SET events = queued WHERE id = replay;
+  RETURN replay;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_replay_start(uuid[], text, text, text, timestamp with time zone, timestamp with time zone, regclass, text, text) IS
+  'Queues the matching retained events for outbox_replay_step, and returns the ID of the replay. Only the inbox of for_consumer applies them again. An outbox has at most one unfinished replay. Cleanup keeps queued rows and their partitions.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_replay_step(batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox') RETURNS integer
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $function$
+DECLARE
+  replay outbox_home.outbox_replays;
+  added jsonb;
+  ids uuid[];
+  times timestamptz[];
+  handed_over integer;
+BEGIN
+  PERFORM outbox_home.outbox_check_arguments('outbox_replay_step'::text, batch, outbox);
+  -- Concurrent callers take turns, which keeps the order.
+  SELECT * INTO replay FROM outbox_home.outbox_replays WHERE outbox_table = outbox AND state = 'running' FOR UPDATE;
+  IF NOT FOUND THEN
+    RETURN 0;
+  END IF;
+  WITH taken AS (
+    DELETE FROM outbox_home.outbox_replay_queue WHERE ctid = ANY (ARRAY(
+      SELECT ctid FROM outbox_home.outbox_replay_queue WHERE outbox_table = outbox ORDER BY outbox_table, position LIMIT batch))
+    RETURNING *)
+  SELECT array_agg(id ORDER BY position, id), array_agg(created_at ORDER BY position, id) INTO ids, times FROM taken;
+  PERFORM outbox_home.outbox_replay_check_payloads(outbox, ids);
+
+  added := jsonb_strip_nulls(jsonb_build_object('outboxReplayId', replay.id, 'outboxReplayFor', replay.for_consumer));
+  IF (outbox_home.outbox_entry(outbox)).relay = 'polling' THEN
+    handed_over := outbox_home.outbox_replay_as_copies(outbox, ids, times, added);
+  ELSE
+    handed_over := outbox_home.outbox_replay_through_slot(outbox, ids, times, added);
+  END IF;
+  -- Afterwards, because the slot can be lost while large rows are written.
+  PERFORM outbox_home.outbox_replay_check(outbox);
+
+  UPDATE outbox_home.outbox_replays SET sent = sent + handed_over WHERE id = replay.id;
+  UPDATE outbox_home.outbox_replays SET state = 'completed', ended_at = clock_timestamp()
+  WHERE id = replay.id AND NOT EXISTS (SELECT FROM outbox_home.outbox_replay_queue WHERE outbox_table = outbox);
+  RETURN coalesce(cardinality(ids), 0);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_replay_step(integer, regclass) IS
+  'Hands up to `batch` queued events to the relay, in the order of `position`, and returns how many it took off the queue. Commit, and repeat until it returns 0.';
+
+-- The polling relay reads only committed rows, so it gets copies. It takes the original's IDs and time from their headers.
+CREATE FUNCTION outbox_replay_as_copies(outbox regclass, ids uuid[], times timestamptz[], added jsonb) RETURNS integer
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET enable_hashjoin = off
+SET enable_mergejoin = off
+SET jit = off
+AS $function$
+DECLARE
+  columns text;
+  copied integer;
+BEGIN
+  SELECT string_agg(quote_ident(attname), ', ') INTO columns FROM pg_attribute
+  WHERE attrelid = outbox AND attnum > 0 AND NOT attisdropped AND attgenerated = '' AND attidentity = ''
+    AND attname NOT IN ('id', 'headers', 'created_at', 'published_at');
+  -- Consecutive UUIDv7 values, which are cheaper than random ones to generate and to index.
+  EXECUTE format(
+    $sql$INSERT INTO %1$s (%2$s, id, headers)
+     SELECT %2$s, ($4 || lpad(to_hex(outbox_number), 8, '0'))::uuid,
+            jsonb_build_object('__outbox.id', id) || (headers - 'outboxReplayFor') || $3 || jsonb_build_object(
+              '__outbox.eventId', id, '__outbox.createdAt', to_char(created_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"'))
+     FROM unnest($1, $2) WITH ORDINALITY AS given (id, created_at, outbox_number) JOIN %1$s USING (id, created_at)
+     ORDER BY outbox_number$sql$, outbox, columns)
+  USING ids, times, added, left(outbox_home.outbox_uuidv7()::text, 28);
+  GET DIAGNOSTICS copied = ROW_COUNT;
+  RETURN copied;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_replay_as_copies(regclass, uuid[], timestamp with time zone[], jsonb) IS
+  'Private: replays rows under polling.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- A slot carries only inserts. So the rows are deleted and inserted with the added headers, and then get their own
+-- headers back. Other transactions see no change, and any version of the connector sends the same IDs.
+CREATE FUNCTION outbox_replay_through_slot(outbox regclass, ids uuid[], times timestamptz[], added jsonb) RETURNS integer
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET enable_hashjoin = off
+SET enable_mergejoin = off
+SET jit = off
+AS $function$
+DECLARE
+  blocker CONSTANT name := (SELECT min(conname) FROM pg_constraint WHERE confrelid = outbox);
+  columns text;
+  own_headers jsonb[];
+  restored integer;
+BEGIN
+  IF blocker IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'dependent_objects_still_exist',
+      MESSAGE = format('Cannot replay rows of %s, because foreign key %I references it.', outbox, blocker),
+      HINT = 'Under CDC, a replay deletes and reinserts each row. Drop the foreign key.';
+  END IF;
+  SELECT string_agg(quote_ident(attname), ', ') INTO columns FROM pg_attribute
+  WHERE attrelid = outbox AND attnum > 0 AND NOT attisdropped AND attgenerated = '' AND attname <> 'headers';
+
+  -- The sort reads all deleted rows before the first insert.
+  EXECUTE format(
+    'WITH taken AS (
+       DELETE FROM %1$s AS event USING unnest($1, $2) AS given (id, created_at)
+       WHERE event.id = given.id AND event.created_at = given.created_at RETURNING event.*),
+     sent AS (
+       INSERT INTO %1$s (%2$s, headers) OVERRIDING SYSTEM VALUE
+       SELECT %2$s, CASE WHEN %3$s(aggregate_id, event_type, headers) THEN headers - ''outboxReplayFor'' || $3 ELSE headers END
+       FROM taken ORDER BY position)
+     SELECT array_agg(id), array_agg(created_at), array_agg(headers) FROM taken',
+    outbox, columns, $name$outbox_home.outbox_replay_fits$name$)
+  INTO ids, times, own_headers USING ids, times, added;
+  EXECUTE format(
+    'UPDATE %s AS event SET headers = given.headers FROM unnest($1, $2, $3) AS given (id, created_at, headers)
+     WHERE event.id = given.id AND event.created_at = given.created_at', outbox)
+  USING ids, times, own_headers;
+  GET DIAGNOSTICS restored = ROW_COUNT;
+  IF restored <> cardinality(ids) THEN
+    PERFORM outbox_home.outbox_refuse_trigger(outbox::text, cardinality(ids)::bigint, restored::bigint);
+  END IF;
+  RETURN restored;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_replay_through_slot(regclass, uuid[], timestamp with time zone[], jsonb) IS
+  'Private: replays rows under CDC.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_replay_unmarked() RETURNS trigger
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  outbox CONSTANT regclass := NEW.outbox_table;
+  entry outbox_home.outbox_registry;
+  unmarked record;
+BEGIN
+  -- The first call of a transaction takes all rows.
+  IF NOT EXISTS (SELECT FROM outbox_home.outbox_unmarked WHERE outbox_table = outbox AND position = NEW.position AND id = NEW.id) THEN
+    RETURN NULL;
+  END IF;
+  entry := outbox_home.outbox_entry(outbox);
+  EXECUTE format(
+    'WITH noted AS (DELETE FROM %s WHERE outbox_table = $1 RETURNING *)
+     SELECT array_agg(position) AS positions, array_agg(id) AS ids, array_agg(created_at) AS times, array_agg(aggregate_id) AS aggregate_ids
+     FROM noted, LATERAL (
+       SELECT aggregate_id, published_at FROM %s WHERE (id, created_at, position) = (noted.id, noted.created_at, noted.position) OFFSET 0) AS event
+     WHERE published_at IS NULL', $name$outbox_home.outbox_unmarked$name$, outbox)
+  INTO unmarked USING outbox;
+
+  IF outbox_home.outbox_replay_obstacle(outbox) IS NULL THEN
+    PERFORM outbox_home.outbox_replay_through_slot(
+      outbox, unmarked.ids, unmarked.times, jsonb_build_object('outboxReplayId', outbox_home.outbox_uuidv7()));
+    -- outbox_mark_published marks the others once the slot has confirmed this commit, but never a row that is older than the slot.
+    EXECUTE format('UPDATE %s SET published_at = now() WHERE id = ANY ($1) AND published_at IS NULL AND position <= $2', outbox)
+    USING unmarked.ids, outbox_home.outbox_baseline(outbox, entry.slot_name::name, entry.publication_name::name, entry.shards);
+  ELSIF entry.relay <> 'unknown' THEN
+    PERFORM outbox_home.outbox_flag_fallback(outbox, unmarked.positions, unmarked.ids, unmarked.aggregate_ids, true);
+  END IF;
+  RETURN NULL;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_replay_unmarked() IS 'Private: replays the collected rows at commit.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_spill(slot text, outboxes bigint[], ids text[], lsns bigint[], transactions bigint[], micros bigint[],
+  relation_numbers integer[], relations bytea[], changes bytea[]) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET jit = off
+AS $function$
+DECLARE
+  place_before bigint;
+  -- As in outbox_cdc_hold.
+  default_outbox CONSTANT oid := (SELECT min(outbox_table) FROM outbox_home.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching'));
+BEGIN
+  UPDATE outbox_home.outbox_spills SET last_place = last_place + cardinality(changes), relay_session = NULL WHERE slot_name = slot
+  RETURNING last_place - cardinality(changes) INTO STRICT place_before;
+  INSERT INTO outbox_home.outbox_held (
+    slot_name, place, outbox_table, event_id, lsn, committed_at, topic, state, attempts, column_names, column_types, column_texts,
+    bytes, transaction_id, relation, change)
+  SELECT slot, place_before + given.number, coalesce(nullif(given.outbox, 0)::oid, default_outbox), given.id::uuid, '0/0'::pg_lsn + given.lsn,
+         CASE given.micros WHEN 0 THEN now() ELSE timestamptz 'epoch' + given.micros * interval '1 microsecond' END, '', 'spilled', 0, '{}', '{}', '{}',
+         octet_length(given.change), given.transaction_id, relations[given.relation_number], given.change
+  FROM unnest(outboxes, ids, lsns, transactions, micros, relation_numbers, changes)
+    WITH ORDINALITY AS given (outbox, id, lsn, transaction_id, micros, relation_number, change, number);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_spill(text, bigint[], text[], bigint[], bigint[], bigint[], integer[], bytea[], bytea[]) IS
+  'Private: appends changes of a slot to outbox_held. The transaction must end with outbox_cdc_spill_confirm.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_spill_confirm(slot text, sender integer, lsn pg_lsn, end_lsn bigint, transaction_id bigint, micros bigint) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  previous pg_lsn;
+BEGIN
+  UPDATE outbox_home.outbox_spills SET last_lsn = end_lsn, last_transaction = transaction_id, last_micros = micros WHERE slot_name = slot;
+  -- With that row locked: a connector that has the slot again would not notice the new changes.
+  IF NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot AND active_pid = sender) THEN
+    RAISE EXCEPTION USING ERRCODE = 'object_in_use', MESSAGE = format('The spill has lost its connection to slot "%s". No event is lost.', slot),
+      HINT = 'Run it again.';
+  END IF;
+  PERFORM outbox_home.outbox_note_slot_skip(slot);
+  SELECT relay_lsn INTO previous FROM outbox_home.outbox_slots WHERE slot_name = slot FOR UPDATE;
+  PERFORM outbox_home.outbox_cdc_confirm(slot, lsn);
+  -- What the connector has read stays true.
+  UPDATE outbox_home.outbox_reads AS reads SET relay_lsn = known.relay_lsn FROM outbox_home.outbox_slots AS known
+  WHERE reads.slot_name = slot AND known.slot_name = slot AND reads.relay_lsn = previous;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_spill_confirm(text, integer, pg_lsn, bigint, bigint, bigint) IS
+  'Private: outbox_cdc_confirm for a spill, with the last transaction that has been spilled.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_spill_reader(slot text, session uuid, refusal text, stored_micros bigint,
+  OUT is_offset_stale boolean, OUT inherited_until bigint, OUT end_lsn bigint, OUT transaction_id bigint, OUT micros bigint)
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+  INSERT INTO outbox_home.outbox_spills AS known (slot_name, relay_session, obstacle)
+  SELECT slot, session, refusal
+  WHERE session IS NOT NULL OR NOT EXISTS (SELECT FROM outbox_home.outbox_spills WHERE slot_name = slot AND obstacle IS NOT DISTINCT FROM refusal)
+  ON CONFLICT (slot_name) DO UPDATE SET relay_session = coalesce(session, known.relay_session), is_served = true, obstacle = refusal;
+  UPDATE outbox_home.outbox_spills AS known
+  SET offset_micros = CASE WHEN (SELECT min(place) FROM outbox_home.outbox_held WHERE slot_name = slot) < 0 THEN stored_micros ELSE offset_micros END,
+      inherited_place = CASE WHEN known.system_identifier <> server.system_identifier THEN last_place ELSE inherited_place END,
+      system_identifier = server.system_identifier
+  FROM pg_control_system() AS server WHERE slot_name = slot AND session IS NOT NULL;
+  SELECT offset_micros = stored_micros, inherited_place,
+         CASE WHEN last_lsn <= pg_current_wal_insert_lsn() - '0/0' THEN last_lsn END, last_transaction, last_micros
+  FROM outbox_home.outbox_spills WHERE slot_name = slot
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_spill_reader(text, uuid, text, bigint) IS
+  'Private: declares whether OutboxCdcSource wants spilled events. A session becomes their only reader, and learns the last spilled transaction.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_spill_state(slot text, is_check boolean,
+  OUT first_place bigint, OUT end_lsn bigint, OUT transaction_id bigint, OUT micros bigint)
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+  UPDATE outbox_home.outbox_spills SET checked_at = now()
+  WHERE slot_name = (SELECT slot_name FROM outbox_home.outbox_spills WHERE slot_name = slot AND is_check FOR UPDATE SKIP LOCKED);
+  SELECT (SELECT min(place) FROM outbox_home.outbox_held WHERE slot_name = slot AND place < 0),
+         CASE WHEN last_lsn <= pg_current_wal_insert_lsn() - '0/0' THEN last_lsn END, last_transaction, last_micros
+  FROM outbox_home.outbox_spills WHERE slot_name = slot
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_spill_state(text, boolean) IS
+  'Private: the first spilled event of a slot, and the last spilled transaction.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_spilled_delete(slot text, after bigint, INOUT upto bigint, OUT events bigint)
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
+AS $function$
+DECLARE
+  following record;
+  sent record;
+BEGIN
+  -- An offset numbers the changes that share an LSN, so they are deleted together.
+  SELECT transaction_id, lsn INTO following FROM outbox_home.outbox_held WHERE slot_name = slot AND place > upto AND place < 0 ORDER BY place LIMIT 1;
+  IF FOUND THEN
+    upto := coalesce((
+      SELECT place FROM outbox_home.outbox_held
+      WHERE slot_name = slot AND place > after AND place <= upto AND (transaction_id, lsn) <> (following.transaction_id, following.lsn)
+      ORDER BY place DESC LIMIT 1), after);
+  END IF;
+  events := 0;
+  FOR sent IN
+    WITH deleted AS (
+      DELETE FROM outbox_home.outbox_held WHERE slot_name = slot AND place > after AND place <= upto AND place < 0 RETURNING outbox_table, event_id)
+    SELECT outbox_table, array_agg(event_id) AS ids FROM deleted WHERE outbox_table <> $name$outbox_home.outbox_heartbeat$name$::regclass GROUP BY outbox_table
+  LOOP
+    events := events + cardinality(sent.ids);
+    -- outbox_mark_published leaves the retained rows from before a new slot, and they would count as missed.
+    IF outbox_home.outbox_entry(sent.outbox_table) IS DISTINCT FROM NULL AND outbox_home.outbox_is_owned(sent.outbox_table) THEN
+      EXECUTE format(
+        'UPDATE %s AS event SET published_at = now()
+         WHERE id = ANY ($1) AND published_at IS NULL AND position <= $2
+           AND NOT EXISTS (SELECT FROM %s AS held WHERE (held.event_id, held.outbox_table) = (event.id, $3) OFFSET 0)',
+        sent.outbox_table, $name$outbox_home.outbox_held$name$)
+      USING sent.ids, (SELECT baseline FROM outbox_home.outbox_marks WHERE outbox_table = sent.outbox_table), sent.outbox_table;
+    END IF;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_spilled_delete(text, bigint, bigint) IS
+  'Private: deletes the first spilled changes of a slot, which the relay has delivered or held. Returns the place up to which it did.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_spilled_page(slot text, session uuid, after bigint, max_rows integer, max_bytes bigint)
+RETURNS TABLE (place bigint, lsn bigint, transaction_id bigint, micros bigint, relation bytea, change bytea)
+LANGUAGE plpgsql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+#variable_conflict use_column
+BEGIN
+  IF NOT EXISTS (SELECT FROM outbox_home.outbox_spills WHERE slot_name = slot AND relay_session = session) THEN
+    RAISE EXCEPTION USING ERRCODE = 'object_in_use', MESSAGE = format('A spill or another session has taken over slot "%s".', slot);
+  END IF;
+  RETURN QUERY
+  SELECT place, (lsn - '0/0')::bigint, transaction_id, (extract(epoch FROM committed_at) * 1000000)::bigint, relation,
+         CASE WHEN outbox_table <> $name$outbox_home.outbox_heartbeat$name$::regclass THEN change END
+  FROM (
+    SELECT *, sum(bytes) OVER (ORDER BY place ROWS UNBOUNDED PRECEDING) - bytes AS bytes_before
+    FROM outbox_home.outbox_held WHERE slot_name = slot AND place > after AND place < 0 ORDER BY place LIMIT max_rows) AS page
+  WHERE bytes_before < max_bytes ORDER BY place;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_spilled_page(text, uuid, bigint, integer, bigint) IS
+  'Private: the next spilled changes of a slot. Heartbeats come without their change.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_spilled_place(slot text, of_transaction bigint, micros bigint) RETURNS bigint
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+  SELECT min(place)
+  FROM (SELECT outbox_table FROM outbox_home.outbox_registry UNION SELECT $name$outbox_home.outbox_heartbeat$name$::regclass) AS tables (name),
+  LATERAL (
+    SELECT place FROM outbox_home.outbox_held
+    WHERE outbox_table = name AND state = 'spilled' AND committed_at = timestamptz 'epoch' + micros * interval '1 microsecond'
+      AND transaction_id = of_transaction AND slot_name || '' = slot OFFSET 0) AS found
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_spilled_place(text, bigint, bigint) IS
+  'Private: where the spilled changes of the transaction with this ID and commit time begin, or NULL.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_spill_obstacle(slot text) RETURNS text
+LANGUAGE sql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT CASE
+    WHEN served.publication IS NULL OR spills.is_served IS NOT TRUE
+      THEN 'its connector does not send spilled events: only OutboxCdcSource 0.5.0 or later does, once it has run on the slot'
+    WHEN served.is_switching THEN 'one of its outboxes is switching between relays, and the polling relay sends no spilled events'
+    WHEN outbox_home.outbox_slot_check(heartbeat, slot, served.publication, NULL::text) NOT IN ('publication_incomplete', 'slot_unproven')
+      THEN outbox_home.outbox_shard_obstacle(heartbeat, slot, served.publication, NULL::text)
+    WHEN known.relay_lsn IS NULL OR outbox_home.outbox_slot_skip(slot) IS NOT NULL
+      THEN 'something else has moved or recreated the slot since OutboxCdcSource last ran'
+    WHEN (SELECT two_phase FROM pg_replication_slots WHERE slot_name = slot::name)
+      THEN 'it decodes prepared transactions (two_phase), whose events can still be rolled back'
+    ELSE spills.obstacle END
+  FROM (SELECT min(publication_name), bool_or(relay = 'switching'), $name$outbox_home.outbox_heartbeat$name$::regclass
+        FROM outbox_home.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching')) AS served (publication, is_switching, heartbeat)
+  LEFT JOIN outbox_home.outbox_spills AS spills ON spills.slot_name = slot
+  LEFT JOIN outbox_home.outbox_slots AS known ON known.slot_name = slot
+$function$;
+
+COMMENT ON FUNCTION outbox_spill_obstacle(text) IS 'Returns why outboxctl spill would refuse a slot, or NULL.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_keep_quarantined(table_name text, event_id uuid, event jsonb, if_registered boolean) RETURNS boolean
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  INSERT INTO outbox_home.outbox_quarantined
+  SELECT table_name, event_id, event
+  WHERE NOT if_registered OR EXISTS (
+    SELECT FROM outbox_home.outbox_registry JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace
+    WHERE nspname || '.' || relname = table_name)
+  ON CONFLICT ON CONSTRAINT outbox_quarantined_pkey DO UPDATE SET column_texts = excluded.column_texts;
+  RETURN FOUND;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_keep_quarantined(text, uuid, jsonb, boolean) IS
+  'Private: stores an event that does not fit its quarantine record, and returns whether it did.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_clear_quarantine(outbox regclass DEFAULT NULL) RETURNS boolean
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  UPDATE outbox_home.outbox_registry SET quarantined_events = 0
+  WHERE (outbox_table = outbox OR outbox IS NULL) AND quarantined_events > 0;
+  RETURN FOUND;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_clear_quarantine(regclass) IS
+  'Resets outbox_status.quarantined_events for an outbox, or for all outboxes. Returns whether there were any.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_find_problem(outbox regclass, OUT code text, OUT message text)
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
+  obstacle text;
+  is_used boolean;
+  missed bigint;
+BEGIN
+  SELECT * INTO code, message FROM outbox_home.outbox_adoption_problem(outbox);
+  IF code IS NOT NULL THEN
+    RETURN;
+  ELSIF entry.relay = 'switching' THEN
+    code := 'relay_switching';
+    message := format('%s is switching between relays, so writers keep every row. End the switch with outbox_set_relay (docs/operations/switching-relays.md).', outbox);
+    RETURN;
+  ELSIF entry.relay = 'polling' THEN
+    SELECT 'polled_with_slot',
+           format('%s is polled, but slot "%s" still retains WAL for it, and may hold events that polling cannot see. Follow docs/operations/switching-relays.md.', outbox, slot_name)
+    INTO code, message
+    FROM outbox_home.outbox_shards AS shard
+    WHERE outbox_table = outbox AND outbox_home.outbox_is_published(outbox, publication_name)
+      AND EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = shard.slot_name AND s.database = current_database())
+    LIMIT 1;
+    RETURN;
+  ELSIF entry.retired_after IS NOT NULL THEN
+    code := 'slot_retired';
+    message := format('Events of %s stay in the table, because its slot has been retired. Run admin/2_publication.sql and admin/3_slot.sql for it to resume CDC.', outbox);
+    RETURN;
+  END IF;
+
+  -- Slots are not transactional, so the two calls can disagree. The second one is the newer.
+  SELECT checked, outbox_home.outbox_shard_obstacle(outbox, slot_name, publication_name, row_filter) INTO code, obstacle
+  FROM outbox_home.outbox_shards, outbox_home.outbox_slot_check(outbox, slot_name, publication_name, row_filter) AS checked
+  WHERE outbox_table = outbox AND checked IS NOT NULL ORDER BY shard LIMIT 1;
+  IF obstacle IS NOT NULL THEN
+    -- The migrations always create table outbox, also where only other outboxes are used.
+    EXECUTE format('SELECT (SELECT min(position) FROM %s WHERE published_at IS NULL) IS NOT NULL', outbox) INTO is_used;
+    IF is_used OR entry.relay = 'cdc' OR EXISTS (SELECT FROM pg_publication_rel WHERE prrelid = outbox) THEN
+      message := format('Events of %s stay in the table, because %s. Follow docs/operations/slot-recovery.md.', outbox, obstacle);
+    END IF;
+  ELSIF entry.relay = 'cdc' AND EXISTS (
+    SELECT FROM outbox_home.outbox_shards
+    WHERE outbox_table = outbox AND NOT outbox_home.outbox_is_published($name$outbox_home.outbox_heartbeat$name$::regclass, publication_name))
+  THEN
+    code := 'heartbeat_unpublished';
+    message := format('The connector of %s cannot run, because its publication lacks outbox_heartbeat. Run admin/2_publication.sql.', outbox);
+  ELSE
+    code := 'rows_missed';
+    missed := outbox_home.outbox_missed_rows(outbox);
+    message := CASE WHEN missed > 0 THEN format(
+      '%s has %s unpublished rows that its slot may have missed. Resend them (docs/operations/slot-recovery.md).', outbox, missed) END;
+  END IF;
+  code := CASE WHEN message IS NOT NULL THEN code END;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_find_problem(regclass) IS 'Private: part of outbox_status.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Unpublished rows up to the baseline were written before the slot could see them.
+CREATE FUNCTION outbox_missed_rows(outbox regclass)
+RETURNS bigint
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
+  missed bigint;
+BEGIN
+  EXECUTE format(
+    'SELECT count(*) FROM (
+       SELECT id, position FROM %s AS event
+       WHERE published_at IS NULL AND position <= $1 AND NOT EXISTS (SELECT FROM %s AS held WHERE (held.event_id, held.outbox_table) = (event.id, $2))
+       EXCEPT ALL SELECT id, position FROM %s WHERE outbox_table = $2) AS missed',
+    outbox, $name$outbox_home.outbox_held$name$, $name$outbox_home.outbox_fallback$name$)
+  INTO missed
+  USING outbox_home.outbox_baseline(outbox, entry.slot_name::name, entry.publication_name::name, entry.shards), outbox;
+  RETURN missed;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_missed_rows(regclass) IS 'Private: part of outbox_status.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_read_status() RETURNS TABLE(outbox_table text, relay text, slot_name text, publication_name text, shards integer, messages boolean, max_event_age interval, fallback_rows bigint, problem text, possible_gap text, possible_gap_at timestamptz, slots text[], relay_delay interval, heartbeat_age interval, fallback_age interval, parked_events bigint, parked_event_id uuid, parked_reason text, publish_errors bigint, last_publish_error text, last_publish_error_at timestamptz, quarantined_events bigint, problem_code text)
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp SET jit = off
+AS $function$
+#variable_conflict use_column
+DECLARE
+  entry outbox_home.outbox_registry;
+  parked regclass;
+  waiting_since timestamptz;
+  relayed_until timestamptz;
+  last_beat timestamptz;
+  oldest_fallback timestamptz;
+  skip text;
+  held record;
+BEGIN
+  FOR entry IN
+    SELECT * FROM outbox_home.outbox_registry WHERE outbox_home.outbox_is_outbox(outbox_table) ORDER BY outbox_table::text
+  LOOP
+    SELECT NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL
+    INTO waiting_since, relayed_until, last_beat, oldest_fallback, skip, fallback_rows, parked_events, parked_event_id, parked_reason;
+    IF NOT outbox_home.outbox_is_owned(entry.outbox_table) THEN
+      problem_code := 'not_owned';
+      problem := format('%s does not belong to %I. Run admin/1_roles.sql for it.', entry.outbox_table, current_user);
+    ELSE
+      SELECT * INTO problem_code, problem FROM outbox_home.outbox_find_problem(entry.outbox_table);
+      -- A flag can outlive its row. Looking up every row of a long outage would take seconds.
+      EXECUTE format(
+        'SELECT CASE WHEN count(*) < 10000 THEN count(*) ELSE (SELECT count(*) FROM %1$s WHERE outbox_table = $1) END, min(created_at)
+         FROM (
+           SELECT created_at FROM (SELECT position, id FROM %1$s WHERE outbox_table = $1 ORDER BY position OFFSET 0) AS flag,
+           LATERAL (SELECT position, created_at, published_at FROM %2$s WHERE id = flag.id OFFSET 0) AS event
+           WHERE event.position = flag.position AND published_at IS NULL LIMIT 10000) AS oldest',
+        $name$outbox_home.outbox_fallback$name$, entry.outbox_table)
+      INTO fallback_rows, oldest_fallback USING entry.outbox_table;
+      parked := outbox_home.outbox_parked_table(entry.outbox_table);
+      IF parked IS NOT NULL THEN
+        -- One statement has one snapshot: an event that is being released counts as parked or as late, never as both.
+        EXECUTE format(
+          'SELECT * FROM (
+             SELECT count(*), (array_agg(event_id ORDER BY first_at, event_id))[1], (array_agg(reason ORDER BY first_at, event_id))[1]
+             FROM %s WHERE state = ''parked'') AS parked (events, event_id, reason)
+           LEFT JOIN %s($1) ON $2', parked, $name$outbox_home.outbox_polled_until$name$)
+        INTO parked_events, parked_event_id, parked_reason, waiting_since, relayed_until
+        USING entry.outbox_table, entry.relay = 'polling';
+      ELSIF entry.relay = 'polling' THEN
+        SELECT * INTO waiting_since, relayed_until FROM outbox_home.outbox_polled_until(entry.outbox_table);
+      END IF;
+    END IF;
+
+    IF entry.relay <> 'polling' THEN
+      SELECT CASE WHEN count(read_until) = count(*) THEN min(read_until) END,
+             CASE WHEN count(beats.newest) = count(*) THEN min(beats.newest) END,
+             min(outbox_home.outbox_slot_skip(slot_name))
+      INTO relayed_until, last_beat, skip
+      FROM outbox_home.outbox_shards AS shard,
+      LATERAL (
+        SELECT min(beat_at), max(beat_at), max(acknowledged)
+        FROM outbox_home.outbox_heartbeat AS beat WHERE beat.slot_name = shard.slot_name) AS beats (oldest, newest, acknowledged),
+      LATERAL (SELECT coalesce(
+        greatest(outbox_home.outbox_read_until(shard.slot_name), beats.acknowledged), beats.oldest,
+        CASE WHEN entry.relay <> 'unknown' THEN entry.relay_since END)) AS progress (read_until)
+      WHERE shard.outbox_table = entry.outbox_table;
+      waiting_since := relayed_until;
+    END IF;
+
+    SELECT min(oldest.committed_at) AS since, min(oldest.committed_at) FILTER (WHERE kind <> 'parked') AS sendable_since,
+           max(oldest.event_id::text) FILTER (WHERE kind = 'parked') AS event_id, max(oldest.reason) FILTER (WHERE kind = 'parked') AS reason,
+           (SELECT count(*) FROM outbox_home.outbox_held WHERE outbox_table = entry.outbox_table AND state = 'parked') AS parked
+    INTO held
+    FROM unnest('{parked, queued, topic_denied, topic_missing, spilled}'::text[]) AS kind,
+    LATERAL (
+      SELECT committed_at, event_id, reason FROM outbox_home.outbox_held WHERE outbox_table = entry.outbox_table AND state = kind
+      ORDER BY committed_at LIMIT 1) AS oldest;
+    IF held.since IS NOT NULL THEN
+      waiting_since := least(waiting_since, held.since);
+      relayed_until := least(relayed_until, held.sendable_since);
+      parked_events := parked_events + held.parked;
+      parked_event_id := coalesce(parked_event_id, held.event_id::uuid);
+      parked_reason := coalesce(parked_reason, held.reason);
+      IF problem IS NULL THEN
+        SELECT * INTO problem_code, problem FROM outbox_home.outbox_held_problem(entry.outbox_table);
+      END IF;
+    END IF;
+
+    outbox_table := entry.outbox_table::text;
+    relay := entry.relay;
+    slot_name := entry.slot_name;
+    publication_name := entry.publication_name;
+    shards := entry.shards;
+    messages := entry.messages_until = 'infinity';
+    slots := ARRAY(SELECT slot_name FROM outbox_home.outbox_shards WHERE outbox_table = entry.outbox_table ORDER BY shard);
+    relay_delay := outbox_home.outbox_age(relayed_until);
+    heartbeat_age := outbox_home.outbox_age(last_beat);
+    fallback_age := outbox_home.outbox_age(oldest_fallback);
+    max_event_age := outbox_home.outbox_age(least(waiting_since, oldest_fallback));
+    possible_gap_at := CASE WHEN skip IS NULL THEN entry.possible_gap_at ELSE now() END;
+    possible_gap := coalesce(skip, entry.possible_gap) || coalesce((
+      SELECT format(' (between %s and %s)', to_char(since AT TIME ZONE 'UTC', iso), to_char((ends + '1 s') AT TIME ZONE 'UTC', iso))
+      FROM outbox_home.outbox_gap_starts, (VALUES ('YYYY-MM-DD"T"HH24:MI:SS"Z"')) AS utc (iso),
+      LATERAL (SELECT CASE WHEN noted_at = possible_gap_at THEN until ELSE possible_gap_at END) AS period (ends)
+      WHERE outbox_table = entry.outbox_table), '');
+    publish_errors := entry.publish_errors;
+    last_publish_error := entry.publish_error;
+    last_publish_error_at := entry.publish_error_at;
+    quarantined_events := entry.quarantined_events;
+    RETURN NEXT;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_read_status() IS 'Private: part of outbox_status.';
+
+CREATE FUNCTION outbox_age(since timestamptz) RETURNS interval
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT CASE WHEN since >= clock_timestamp() THEN interval '0' ELSE clock_timestamp() - since END
+$function$;
+
+COMMENT ON FUNCTION outbox_age(timestamp with time zone) IS 'Private: part of outbox_status.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_read_until(slot text) RETURNS timestamptz
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT max(beat.beat_at)
+  FROM outbox_home.outbox_heartbeat AS beat
+  JOIN pg_control_system() AS server USING (system_identifier)
+  JOIN pg_replication_slots AS s ON s.slot_name = slot AND s.database = current_database()
+  WHERE beat.slot_name = slot AND beat.lsn <= s.confirmed_flush_lsn - '0/0'
+$function$;
+
+COMMENT ON FUNCTION outbox_read_until(text) IS 'Private: the time of the newest heartbeat that a slot has confirmed.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_relay_problem(outbox regclass) RETURNS text
+LANGUAGE sql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT message FROM outbox_home.outbox_find_problem(outbox)
+$function$;
+
+COMMENT ON FUNCTION outbox_relay_problem(regclass) IS 'Private: part of outbox_status.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_relay_report(outbox regclass, slot text, errors integer, cause text, quarantined integer) RETURNS void
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  UPDATE outbox_home.outbox_registry
+  SET publish_errors = publish_errors + greatest(errors, 0),
+      publish_error = CASE WHEN errors > 0 THEN left(cause, 500) ELSE publish_error END,
+      publish_error_at = CASE WHEN errors > 0 THEN clock_timestamp() ELSE publish_error_at END,
+      quarantined_events = quarantined_events + greatest(quarantined, 0)
+  WHERE outbox_table = outbox
+     OR outbox_table IN (SELECT outbox_table FROM outbox_home.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching'))
+$function$;
+
+COMMENT ON FUNCTION outbox_relay_report(regclass, text, integer, text, integer) IS
+  'Private: adds publish errors and quarantined events to the counters of an outbox, or of all outboxes of a slot.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_allow_topics(topics text[], outbox regclass DEFAULT 'outbox') RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  IF topics IS NULL OR EXISTS (SELECT FROM unnest(topics) AS listed WHERE (listed COLLATE "C" ~ '^([a-zA-Z0-9._-]|[.][*])+$') IS NOT TRUE) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = 'outbox_allow_topics: expected topic names or patterns.',
+      HINT = 'Pass an array such as ''{orders, orders-.*}''.';
+  END IF;
+  PERFORM outbox_home.outbox_allow_binary(outbox);
+  PERFORM outbox_home.outbox_note_topics(outbox, 'no relay'::text, topics);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_allow_topics(text[], regclass) IS
+  'Accepts these explicit topics, and binary payloads, until a relay has started and declared its own explicit.topics. Give the relay the same list.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_explicit_topics(outbox regclass DEFAULT 'outbox') RETURNS text[]
+LANGUAGE plpgsql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  accepted text[];
+BEGIN
+  EXECUTE format(
+    'SELECT ARRAY(SELECT DISTINCT topic FROM %s, unnest(topics) AS topic WHERE outbox_table = $1 AND %s ORDER BY 1)',
+    $name$outbox_home.outbox_relay_topics$name$, outbox_home.outbox_topic_condition(outbox))
+  INTO accepted USING outbox;
+  RETURN accepted;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_explicit_topics(regclass) IS
+  'Returns the explicit topics and patterns that the write functions of an outbox accept.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_note_topics(outbox regclass, relay text, listed text[]) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  -- Polling relays with different lists run side by side during a rolling deployment. Each renews its own, and writers may use all.
+  expired CONSTANT timestamptz := CASE relay WHEN 'polling relay' THEN now() - interval '1 minute' ELSE 'infinity' END;
+  earlier text;
+BEGIN
+  IF (SELECT bool_or(topics = listed) AND bool_and(topics = listed OR declared_at > expired)
+      FROM outbox_home.outbox_relay_topics WHERE outbox_table = outbox AND relay_name = relay) THEN
+    UPDATE outbox_home.outbox_relay_topics SET declared_at = clock_timestamp()
+    WHERE ctid IN (
+      SELECT ctid FROM outbox_home.outbox_relay_topics
+      WHERE outbox_table = outbox AND relay_name = relay AND topics = listed
+        AND relay = 'polling relay' AND listed <> '{}' AND declared_at < now() - interval '20 seconds'
+      FOR UPDATE SKIP LOCKED);
+    RETURN;
+  END IF;
+
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  earlier := outbox_home.outbox_topic_condition(outbox);
+  DELETE FROM outbox_home.outbox_relay_topics
+  WHERE outbox_table = outbox AND relay_name = relay AND (topics = listed OR declared_at <= expired);
+  INSERT INTO outbox_home.outbox_relay_topics VALUES (outbox, relay, listed);
+  IF outbox_home.outbox_topic_condition(outbox) <> earlier THEN
+    PERFORM outbox_home.outbox_regenerate(outbox);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_note_topics(regclass, text, text[]) IS 'Private: records the explicit.topics of a relay.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_template_topics(outbox regclass) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT format($template$
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+    members jsonb;
+    topic text;
+  BEGIN
+    FOR i IN array_lower(headers, 1) .. array_upper(headers, 1) LOOP
+      members := headers[i]::jsonb;
+      topic := members ->> '__connect.outbox.topic';
+      CONTINUE WHEN topic IS NULL;
+      IF NOT (%1$s) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
+        RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
+          MESSAGE = concat(%2$L, ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
+          HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
+      END IF;%3$s
+      headers[i] := (members - '__connect.outbox.topic')::text;
+    END LOOP;
+  END; END IF;
+$template$,
+    outbox_home.outbox_topic_condition(outbox), outbox,
+    -- The default constraint would allow this row the size of Base64.
+    (SELECT $size$
+      IF octet_length(payloads[i]) > 900300 AND payloads[i]::jsonb ? 'json' THEN
+        RAISE EXCEPTION USING ERRCODE = 'check_violation', CONSTRAINT = 'outbox_payload_size', MESSAGE = 'The payload exceeds 900000 bytes.';
+      END IF;$size$
+     FROM outbox_home.outbox_rules(outbox) WHERE condition ~ 'THEN 1200002\s+ELSE 900000\s' LIMIT 1))
+$function$;
+
+COMMENT ON FUNCTION outbox_template_topics(regclass) IS 'Private: part of outbox_regenerate.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_topic_condition(outbox regclass) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  WITH declared AS (
+    SELECT known.*,
+           CASE known.relay_name WHEN 'polling relay' THEN (outbox_home.outbox_entry(outbox)).relay IN ('polling', 'switching')
+           ELSE known.relay_name IN (
+             SELECT slot_name FROM outbox_home.outbox_shards WHERE outbox_table = outbox AND relay IN ('cdc', 'switching')) END AS is_current
+    FROM outbox_home.outbox_relay_topics AS known WHERE known.outbox_table = outbox),
+  -- Until a new relay or shard has started, the last declaration stays in force, so that writes continue.
+  relays AS (
+    SELECT DISTINCT relay_name FROM declared
+    WHERE is_current OR NOT EXISTS (SELECT FROM declared WHERE is_current) AND declared_at = (SELECT max(declared_at) FROM declared))
+  SELECT coalesce(string_agg(DISTINCT format('topic LIKE ANY (%L::text[])', ARRAY(
+    SELECT DISTINCT replace(replace(listed, '_', chr(92) || '_'), '.*', '%') FROM declared, unnest(topics) AS listed
+    WHERE declared.relay_name = relays.relay_name ORDER BY 1)), ' AND '), $sql$topic LIKE ANY ('{}'::text[])$sql$)
+  FROM relays
+$function$;
+
+COMMENT ON FUNCTION outbox_topic_condition(regclass) IS
+  'Private: an SQL condition on `topic` that holds if every current relay publishes it.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE VIEW outbox_shards AS
+SELECT entry.outbox_table, entry.relay, entry.shards, shard,
+       outbox_home.outbox_shard_name(entry.slot_name, entry.shards, shard) AS slot_name,
+       outbox_home.outbox_shard_name(entry.publication_name, entry.shards, shard) AS publication_name,
+       outbox_home.outbox_shard_filter(entry.shards, shard) AS row_filter
+FROM outbox_home.outbox_registry AS entry, pg_catalog.generate_series(0, entry.shards - 1) AS shard
+WHERE outbox_home.outbox_is_outbox(entry.outbox_table);
+
+COMMENT ON VIEW outbox_shards IS
+  'The slot and the publication of each shard of each outbox. An unsharded outbox has one row.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE VIEW outbox_status AS SELECT * FROM outbox_home.outbox_read_status();
+
+COMMENT ON VIEW outbox_status IS
+  'One row per outbox. Query it on the primary, as a member of outbox_monitor, outbox_housekeeper, outbox_relay or outbox_poller.';
+COMMENT ON COLUMN outbox_status.relay IS 'unknown, cdc, polling or switching.';
+COMMENT ON COLUMN outbox_status.slot_name IS 'As registered, without the shard suffix.';
+COMMENT ON COLUMN outbox_status.publication_name IS 'As registered, without the shard suffix.';
+COMMENT ON COLUMN outbox_status.messages IS 'Whether the relay reads logical decoding messages.';
+COMMENT ON COLUMN outbox_status.max_event_age IS
+  'An upper bound on the age of undelivered events. Under CDC, the age of the newest heartbeat that the slowest shard has delivered, or of the oldest fallback row or held event; up to two heartbeat intervals when idle. Under polling, the age of the first unpublished row. NULL if the relay is unknown, writes no heartbeats and has no fallback rows.';
+COMMENT ON COLUMN outbox_status.fallback_rows IS 'Events that stayed in the table because no working slot existed.';
+COMMENT ON COLUMN outbox_status.problem IS 'What needs an operator now, and what to do. NULL if nothing does.';
+COMMENT ON COLUMN outbox_status.possible_gap IS
+  'The latest reason why events may have been lost, with the period if its start is known. outbox_clear_gap resets it.';
+COMMENT ON COLUMN outbox_status.slots IS 'The slot of each shard, in shard order.';
+COMMENT ON COLUMN outbox_status.relay_delay IS
+  'max_event_age without fallback rows and parked events. Spilled events count, as do those that wait behind a parked one or for their topic. NULL if unknown.';
+COMMENT ON COLUMN outbox_status.heartbeat_age IS
+  'The age of the newest heartbeat, delivered or not, of the shard where that is oldest. NULL if a shard has none, or under polling.';
+COMMENT ON COLUMN outbox_status.fallback_age IS 'The age of the oldest fallback row.';
+COMMENT ON COLUMN outbox_status.parked_events IS
+  'Events that the relay has parked. parked_event_id and parked_reason describe the oldest.';
+COMMENT ON COLUMN outbox_status.publish_errors IS 'Publish errors that the relay has reported. It never decreases.';
+COMMENT ON COLUMN outbox_status.last_publish_error IS 'The cause of the latest publish error. It contains no payload.';
+COMMENT ON COLUMN outbox_status.quarantined_events IS
+  'Events quarantined since outbox_clear_quarantine was last called. A redelivered event counts again.';
+COMMENT ON COLUMN outbox_status.problem_code IS
+  'The kind of problem, for programs; NULL if there is none. Later versions may add codes. One of not_owned, adoption_unfinished, adoption_trigger_missing, adoption_table_replaced, adoption_table_changed, adoption_updates_held, adoption_nothing_waiting, relay_switching, polled_with_slot, slot_retired, slot_missing, slot_temporary, slot_plugin, slot_invalidated, slot_incomplete, slot_in_repair, slot_undecodable, slot_unproven, publication_missing, publication_name, publication_filter, publication_incomplete, publication_unread, heartbeat_unpublished, probe_lost, rows_missed, held_stranded, topic_held, topic_denied and topic_missing.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE CONSTRAINT TRIGGER outbox_replay AFTER INSERT ON outbox_home.outbox_unmarked
+DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION outbox_home.outbox_replay_unmarked();
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- PostgreSQL accepts two routines that differ only in optional arguments, but then rejects calls as ambiguous.
+DO $block$
+DECLARE
+  callers_path CONSTANT text := pg_catalog.current_setting('search_path');
+  new_names CONSTANT name[] := ARRAY(SELECT name FROM outbox_installed_objects());
+  ambiguous text;
+BEGIN
+  SET LOCAL search_path = pg_catalog, pg_temp;
+  SELECT string_agg(other.oid::regprocedure::text, ', ' ORDER BY other.proname) INTO ambiguous
+  FROM outbox_home.outbox_installed_objects() AS object
+  JOIN pg_proc AS ours ON ours.oid = object.routine
+  JOIN pg_proc AS other ON (other.pronamespace, other.proname) = (ours.pronamespace, ours.proname) AND other.oid <> ours.oid,
+  greatest(ours.pronargs - ours.pronargdefaults, other.pronargs - other.pronargdefaults) AS required
+  WHERE object.name = ANY (new_names) AND required <= least(ours.pronargs, other.pronargs)
+    AND ours.proargtypes[0 : required - 1] = other.proargtypes[0 : required - 1];
+  IF ambiguous IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'duplicate_function',
+      MESSAGE = format('Calls of your %s would become ambiguous, because the outbox has a routine with the same name.', ambiguous),
+      HINT = 'Rename yours, or choose another schema for a new installation, such as outbox_connect.';
+  END IF;
+  PERFORM set_config('search_path', callers_path, true);
+END
+$block$;
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- The owner and the first privileges of new objects. admin/1_roles.sql decides what each role may do.
+DO $block$
+DECLARE
+  callers_path CONSTANT text := pg_catalog.current_setting('search_path');
+  new_names CONSTANT name[] := ARRAY(SELECT name FROM outbox_installed_objects());
+  routines_by_role CONSTANT jsonb := '{}';
+  -- Whoever may call one of these does the work of that role.
+  typical_routine CONSTANT jsonb := '{
+    "relay": "outbox_cdc_delivered", "poller": "outbox_polling_register",
+    "housekeeper": "outbox_cleanup", "monitor": "outbox_read_status"}';
+  keeps_default_privileges CONSTANT name[] := '{outbox_marks, outbox_partition_ends}';
+  owner regrole;
+  object record;
+BEGIN
+  SET LOCAL search_path = pg_catalog, pg_temp;
+  SELECT relowner INTO STRICT owner FROM pg_class WHERE oid = $name$outbox_home.outbox$name$::regclass;
+  FOR object IN
+    SELECT name, coalesce('TABLE ' || relation, 'ROUTINE ' || routine) AS identity
+    FROM outbox_home.outbox_installed_objects() WHERE name = ANY (new_names)
+  LOOP
+    IF object.name = 'outbox_check_event' THEN -- whoever changes a row calls it
+      EXECUTE format('GRANT EXECUTE ON %s TO PUBLIC', object.identity);
+    ELSIF object.name <> ALL (keeps_default_privileges) THEN
+      EXECUTE format('REVOKE ALL ON %s FROM PUBLIC', object.identity);
+    END IF;
+    EXECUTE format('ALTER %s OWNER TO %s', object.identity, owner);
+  END LOOP;
+
+  -- Relays, monitors and scheduled jobs must keep working before admin/1_roles.sql has been run again.
+  FOR object IN
+    SELECT DISTINCT added.routine, privilege.grantee::regrole
+    FROM jsonb_each(routines_by_role) AS wanted (role, names)
+    JOIN outbox_home.outbox_installed_objects() AS added ON wanted.names ? added.name
+    JOIN outbox_home.outbox_installed_objects() AS typical ON typical.name = typical_routine ->> wanted.role
+    JOIN pg_proc ON pg_proc.oid = typical.routine, aclexplode(proacl) AS privilege
+    WHERE privilege.grantee NOT IN (0, proowner) ORDER BY 1, 2
+  LOOP
+    EXECUTE format('GRANT EXECUTE ON ROUTINE %s TO %s', object.routine, object.grantee);
+  END LOOP;
+
+  -- Released tools find our objects in this list.
+  EXECUTE format(
+    'CREATE OR REPLACE FUNCTION %s RETURNS name[] LANGUAGE sql STABLE AS %L', $name$outbox_home.outbox_object_names()$name$,
+    format('SELECT %L::pg_catalog.name[]', ARRAY(SELECT DISTINCT unnest(outbox_home.outbox_object_names() || new_names) ORDER BY 1)));
+  PERFORM set_config('search_path', callers_path, true);
+END
+$block$;
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Registers the first outbox, and generates its write functions for this server.
+INSERT INTO outbox_registry (outbox_table, slot_name, publication_name, shards) VALUES ('outbox', 'outbox', 'outbox', 1);
+SELECT outbox_regenerate('outbox'::regclass);
+SELECT outbox_create_polling('outbox'::regclass);
+SELECT outbox_merge_constraints();
+SELECT outbox_align_owners();
+$source$, 'outbox_home', home);
+
+PERFORM pg_catalog.set_config('check_function_bodies', checks_bodies, true);
+END
+$schema$;

@@ -1,0 +1,164 @@
+-- A procedure that commits can have no SET clause, so the work is in functions.
+CREATE PROCEDURE outbox_adopt(
+  source_table regclass, aggregate_type text DEFAULT NULL, event_type text DEFAULT NULL, columns jsonb DEFAULT NULL,
+  header_columns text[] DEFAULT NULL, slot_name text DEFAULT NULL, publication_name text DEFAULT NULL, send_unpublished boolean DEFAULT NULL,
+  outbox regclass DEFAULT NULL, sample_rows integer DEFAULT 1000, max_pause interval DEFAULT '500 ms', timeout interval DEFAULT '1 min',
+  waiting text DEFAULT NULL, order_by text DEFAULT NULL, send_updates boolean DEFAULT NULL, send_early boolean DEFAULT NULL,
+  dry_run boolean DEFAULT false)
+LANGUAGE plpgsql
+AS $function$
+DECLARE
+  adoption outbox_home.outbox_adoptions;
+  commits boolean;
+  deadline timestamptz;
+  step text;
+  result record;
+  hint text;
+BEGIN
+  PERFORM pg_catalog.set_config('outbox.callers_path', pg_catalog.current_setting('search_path'), true);
+  BEGIN
+    adoption := outbox_home.outbox_map_adoption(
+      source_table, outbox, pg_catalog.jsonb_strip_nulls(pg_catalog.jsonb_build_object('aggregate_type', aggregate_type, 'event_type', event_type)),
+      columns, header_columns, waiting, order_by);
+    adoption.send_updates := coalesce(send_updates, adoption.send_updates);
+    adoption.send_early := coalesce(send_early, adoption.send_early);
+    adoption := outbox_home.outbox_plan_adoption(adoption, slot_name, publication_name, send_unpublished);
+    adoption := outbox_home.outbox_try_adoption(adoption, sample_rows, max_pause, timeout);
+  EXCEPTION WHEN object_not_in_prerequisite_state THEN -- raised again, so that no call stack hides the message
+    GET STACKED DIAGNOSTICS hint = PG_EXCEPTION_HINT;
+    RAISE EXCEPTION USING ERRCODE = SQLSTATE, MESSAGE = SQLERRM, HINT = hint;
+  END;
+  IF dry_run THEN
+    RAISE NOTICE '% can be adopted.', source_table USING DETAIL = outbox_home.outbox_describe_adoption(adoption);
+    RETURN;
+  END IF;
+  -- Changing the mapping of an adopted table takes one step, which can be part of a migration's transaction.
+  step := CASE adoption.state WHEN 'done' THEN 'finish' WHEN 'draining' THEN 'drain' ELSE 'start' END;
+  commits := step <> 'finish';
+  IF commits THEN
+    CALL outbox_home.outbox_adopt_must_be_called_outside_a_transaction_block();
+  END IF;
+  WHILE step <> 'done' LOOP
+    IF commits THEN
+      COMMIT;
+      SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+    END IF;
+    deadline := coalesce(deadline, pg_catalog.clock_timestamp() + timeout);
+    result := outbox_home.outbox_adoption_step(adoption, step, max_pause, deadline);
+    deadline := CASE WHEN result.step = step AND step <> 'drain' THEN deadline END;
+    adoption := result.adoption;
+    step := result.step;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON PROCEDURE outbox_adopt(regclass, text, text, jsonb, text[], text, text, boolean, regclass, integer, interval, interval, text, text, boolean, boolean, boolean) IS
+  'Forwards the inserts of an existing table to an outbox, starting with its waiting rows. It inspects the table and rehearses first, and refuses with a question where the table leaves doubt; dry_run stops after that. waiting is an SQL condition for the rows to send, and order_by lists the columns that order existing rows. send_updates says whether an update of a waiting row is an event. send_early accepts that scheduled rows are sent at once. aggregate_type and event_type are constants for a table without such columns. publication_name defaults to the table''s only publication. The waiting rows and sample_rows others must be valid events. Writers wait at most max_pause behind each attempt to lock the table, and each of the three locks is retried for `timeout`. The caller must also be a member of the table''s owner. It commits, so CALL it outside a transaction block. Call it again to resume, or to change the mapping; omitted arguments keep their values. Several tables can share an outbox.';
+
+-- Finds what would fail later, and rolls its changes back. The end of a table usually has its newest rows.
+CREATE FUNCTION outbox_try_adoption(INOUT adoption outbox_adoptions, sample_rows integer, max_pause interval, timeout interval)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET row_security = off
+AS $function$
+DECLARE
+  source CONSTANT regclass := adoption.source_table;
+  tracking CONSTANT text := adoption.tracking;
+  sent bigint;
+  rows record;
+BEGIN
+  IF adoption.state = 'draining' THEN
+    RETURN;
+  END IF;
+  BEGIN
+    PERFORM outbox_home.outbox_queue_rows(
+      adoption,
+      format('%s AS new WHERE new.ctid >= ''(%s,0)'' %s LIMIT %s', source,
+             greatest(pg_relation_size(source) / current_setting('block_size')::integer - sample_rows, 0),
+             CASE WHEN pg_relation_size(source) > 0 THEN 'ORDER BY new.ctid DESC' END, sample_rows),
+      'After adoption, inserting such a row fails. Correct the mapping or the writer. If no writer produces such rows any more, give sample_rows => 0.');
+    RAISE SQLSTATE 'OB001';
+  EXCEPTION WHEN SQLSTATE 'OB001' THEN
+    NULL;
+  END;
+  IF adoption.state = 'done' THEN
+    RETURN;
+  END IF;
+  BEGIN
+    sent := outbox_home.outbox_queue_backlog(adoption);
+    RAISE SQLSTATE 'OB001';
+  EXCEPTION WHEN SQLSTATE 'OB001' THEN
+    rows := outbox_home.outbox_count_unsent(adoption);
+  END;
+  IF sent > 1 THEN
+    PERFORM outbox_home.outbox_adoption_warn_order(adoption);
+  END IF;
+  IF NOT outbox_home.outbox_is_forwarded(source) THEN
+    adoption := outbox_home.outbox_adoption_trial(adoption, sample_rows > 0, max_pause, clock_timestamp() + timeout);
+    -- Without marking, other rules apply.
+    PERFORM outbox_home.outbox_refuse_adoption(source, problem, hint) FROM outbox_home.outbox_adoption_findings(adoption, false)
+    WHERE adoption.tracking <> tracking AND rule IN ('waiting-index', 'updates');
+  END IF;
+  RAISE NOTICE '%', CASE adoption.backlog
+    WHEN 'slot' THEN format('Events of %s in slot "%s": %s to send. Rows in the table: %s to skip.', source, adoption.slot_name, sent, rows.total)
+    ELSE format('Rows of %s: %s to send, %s to skip.%s', source, sent, rows.total - rows.unsent,
+                CASE WHEN sent > 1 THEN format(' They are sent in the order of %s.', coalesce(outbox_home.outbox_template_order(adoption), 'their transactions')) END) END
+    USING DETAIL = concat(
+      coalesce('From then on, rows are sent when they meet the condition ' || adoption.waiting || '.', 'From then on, every insert is sent.'),
+      CASE WHEN adoption.send_updates THEN ' So is every update of a waiting row.' END,
+      CASE adoption.tracking WHEN 'marker' THEN format(' Column "%s" is set when a row is forwarded.', adoption.columns ->> 'published_at')
+                             ELSE ' Nothing is written to the table.' END,
+      CASE adoption.tracking WHEN 'list' THEN ' Forwarded rows still look unpublished; outboxctl cleanup --adopted deletes them.' END);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_try_adoption(outbox_adoptions, integer, interval, interval) IS
+  'Private: rehearses an adoption, reports what it will do, and changes nothing.';
+
+CREATE FUNCTION outbox_adoption_warn_order(adoption outbox_adoptions) RETURNS void
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+SET row_security = off
+AS $function$
+DECLARE
+  columns CONSTANT text := outbox_home.outbox_template_order(adoption);
+  aggregates bigint;
+BEGIN
+  -- A committed update changes xmin, so that alone proves nothing. One that was rolled back overwrites cmin, and sets xmax.
+  -- Only their addresses order the rows of one statement, but a small row can go to an earlier page, and CLUSTER moves all.
+  EXECUTE format(
+    $sql$SELECT count(DISTINCT aggregate) FROM (
+      SELECT aggregate FROM (
+        SELECT concat_ws(' ', %s, %s) AS aggregate, dense_rank() OVER (ORDER BY %s) AS tie, new.xmin::text AS inserter,
+               new.xmax::text <> '0' AS is_touched, new.cmin::text::bigint AS command, new.ctid AS address,
+               concat_ws(' ', new.tableoid, CASE WHEN %L THEN new.ctid::text ELSE split_part(new.ctid::text, ',', 1) END) AS page
+        FROM %s AS new WHERE %s) AS waiting
+      GROUP BY aggregate, tie
+      HAVING min(inserter) <> max(inserter) OR count(DISTINCT (command, page)) > count(DISTINCT command)
+          OR bool_or(is_touched) AND array_agg(address ORDER BY command, address) <> array_agg(address ORDER BY address)) AS unordered$sql$,
+    coalesce(quote_ident(adoption.columns ->> 'aggregate_type'), 'NULL'), coalesce(quote_ident(adoption.columns ->> 'aggregate_id'), 'NULL'),
+    coalesce(columns, 'new.xmin::text'),
+    EXISTS (SELECT FROM pg_index WHERE indrelid = ANY (outbox_home.outbox_adoption_tables(adoption.source_table)) AND indisclustered),
+    adoption.source_table, outbox_home.outbox_template_unsent(adoption))
+  INTO aggregates;
+  IF aggregates > 0 THEN
+    RAISE WARNING 'The order of the waiting rows of % is unknown for % of its aggregates: rows have the same %, and the table does not prove which was inserted first.',
+      adoption.source_table, aggregates, coalesce(columns, 'transaction')
+      USING HINT = 'If a column shows the order, name it with order_by. Otherwise let the previous relay deliver these rows first.';
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_warn_order(outbox_adoptions) IS
+  'Private: warns if neither the columns nor the storage of a table order the waiting rows of an aggregate.';
+
+-- PL/pgSQL cannot catch the error of a COMMIT in a transaction block, but that error shows this name.
+CREATE PROCEDURE outbox_adopt_must_be_called_outside_a_transaction_block()
+LANGUAGE plpgsql
+AS $procedure$
+BEGIN
+  COMMIT;
+END
+$procedure$;
+
+COMMENT ON PROCEDURE outbox_adopt_must_be_called_outside_a_transaction_block() IS 'Private: part of outbox_adopt.';

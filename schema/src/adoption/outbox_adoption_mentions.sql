@@ -1,0 +1,8 @@
+CREATE FUNCTION outbox_adoption_mentions(code text, name text) RETURNS boolean
+LANGUAGE sql IMMUTABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT coalesce(code ~* ('(^|\W)' || regexp_replace(name, '(\W)', '\\\1', 'g') || '(\W|$)'), false)
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_mentions(text, text) IS 'Private: part of outbox_adopt.';

@@ -1,0 +1,10 @@
+CREATE FUNCTION outbox_adoption_of(source regclass) RETURNS outbox_adoptions
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT * FROM outbox_home.outbox_adoptions AS adoption WHERE source IN (source_table, outbox_home.outbox_adoption_named(adoption))
+  ORDER BY source_table = source DESC LIMIT 1
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_of(regclass) IS
+  'Private: the adoption of a table, or of the table that it has replaced.';

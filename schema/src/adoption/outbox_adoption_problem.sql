@@ -1,0 +1,9 @@
+CREATE FUNCTION outbox_adoption_problem(outbox regclass, OUT code text, OUT message text)
+LANGUAGE sql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT fault.code, fault.message FROM outbox_home.outbox_adoptions AS adoption, outbox_home.outbox_adoption_fault(adoption) AS fault
+  WHERE outbox_table = outbox AND fault.code IS NOT NULL
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_problem(regclass) IS 'Private: part of outbox_status.';

@@ -1,0 +1,9 @@
+CREATE FUNCTION outbox_adoption_tables(source regclass) RETURNS oid[]
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  WITH RECURSIVE tree (member) AS (SELECT source::oid UNION SELECT inhrelid FROM pg_inherits JOIN tree ON inhparent = member)
+  SELECT array_agg(member) FROM tree
+$function$;
+
+COMMENT ON FUNCTION outbox_adoption_tables(regclass) IS 'Private: a table and its partitions at all levels.';

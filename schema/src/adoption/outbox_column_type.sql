@@ -1,0 +1,10 @@
+-- The base type of a column, or NULL if it does not exist.
+CREATE FUNCTION outbox_column_type(source_table regclass, column_name text) RETURNS regtype
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT coalesce(nullif(typbasetype, 0), atttypid)::regtype FROM pg_attribute JOIN pg_type ON pg_type.oid = atttypid
+  WHERE attrelid = source_table AND attname = column_name AND attnum > 0
+$function$;
+
+COMMENT ON FUNCTION outbox_column_type(regclass, text) IS 'Private: part of outbox_adopt.';

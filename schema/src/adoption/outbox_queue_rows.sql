@@ -1,0 +1,37 @@
+-- Queues the rows that "source" selects, before all rows that the trigger queues. Those may be among them.
+CREATE FUNCTION outbox_queue_rows(adoption outbox_adoptions, source text, hint text, is_update text DEFAULT 'false') RETURNS bigint
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET row_security = off
+AS $function$
+DECLARE
+  last CONSTANT bigint := (
+    SELECT coalesce(max(queue_order), -4611686018427387904) FROM outbox_home.outbox_adoption_queue WHERE adoption_id = adoption.id AND queue_order < 0);
+  queued bigint := 0;
+  event record;
+  source_id text;
+  rule text;
+  field text;
+BEGIN
+  FOR event IN EXECUTE format('SELECT %s FROM %s', outbox_home.outbox_template_mapping(adoption, is_update), source) LOOP
+    source_id := event.source_id;
+    INSERT INTO outbox_home.outbox_adoption_queue (adoption_id, queue_order, event_id, aggregate_type, aggregate_id, event_type, payload, headers)
+    VALUES (adoption.id, last + queued + 1, event.id, event.aggregate_type, event.aggregate_id, event.event_type, event.payload::jsonb,
+            outbox_home.outbox_merge_headers(event.stored_headers, event.added_headers))
+    ON CONFLICT (adoption_id, event_id) DO NOTHING;
+    queued := queued + 1;
+  END LOOP;
+  RETURN queued;
+EXCEPTION WHEN data_exception OR not_null_violation OR check_violation THEN
+  IF queued = 0 AND source_id IS NULL AND SQLSTATE LIKE '22%' THEN
+    RAISE;
+  END IF;
+  GET STACKED DIAGNOSTICS rule = CONSTRAINT_NAME, field = COLUMN_NAME;
+  PERFORM outbox_home.outbox_refuse_adoption(adoption.source_table, format('the row with ID %L %s', source_id, CASE
+    WHEN rule <> '' THEN 'violates the rule ' || rule || ' (docs/reference/record-format.md#limits)'
+    WHEN field <> '' THEN 'has no ' || field ELSE 'has a payload or headers that are not valid JSON' END), hint);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_queue_rows(outbox_adoptions, text, text, text) IS
+  'Private: queues the events of existing rows, ahead of those that the trigger queues.';

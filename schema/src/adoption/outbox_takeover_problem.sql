@@ -1,0 +1,19 @@
+-- The connector skips the rows of other tables, and then confirms them. In another relay's slot, these can be events.
+CREATE FUNCTION outbox_takeover_problem(slot text, publication text) RETURNS text
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  source regclass := (SELECT source_table FROM outbox_home.outbox_adoptions WHERE slot_name = slot AND state = 'queueing' LIMIT 1);
+BEGIN
+  IF source IS NULL AND NOT EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND relay_cluster IS NOT NULL)
+     AND NOT EXISTS (SELECT FROM outbox_home.outbox_registry WHERE slot_name = slot AND adopted_publication = publication) THEN
+    source := (SELECT * FROM outbox_home.outbox_unadopted_tables(publication) LIMIT 1);
+  END IF;
+  RETURN CASE WHEN source IS NOT NULL THEN format(
+    'slot "%s" may hold undelivered events of %s, which would be skipped. First run CALL %s(%2$L, slot_name => %1$L) (docs/guides/migrating-from-debezium.md)',
+    slot, source, $name$outbox_home.outbox_adopt$name$) END;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_takeover_problem(text, text) IS 'Private: part of outbox_cdc_check.';

@@ -1,0 +1,14 @@
+CREATE FUNCTION outbox_template_backlog_order(adoption outbox_adoptions) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  -- xmin orders transactions, and cmin the statements of one. Rows with the same fraction of a second are from one
+  -- transaction, whose savepoints have other values of xmin.
+  SELECT concat_ws(', ', outbox_home.outbox_template_order(adoption),
+    CASE WHEN adoption.columns ->> 'created_at' IS NULL THEN 'age(new.xmin) DESC'
+         ELSE format($sql$CASE WHEN new.%I::text !~ '[.][0-9]' THEN age(new.xmin) END DESC$sql$, adoption.columns ->> 'created_at') END,
+    'new.cmin::text::bigint, new.ctid')
+$function$;
+
+COMMENT ON FUNCTION outbox_template_backlog_order(outbox_adoptions) IS
+  'Private: the complete sort order of the waiting rows of a table.';

@@ -1,0 +1,14 @@
+CREATE FUNCTION outbox_template_fingerprint(adoption outbox_adoptions) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT format('ARRAY[hashtextextended(concat(%s, '' '', %s) COLLATE "C", 0), %s, hashtextextended(%s COLLATE "C", 0)]',
+    coalesce('new.' || quote_ident(adoption.columns ->> 'aggregate_id'), 'NULL'), coalesce('new.' || quote_ident(adoption.columns ->> 'event_type'), 'NULL'),
+    coalesce('hashtextextended(extract(epoch FROM new.' || quote_ident(adoption.columns ->> 'created_at') || ')::text, 0)', 'NULL'), payload)
+  FROM (SELECT CASE outbox_home.outbox_column_type(adoption.source_table, adoption.columns ->> 'payload')
+    WHEN 'bytea'::regtype THEN format('encode(new.%I, ''hex'')', adoption.columns ->> 'payload')
+    ELSE format('new.%I::text', adoption.columns ->> 'payload') END) AS source (payload)
+$function$;
+
+COMMENT ON FUNCTION outbox_template_fingerprint(outbox_adoptions) IS
+  'Private: the value of outbox_adoption_rows.fingerprint.';

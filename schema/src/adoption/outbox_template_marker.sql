@@ -1,0 +1,12 @@
+-- The table's own record of what is published: a condition for the other rows, and the value that marks a row.
+CREATE FUNCTION outbox_template_marker(adoption outbox_adoptions, OUT unpublished text, OUT mark text)
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT CASE WHEN name IS NULL THEN 'true' WHEN is_flag THEN format('%I IS NOT TRUE', name) ELSE format('%I IS NULL', name) END,
+         quote_ident(name) || CASE WHEN is_flag THEN ' = true' ELSE ' = now()' END
+  FROM (SELECT adoption.columns ->> 'published_at') AS marker (name),
+  LATERAL (SELECT outbox_home.outbox_column_type(adoption.source_table, name) = 'bool'::regtype) AS type (is_flag)
+$function$;
+
+COMMENT ON FUNCTION outbox_template_marker(outbox_adoptions) IS 'Private: part of outbox_adopt.';

@@ -1,0 +1,17 @@
+CREATE FUNCTION outbox_template_order(adoption outbox_adoptions) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  -- A number that the application assigns may be random, so it counts only in a table without a time.
+  SELECT nullif(concat_ws(', ', adoption.order_by,
+    CASE WHEN NOT is_number OR pg_get_serial_sequence(adoption.source_table::text, id) IS NULL THEN quote_ident(created_at) END,
+    CASE WHEN is_number AND (is_counter OR created_at IS NULL) THEN quote_ident(id) END), '')
+  FROM (SELECT adoption.columns ->> 'id', adoption.columns ->> 'created_at') AS key (id, created_at),
+  LATERAL (SELECT outbox_home.outbox_column_type(adoption.source_table, id) = ANY ('{int4, int8, numeric}'::regtype[]), EXISTS (
+    SELECT FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
+    WHERE attrelid = adoption.source_table AND attname = id AND (attidentity <> '' OR pg_get_expr(adbin, adrelid) ~ 'nextval\(')
+  ) OR pg_get_serial_sequence(adoption.source_table::text, id) IS NOT NULL) AS type (is_number, is_counter)
+$function$;
+
+COMMENT ON FUNCTION outbox_template_order(outbox_adoptions) IS
+  'Private: the columns that order the waiting rows of a table. NULL if there are none.';

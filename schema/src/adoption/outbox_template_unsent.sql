@@ -1,0 +1,19 @@
+CREATE FUNCTION outbox_template_unsent(adoption outbox_adoptions) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT CASE WHEN adoption.backlog <> 'table' THEN 'false' ELSE concat_ws(' AND ',
+    outbox_home.outbox_template_waiting(adoption),
+    '(' || adoption.presumed_sent || ') IS NOT TRUE',
+    CASE adoption.tracking WHEN 'list' THEN format(
+      'NOT EXISTS (SELECT FROM %s AS listed WHERE listed.adoption_id = %L AND listed.source_id = new.%I::text COLLATE "C" AND %s)',
+      $name$outbox_home.outbox_adoption_rows$name$, adoption.id, adoption.columns ->> 'id',
+      -- A migration can change the text of the time or of the payload. If both differ, it is another event.
+      format(CASE WHEN adoption.has_gap IS NOT TRUE THEN 'listed.fingerprint IS NOT NULL'
+                  WHEN adoption.send_updates THEN 'listed.fingerprint[1] = (%1$s)[1] AND listed.fingerprint[3] = (%1$s)[3]'
+                  ELSE 'listed.fingerprint[1] = (%1$s)[1] AND (listed.fingerprint[2] = (%1$s)[2] OR listed.fingerprint[3] = (%1$s)[3])' END,
+             outbox_home.outbox_template_fingerprint(adoption))) END) END
+$function$;
+
+COMMENT ON FUNCTION outbox_template_unsent(outbox_adoptions) IS
+  'Private: the condition for waiting rows that have not been forwarded.';

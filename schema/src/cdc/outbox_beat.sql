@@ -1,0 +1,48 @@
+CREATE FUNCTION outbox_beat(slot text DEFAULT 'outbox', acknowledged timestamptz DEFAULT NULL) RETURNS void
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  read_until CONSTANT timestamptz := outbox_home.outbox_read_until(slot);
+  -- Only a connector that deletes safety copies sets it.
+  declared_age CONSTANT interval := nullif(current_setting('outbox.healthy_age', true), '');
+  is_from_relay CONSTANT boolean := acknowledged IS NOT NULL OR current_setting('application_name') ~ '^(outbox-cdc|Debezium)'
+    OR outbox_home.outbox_slot_skip(slot) IS NOT NULL;
+BEGIN
+  IF NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot AND database = current_database()) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'undefined_object',
+      MESSAGE = format('outbox_beat: slot "%s" does not exist in database %I.', slot, current_database()),
+      HINT = 'Pass the value of the connector''s slot.name.';
+  END IF;
+  -- The setting is true for a connector that releases held events, and false for one that sends only spilled ones.
+  -- An operator's call must not end spilling while the connector is away.
+  UPDATE outbox_home.outbox_spills SET is_served = NOT is_served
+  WHERE slot_name = slot AND is_served <> (coalesce(current_setting('outbox.parks', true), '') <> '') AND (NOT is_served OR is_from_relay);
+  UPDATE outbox_home.outbox_held_slots SET is_served = NOT is_served
+  WHERE slot_name = slot AND is_served <> (current_setting('outbox.parks', true) IS NOT DISTINCT FROM 'true');
+  IF declared_age IS NOT NULL THEN
+    PERFORM outbox_home.outbox_track_copies(slot);
+    UPDATE outbox_home.outbox_copying
+    SET healthy_age = declared_age, relay_cluster = outbox_home.outbox_cluster(),
+        enabled_at = CASE WHEN healthy_age = declared_age THEN enabled_at ELSE clock_timestamp() END,
+        -- A restarted task first reports the old heartbeats that its slot repeats.
+        acknowledged_at = greatest(acknowledged_at, CASE WHEN acknowledged <= clock_timestamp() THEN acknowledged END)
+    WHERE slot_name = slot;
+  ELSIF is_from_relay THEN
+    UPDATE outbox_home.outbox_copying SET healthy_age = NULL WHERE slot_name = slot AND healthy_age IS NOT NULL;
+    IF outbox_home.outbox_has_copies(slot) THEN
+      PERFORM outbox_home.outbox_cdc_settle_copies(slot, 10000);
+    END IF;
+  END IF;
+  DELETE FROM outbox_home.outbox_heartbeat WHERE slot_name = slot AND beat_at < read_until;
+  INSERT INTO outbox_home.outbox_heartbeat (slot_name, beat_at, lsn, system_identifier, acknowledged)
+  SELECT slot, clock_timestamp(), pg_current_wal_insert_lsn() - '0/0', system_identifier,
+         CASE WHEN acknowledged <= clock_timestamp() THEN acknowledged END
+  FROM pg_control_system()
+  ON CONFLICT DO NOTHING;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_beat(text, timestamp with time zone) IS
+  'Writes a heartbeat for a slot and prunes the older confirmed ones. OutboxCdcSource calls it; with Debezium''s own class, call it from heartbeat.action.query. A heartbeat counts as delivered once the slot has confirmed it, after the worker''s next offset flush. OutboxCdcSource also passes `acknowledged`, the time up to which Kafka has acknowledged every record. outbox_status uses it, and it tells writers when to store safety copies.';

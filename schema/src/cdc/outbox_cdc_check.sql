@@ -1,0 +1,41 @@
+-- Kinds of rows: the connector key of a problem that prevents streaming; "outbox" and "heartbeat" for the tables in
+-- the publication; "warning" and "gap" for the connector's log.
+CREATE FUNCTION outbox_cdc_check(slot text, publication text, OUT kind text, OUT detail text) RETURNS SETOF record
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  heartbeat CONSTANT regclass := $name$outbox_home.outbox_heartbeat$name$;
+  code CONSTANT text := outbox_home.outbox_slot_check(heartbeat, slot, publication, NULL::text);
+BEGIN
+  IF code NOT IN ('publication_incomplete', 'publication_unread', 'slot_unproven') THEN
+    RETURN QUERY SELECT split_part(code, '_', 1) || '.name', outbox_home.outbox_shard_obstacle(heartbeat, slot, publication, NULL::text);
+    RETURN;
+  END IF;
+  RETURN QUERY
+  SELECT 'slot.name', problem FROM outbox_home.outbox_takeover_problem(slot, publication) AS problem WHERE problem IS NOT NULL
+  UNION ALL
+  SELECT 'heartbeat', heartbeat::text WHERE outbox_home.outbox_is_published(heartbeat, publication)
+  UNION ALL
+  SELECT 'outbox', home.nspname || '.' || class.relname
+  FROM outbox_home.outbox_registry
+  JOIN pg_class AS class ON class.oid = outbox_table
+  JOIN pg_namespace AS home ON home.oid = class.relnamespace
+  WHERE outbox_home.outbox_is_published(outbox_table, publication)
+  UNION ALL
+  SELECT finding.*
+  FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_registry AS entry USING (outbox_table),
+  LATERAL (VALUES
+    ('publication.name', CASE WHEN shard.publication_name <> publication
+      THEN format('the writers of %s rely on slot "%s" with publication "%s", not "%s"', outbox_table, slot, shard.publication_name, publication) END),
+    ('warning', CASE WHEN NOT outbox_home.outbox_is_owned(outbox_table)
+      THEN format('The fallback rows of %s cannot be published, because it does not belong to %I. Run admin/1_roles.sql for it.', outbox_table, current_user)
+      ELSE outbox_home.outbox_relay_problem(outbox_table) END),
+    ('gap', format('%s at %s: ', outbox_table, entry.possible_gap_at) || entry.possible_gap)) AS finding (kind, detail)
+  WHERE shard.slot_name = slot AND finding.detail IS NOT NULL
+    AND (shard.relay = 'cdc' OR outbox_home.outbox_is_published(outbox_table, shard.publication_name));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_check(text, text) IS
+  'Private: what OutboxCdcSource needs to know about its slot and publication. Changes nothing.';

@@ -1,0 +1,19 @@
+CREATE FUNCTION outbox_cdc_confirm_reads(slot text, lsn pg_lsn, outboxes oid[], read_lsns pg_lsn[]) RETURNS void
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  PERFORM outbox_home.outbox_cdc_confirm(slot, lsn);
+  INSERT INTO outbox_home.outbox_reads AS reads (slot_name, outbox_table, relay_lsn, read_lsn)
+  SELECT slot, shard.outbox_table, known.relay_lsn, coalesce(given.read_lsn, '0/0')
+  FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_slots AS known USING (slot_name)
+  LEFT JOIN unnest(outboxes, read_lsns) AS given (outbox, read_lsn) ON given.outbox = shard.outbox_table
+  WHERE slot_name = slot AND shard.relay IN ('cdc', 'switching') AND outbox_home.outbox_is_owned(shard.outbox_table)
+  ON CONFLICT (slot_name, outbox_table) DO UPDATE
+  SET relay_lsn = excluded.relay_lsn, read_lsn = excluded.read_lsn,
+      lost_lsn = CASE WHEN reads.lost_lsn > excluded.read_lsn AND reads.lost_lsn <= pg_current_wal_insert_lsn() THEN reads.lost_lsn END;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_confirm_reads(text, pg_lsn, oid[], pg_lsn[]) IS
+  'Private: outbox_cdc_confirm, with the newest row that OutboxCdcSource has read from each outbox.';

@@ -1,0 +1,21 @@
+CREATE FUNCTION outbox_cdc_probe_lost(slot text, outbox regclass, since text) RETURNS void
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  -- While the fault lasts, the first report has the earlier start.
+  UPDATE outbox_home.outbox_registry
+  SET possible_gap = format('slot "%s" skipped a probe, and may have skipped every row of %s since %s', slot, outbox, since),
+      possible_gap_at = clock_timestamp()
+  WHERE outbox_table = outbox AND (possible_gap IS NULL OR NOT EXISTS (
+    SELECT FROM outbox_home.outbox_reads WHERE slot_name = slot AND outbox_table = outbox AND lost_lsn IS NOT NULL));
+  UPDATE outbox_home.outbox_copying SET read_from = pg_current_wal_insert_lsn() WHERE slot_name = slot;
+  DELETE FROM outbox_home.outbox_marks WHERE outbox_table = outbox;
+  INSERT INTO outbox_home.outbox_reads (slot_name, outbox_table, relay_lsn, read_lsn, lost_lsn)
+  SELECT slot, outbox, relay_lsn, '0/0', pg_current_wal_insert_lsn() FROM outbox_home.outbox_slots WHERE slot_name = slot
+  ON CONFLICT (slot_name, outbox_table) DO UPDATE SET relay_lsn = excluded.relay_lsn, lost_lsn = excluded.lost_lsn;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_probe_lost(text, regclass, text) IS
+  'Private: records a possible gap, makes every unpublished row count as missed, and makes writers store fallback rows.';

@@ -1,0 +1,76 @@
+CREATE FUNCTION outbox_cdc_register(slot text, publication text, messages boolean, carries_bytes boolean DEFAULT NULL) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  cluster CONSTANT text := outbox_home.outbox_cluster();
+  this_system CONSTANT bigint := (SELECT system_identifier FROM pg_control_system());
+  entry outbox_home.outbox_registry;
+  published_by text;
+BEGIN
+  -- An outbox that was never given a slot takes the one that reads it.
+  FOR entry IN
+    UPDATE outbox_home.outbox_registry SET slot_name = slot, publication_name = publication
+    WHERE relay = 'unknown' AND slot_name = 'outbox' AND shards = 1 AND slot <> 'outbox'
+      AND NOT EXISTS (SELECT FROM outbox_home.outbox_slots AS known WHERE known.slot_name = 'outbox')
+      AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = 'outbox' AND s.database = current_database())
+      AND outbox_home.outbox_is_owned(outbox_table)
+      AND outbox_home.outbox_slot_check(outbox_table, slot, publication, NULL::text) IS NULL
+    RETURNING *
+  LOOP
+    PERFORM outbox_home.outbox_regenerate(entry.outbox_table);
+  END LOOP;
+
+  IF EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND relay_cluster <> cluster) THEN
+    PERFORM outbox_home.outbox_note_gap(slot, 'the server was promoted, restored or upgraded, which can undo commits'::text);
+  END IF;
+  PERFORM outbox_home.outbox_note_slot_skip(slot);
+  PERFORM outbox_home.outbox_prove_slot(slot, publication, false);
+  INSERT INTO outbox_home.outbox_slots AS known (slot_name, relay_publication, relay_cluster, relay_lsn)
+  SELECT slot, publication, cluster, confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = slot
+  ON CONFLICT (slot_name) DO UPDATE
+  SET relay_publication = publication, relay_cluster = cluster, relay_lsn = excluded.relay_lsn
+  WHERE (known.relay_publication, known.relay_cluster) IS DISTINCT FROM (publication, cluster) OR known.relay_lsn IS NULL;
+
+  -- The rows of a restored dump or an upgraded cluster are older than everything in this WAL. They keep their order.
+  UPDATE outbox_home.outbox_fallback AS flag SET lsn = '0/0'::pg_lsn + inherited.rank, system_identifier = this_system
+  FROM (
+    SELECT outbox_table, position, id, dense_rank() OVER (ORDER BY lsn) AS rank FROM outbox_home.outbox_fallback
+    WHERE system_identifier <> this_system OR lsn > pg_current_wal_insert_lsn()) AS inherited
+  WHERE (flag.outbox_table, flag.position, flag.id) = (inherited.outbox_table, inherited.position, inherited.id);
+
+  FOR entry IN
+    SELECT registered.* FROM outbox_home.outbox_registry AS registered JOIN outbox_home.outbox_shards AS shard USING (outbox_table)
+    WHERE shard.slot_name = slot AND outbox_home.outbox_is_owned(outbox_table)
+    ORDER BY outbox_table
+  LOOP
+    published_by := outbox_home.outbox_publication_entry(entry.outbox_table, entry.publication_name::name, entry.shards);
+    IF entry.publication_entry <> published_by THEN
+      UPDATE outbox_home.outbox_registry
+      SET publication_entry = published_by, possible_gap_at = clock_timestamp(),
+          possible_gap = format('publication "%s" was changed or recreated, which events written at that moment can miss', publication)
+      WHERE outbox_table = entry.outbox_table;
+    END IF;
+    CONTINUE WHEN NOT outbox_home.outbox_is_published(entry.outbox_table, publication);
+
+    IF entry.relay IN ('unknown', 'polling') OR entry.relay = 'cdc' AND messages <> (entry.messages_until = 'infinity') THEN
+      -- The other kind of relay may be registering at the same time.
+      PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+      PERFORM outbox_home.outbox_set_relay(
+        CASE WHEN (outbox_home.outbox_entry(entry.outbox_table)).relay IN ('unknown', 'cdc') THEN 'cdc' ELSE 'switching' END::text,
+        messages, entry.outbox_table);
+    END IF;
+    PERFORM outbox_home.outbox_note_payloads(entry.outbox_table, slot, carries_bytes);
+    UPDATE outbox_home.outbox_registry SET publication_entry = published_by
+    WHERE outbox_table = entry.outbox_table AND publication_entry IS NULL;
+    -- From here on, outbox_status can count the rows that the slot has missed.
+    IF outbox_home.outbox_baseline(entry.outbox_table, entry.slot_name::name, entry.publication_name::name, entry.shards) IS NULL
+       AND outbox_home.outbox_relay_obstacle(entry.outbox_table, NULL::name, NULL::name, NULL::integer) IS NULL THEN
+      PERFORM outbox_home.outbox_start_marks(entry.outbox_table, entry.slot_name::name, entry.publication_name::name, entry.shards);
+    END IF;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_register(text, text, boolean, boolean) IS
+  'Private: registers OutboxCdcSource for the outboxes of its slot, and records what has changed behind its back.';

@@ -1,0 +1,10 @@
+CREATE FUNCTION outbox_cdc_undecodable(slot text) RETURNS void
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  UPDATE outbox_home.outbox_slots AS known SET undecodable_at = s.confirmed_flush_lsn, decodable_with = NULL
+  FROM pg_replication_slots AS s WHERE s.slot_name = slot AND known.slot_name = slot
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_undecodable(text) IS
+  'Private: records that decoding from the slot''s position has failed.';

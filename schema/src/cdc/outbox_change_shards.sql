@@ -1,0 +1,47 @@
+-- The new connectors go on where the old ones have stopped, so nobody waits, and only delivery pauses. Nothing
+-- is lost, because the old slots have confirmed all that lies before the new ones; the order holds, because
+-- the old connectors have ended before a new one starts. See
+-- docs/development/rationale.md#how-can-the-number-of-shards-change-without-a-lock.
+CREATE FUNCTION outbox_change_shards(
+  old_shards integer, new_shards integer, outbox regclass DEFAULT 'outbox',
+  slot name DEFAULT 'outbox', publication name DEFAULT 'outbox'
+) RETURNS pg_lsn
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, outbox_home, pg_temp
+AS $function$
+DECLARE
+  obstacle text;
+  reached pg_lsn;
+  schema_name text;
+  table_name text;
+BEGIN
+  PERFORM outbox_check_arguments('outbox_change_shards', 1, outbox);
+  obstacle := outbox_change_obstacle(old_shards, new_shards, outbox, slot, publication);
+  IF obstacle IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = pg_catalog.format('outbox_change_shards: the shards of %s were not changed, because %s.', outbox, obstacle),
+      HINT = 'See docs/operations/sharding.md#changing-the-number-of-shards. Nothing has been changed.';
+  END IF;
+
+  -- What the fastest old shards have delivered beyond that is delivered once more.
+  reached := outbox_confirmed(slot, old_shards);
+  PERFORM pg_catalog.pg_replication_slot_advance(s.slot_name, reached)
+  FROM pg_catalog.generate_series(0, new_shards - 1) AS shard
+  JOIN pg_catalog.pg_replication_slots AS s ON s.slot_name = outbox_shard_name(slot::text, new_shards, shard)
+  WHERE s.confirmed_flush_lsn < reached;
+
+  -- What is noted stays true: a row before that LSN is published by an old shard, another one by a new.
+  UPDATE outbox_marks AS mark
+  SET shards = new_shards, publication_entry = outbox_publication_entry(outbox, publication, new_shards)
+  WHERE mark.outbox_table OPERATOR(pg_catalog.=) outbox AND outbox_baseline(outbox, slot, publication, old_shards) IS NOT NULL;
+  SELECT n.nspname, c.relname INTO STRICT schema_name, table_name
+  FROM pg_catalog.pg_class AS c JOIN pg_catalog.pg_namespace AS n ON n.oid = c.relnamespace
+  WHERE c.oid OPERATOR(pg_catalog.=) outbox;
+  PERFORM outbox_create(schema_name, table_name, slot::text, publication::text, new_shards);
+  RETURN reached;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_change_shards(integer, integer, regclass, name, name) IS
+  'Registers the new shard count, advances the new slots to the LSN that the old ones have confirmed, and returns that LSN. First create the new publications and slots, and stop the old connectors.';

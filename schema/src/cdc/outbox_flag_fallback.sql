@@ -1,0 +1,19 @@
+CREATE FUNCTION outbox_flag_fallback(
+  outbox regclass, positions bigint[], ids uuid[], aggregate_ids text[], is_retained boolean
+) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  after_insert CONSTANT pg_lsn := outbox_home.outbox_wal_end();
+BEGIN
+  INSERT INTO outbox_home.outbox_fallback (outbox_table, lsn, position, id, shard_hash, system_identifier, retained)
+  SELECT outbox, after_insert, event.position, event.id, hashtextextended(event.aggregate_id, 0) & 9223372036854775807,
+         server.system_identifier, is_retained
+  FROM unnest(positions, ids, aggregate_ids) AS event (position, id, aggregate_id), pg_control_system() AS server
+  ON CONFLICT (outbox_table, position, id) DO UPDATE SET lsn = excluded.lsn, retained = excluded.retained;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_flag_fallback(regclass, bigint[], uuid[], text[], boolean) IS
+  'Private: flags rows that were just inserted as fallback rows.';

@@ -1,0 +1,11 @@
+CREATE FUNCTION outbox_is_published(outbox regclass, publication text) RETURNS boolean
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT EXISTS (
+    SELECT FROM pg_publication AS p
+    WHERE p.pubname = publication::name AND p.pubinsert
+      AND (p.puballtables OR EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = p.oid AND prrelid = outbox)))
+$function$;
+
+COMMENT ON FUNCTION outbox_is_published(regclass, text) IS 'Private: whether a publication contains a table.';

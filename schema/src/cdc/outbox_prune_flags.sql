@@ -1,0 +1,15 @@
+CREATE FUNCTION outbox_prune_flags(outbox regclass) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  EXECUTE format(
+    'DELETE FROM %s AS flag WHERE outbox_table = $1 AND NOT EXISTS (
+       SELECT FROM %s WHERE id = flag.id AND position = flag.position AND published_at IS NULL)',
+    $name$outbox_home.outbox_fallback$name$, outbox)
+  USING outbox;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_prune_flags(regclass) IS
+  'Private: deletes the flags of fallback rows that were resent, published or deleted.';

@@ -1,0 +1,14 @@
+-- The rows of the catalog by which the publications of all shards have the table, and their versions.
+CREATE FUNCTION outbox_publication_entry(outbox regclass, publication name, shards integer) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, outbox_home, pg_temp
+AS $function$
+  SELECT pg_catalog.string_agg(pg_catalog.concat_ws(' ', p.oid, p.xmin, entry.oid, entry.xmin), ' ' ORDER BY shard)
+  FROM pg_catalog.generate_series(0, shards - 1) AS shard
+  JOIN pg_catalog.pg_publication AS p ON p.pubname = outbox_shard_name(publication::text, shards, shard)
+  LEFT JOIN pg_catalog.pg_publication_rel AS entry
+    ON entry.prpubid = p.oid AND entry.prrelid OPERATOR(pg_catalog.=) outbox
+$function$;
+
+COMMENT ON FUNCTION outbox_publication_entry(regclass, name, integer) IS
+  'Part of outbox_mark_published and outbox_resend.';

@@ -1,0 +1,70 @@
+-- Writers call this when their cached result has expired, so it runs a single query. It gives the same answer on
+-- every server version, which keeps generated functions safe after pg_upgrade.
+CREATE FUNCTION outbox_slot_check(outbox regclass, slot text, publication text, filter text) RETURNS text
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  RETURN (
+    SELECT CASE
+      WHEN s.slot_name IS NULL THEN 'slot_missing'
+      WHEN s.temporary THEN 'slot_temporary'
+      WHEN s.plugin <> 'pgoutput' THEN 'slot_plugin'
+      WHEN s.wal_status = 'lost' THEN 'slot_invalidated'
+      WHEN s.confirmed_flush_lsn IS NULL THEN 'slot_incomplete'
+      WHEN p.oid IS NULL THEN 'publication_missing'
+      WHEN known.in_repair THEN 'slot_in_repair'
+      WHEN known.undecodable_at = s.confirmed_flush_lsn THEN 'slot_undecodable'
+      WHEN NOT outbox_home.outbox_is_plain_name(publication) THEN 'publication_name'
+      WHEN filter IS NOT NULL AND outbox_home.outbox_filter_obstacle(outbox, publication, filter) IS NOT NULL
+        THEN 'publication_filter'
+      WHEN NOT p.pubinsert OR NOT p.puballtables AND NOT EXISTS (
+        SELECT FROM pg_publication_rel
+        WHERE prpubid = p.oid AND prrelid = outbox AND (filter IS NOT NULL OR prqual IS NULL)
+          AND (prattrs IS NULL OR prattrs::smallint[] @> ARRAY(
+            SELECT attnum FROM pg_attribute
+            WHERE attrelid = outbox AND attname IN ('id', 'aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers'))))
+        THEN 'publication_incomplete'
+      WHEN known.relay_publication <> publication THEN 'publication_unread'
+      -- Up to PostgreSQL 17, decoding fails at any change that was written while the publication did not exist.
+      WHEN known.decodable_with IS DISTINCT FROM p.oid AND current_setting('server_version_num')::integer < 180000
+           AND age(p.xmin) <= age(s.catalog_xmin)
+        THEN 'slot_unproven'
+      WHEN reads.lost_lsn IS NOT NULL AND s.confirmed_flush_lsn <= reads.relay_lsn THEN 'probe_lost'
+    END
+    -- PostgreSQL 14 lacks these two columns of pg_publication_rel, so there the names resolve to this row.
+    FROM (SELECT NULL::pg_node_tree AS prqual, NULL::int2vector AS prattrs) AS postgres_14
+    LEFT JOIN pg_replication_slots AS s ON s.slot_name = slot::name AND s.database = current_database()
+    LEFT JOIN pg_publication AS p ON p.pubname = publication::name
+    LEFT JOIN outbox_home.outbox_slots AS known ON known.slot_name = slot
+    LEFT JOIN outbox_home.outbox_reads AS reads
+      ON reads.slot_name = slot AND reads.outbox_table = outbox AND reads.relay_lsn = known.relay_lsn);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_slot_check(regclass, text, text, text) IS
+  'Private: NULL if the slot would deliver a row that is inserted now, otherwise a code that outbox_shard_obstacle explains.';
+
+-- By plpgsql, which looks only at what it runs: PostgreSQL 14 has none of this. A publication that has the
+-- whole schema, too, doesn't filter, and neither does one that shows partitions under their own names.
+CREATE FUNCTION outbox_filter_obstacle(outbox regclass, publication text, filter text) RETURNS text
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, outbox_home, pg_temp
+AS $function$
+BEGIN
+  RETURN CASE WHEN NOT EXISTS (
+    SELECT FROM pg_catalog.pg_publication AS p
+    JOIN pg_catalog.pg_publication_rel AS entry
+      ON entry.prpubid = p.oid AND entry.prrelid OPERATOR(pg_catalog.=) outbox
+    JOIN pg_catalog.pg_class AS c ON c.oid = entry.prrelid
+    WHERE p.pubname = publication AND p.pubinsert AND (p.pubviaroot OR c.relkind = 'r')
+      AND pg_catalog.pg_get_expr(entry.prqual, entry.prrelid) = filter
+      AND NOT EXISTS (
+        SELECT FROM pg_catalog.pg_publication_namespace AS unfiltered
+        WHERE unfiltered.pnpubid = p.oid AND unfiltered.pnnspid = c.relnamespace))
+    THEN pg_catalog.format('publication "%s" does not publish exactly the inserts of %s with %s', publication, outbox, filter)
+  END;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_filter_obstacle(regclass, text, text) IS 'Part of outbox_relay_obstacle.';

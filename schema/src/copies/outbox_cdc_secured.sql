@@ -1,0 +1,13 @@
+CREATE FUNCTION outbox_cdc_secured(slot text, copied pg_lsn, spilled timestamptz, forces_copies boolean) RETURNS pg_lsn
+LANGUAGE sql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT outbox_home.outbox_track_copies(slot);
+  UPDATE outbox_home.outbox_copying AS state SET copied_lsn = coalesce(copied, copied_lsn), spilled_at = greatest(spilled_at, spilled),
+    forced_at = CASE WHEN forces_copies AND (forced_at IS NULL OR acknowledged_at > forced_at) THEN clock_timestamp() + interval '1 second' ELSE forced_at END
+  FROM pg_control_system() AS server WHERE slot_name = slot AND state.system_identifier = server.system_identifier
+  RETURNING copied_lsn
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_secured(text, pg_lsn, timestamp with time zone, boolean) IS
+  'Private: records how far outboxctl spill has moved or copied the events of a slot. Returns the LSN up to which it has copied.';

@@ -1,0 +1,12 @@
+CREATE FUNCTION outbox_end_copying(slot text) RETURNS void
+LANGUAGE sql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT outbox_home.outbox_restore_copies(slot, NULL::integer) WHERE outbox_home.outbox_has_copies(slot);
+  DELETE FROM outbox_home.outbox_copies AS copy USING outbox_home.outbox_shards AS served
+  WHERE served.slot_name = slot AND (copy.outbox_table, copy.shards, copy.shard) = (served.outbox_table, served.shards, served.shard);
+  DELETE FROM outbox_home.outbox_copying WHERE slot_name = slot;
+$function$;
+
+COMMENT ON FUNCTION outbox_end_copying(text) IS
+  'Private: for a slot that OutboxCdcSource leaves, restores the safety copies of lost events and deletes the others.';

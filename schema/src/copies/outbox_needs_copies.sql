@@ -1,0 +1,24 @@
+CREATE FUNCTION outbox_needs_copies(slots text[], copy_after interval) RETURNS boolean
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET jit = off
+AS $function$
+DECLARE
+  state outbox_home.outbox_copying;
+BEGIN
+  FOR state IN SELECT * FROM outbox_home.outbox_copying WHERE slot_name = ANY (slots) LOOP
+    -- A writer keeps the answer for a second.
+    CONTINUE WHEN (clock_timestamp() + interval '1 second' >= outbox_home.outbox_copying_starts(state, copy_after)) IS NOT TRUE;
+    CONTINUE WHEN state.system_identifier <> (pg_control_system()).system_identifier;
+    -- Debezium's own class has taken the slot. Without a heartbeat query, it would never end the copying.
+    CONTINUE WHEN EXISTS (
+      SELECT FROM pg_replication_slots AS s JOIN outbox_home.outbox_slots AS known ON known.slot_name = s.slot_name
+      WHERE s.slot_name = state.slot_name AND CASE WHEN s.active AND (s.confirmed_flush_lsn <= known.relay_lsn) IS NOT TRUE
+        THEN EXISTS (SELECT FROM pg_stat_activity WHERE pid = s.active_pid AND application_name ~ '^Debezium') END);
+    RETURN true;
+  END LOOP;
+  RETURN false;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_needs_copies(text[], interval) IS
+  'Private: whether the relay of one of these slots is behind.';

@@ -1,0 +1,49 @@
+CREATE FUNCTION outbox_restore_copies(slot text, max_rows integer) RETURNS bigint
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
+AS $function$
+DECLARE
+  this_system CONSTANT bigint := (pg_control_system()).system_identifier;
+  everything CONSTANT pg_lsn := 'FFFFFFFF/FFFFFFFF';
+  state outbox_home.outbox_copying;
+  confirmed pg_lsn;
+  due_before pg_lsn;
+  served outbox_home.outbox_shards;
+  restored bigint := 0;
+BEGIN
+  PERFORM outbox_home.outbox_track_copies(slot);
+  PERFORM outbox_home.outbox_note_slot_skip(slot);
+  SELECT * INTO STRICT state FROM outbox_home.outbox_copying WHERE slot_name = slot FOR UPDATE;
+  SELECT confirmed_flush_lsn INTO confirmed FROM pg_replication_slots
+  WHERE slot_name = slot AND database = current_database() AND wal_status <> 'lost';
+
+  IF confirmed IS NULL OR state.system_identifier <> this_system THEN
+    due_before := everything;
+  ELSIF NOT EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND relay_lsn >= confirmed) THEN
+    due_before := confirmed; -- no connector has taken the slot, and recovery may still move it
+  ELSIF state.read_from IS NULL THEN
+    UPDATE outbox_home.outbox_copying SET read_from = confirmed WHERE slot_name = slot;
+    due_before := confirmed;
+  ELSE
+    due_before := state.read_from;
+  END IF;
+
+  FOR served IN SELECT * FROM outbox_home.outbox_shards WHERE slot_name = slot AND outbox_home.outbox_is_owned(outbox_table) LOOP
+    UPDATE outbox_home.outbox_copies
+    SET shards = served.shards, shard = mod(hashtextextended(event ->> 'aggregate_id', 0) & 9223372036854775807, served.shards)
+    WHERE outbox_table = served.outbox_table AND (shards BETWEEN 1 AND served.shards - 1 OR shards > served.shards);
+    -- The events of a restored dump or an upgraded cluster are older than everything in this WAL.
+    restored := restored + outbox_home.outbox_restore_shard(
+      slot, served.outbox_table, served.shards, served.shard, due_before, max_rows,
+      CASE WHEN state.system_identifier <> this_system THEN '0/1'::pg_lsn END);
+  END LOOP;
+
+  IF state.system_identifier <> this_system AND (max_rows IS NULL OR restored = 0) THEN
+    DELETE FROM outbox_home.outbox_copying WHERE slot_name = slot;
+  END IF;
+  RETURN restored;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_restore_copies(text, integer) IS
+  'Private: turns the safety copies that a slot has not provably delivered, and no longer can, into fallback rows. Without max_rows, it takes all.';

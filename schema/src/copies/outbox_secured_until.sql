@@ -1,0 +1,11 @@
+CREATE FUNCTION outbox_secured_until(slot text) RETURNS timestamptz
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT greatest(
+    (SELECT max(acknowledged) FROM outbox_home.outbox_heartbeat WHERE slot_name = slot),
+    (SELECT spilled_at FROM outbox_home.outbox_copying WHERE slot_name = slot))
+$function$;
+
+COMMENT ON FUNCTION outbox_secured_until(text) IS
+  'Private: the time up to which the events of a slot are delivered or stored.';

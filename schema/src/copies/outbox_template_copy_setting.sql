@@ -1,0 +1,11 @@
+CREATE FUNCTION outbox_template_copy_setting(outbox regclass) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT 'outbox.copies_' || to_hex(hashtextextended(concat_ws(' ', outbox, slot_name, shards, extract(epoch FROM copy_after)::float8), 0))
+  FROM outbox_home.outbox_registry JOIN pg_class ON pg_class.oid = outbox_table LEFT JOIN outbox_home.outbox_copy_times AS chosen USING (outbox_table)
+  WHERE outbox_table = outbox AND relay = 'cdc' AND relkind = 'r' AND (chosen IS NULL OR copy_after IS NOT NULL)
+$function$;
+
+COMMENT ON FUNCTION outbox_template_copy_setting(regclass) IS
+  'Private: the setting in which a session keeps whether to store safety copies, or NULL if the outbox has none.';

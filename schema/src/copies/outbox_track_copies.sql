@@ -1,0 +1,12 @@
+CREATE FUNCTION outbox_track_copies(slot text) RETURNS void
+LANGUAGE sql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  -- Copies that exist already were made for another slot, and prove nothing about this one.
+  INSERT INTO outbox_home.outbox_copying (slot_name, system_identifier, read_from)
+  SELECT slot, system_identifier, CASE WHEN NOT outbox_home.outbox_has_copies(slot) THEN '0/0'::pg_lsn END
+  FROM pg_control_system() WHERE NOT EXISTS (SELECT FROM outbox_home.outbox_copying WHERE slot_name = slot)
+  ON CONFLICT DO NOTHING
+$function$;
+
+COMMENT ON FUNCTION outbox_track_copies(text) IS 'Private: adds a slot to outbox_copying.';

@@ -1,0 +1,11 @@
+CREATE FUNCTION outbox_cdc_held_aggregates(slot text, least_hash bigint, max_rows integer) RETURNS SETOF bigint
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+  SELECT DISTINCT aggregate_hash FROM outbox_home.outbox_held WHERE slot_name = slot AND aggregate_hash >= least_hash ORDER BY 1 LIMIT max_rows
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_held_aggregates(text, bigint, integer) IS
+  'Private: a page of the aggregates that have held events.';

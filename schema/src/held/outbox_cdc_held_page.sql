@@ -1,0 +1,30 @@
+CREATE FUNCTION outbox_cdc_held_page(slot text, after bigint, max_rows integer, max_bytes bigint)
+RETURNS TABLE (place bigint, is_last boolean, aggregate_hash bigint, topic text, state text, schema_name name, table_name name,
+               column_names text[], column_types text[], column_texts text[])
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET enable_sort = off
+SET jit = off
+AS $function$
+  WITH page AS MATERIALIZED (
+    SELECT * FROM outbox_home.outbox_held WHERE slot_name = slot AND place > after ORDER BY place LIMIT max_rows),
+  behind AS MATERIALIZED (
+    SELECT hash FROM (SELECT DISTINCT aggregate_hash FROM page) AS aggregates (hash),
+    LATERAL (
+      SELECT place FROM outbox_home.outbox_held WHERE aggregate_hash BETWEEN hash AND hash AND slot_name || '' = slot
+      ORDER BY aggregate_hash, slot_name, place LIMIT 1) AS oldest -- as in outbox_cdc_held_among
+    WHERE oldest.place <= after),
+  sized AS (
+    SELECT page.*, is_free, sum(bytes * is_free::integer) OVER (ORDER BY place ROWS UNBOUNDED PRECEDING) - bytes * is_free::integer AS bytes_before
+    FROM page, LATERAL (SELECT state <> 'parked' AND aggregate_hash NOT IN (TABLE behind)) AS verdict (is_free))
+  SELECT place, place = (SELECT max(place) FROM outbox_home.outbox_held WHERE slot_name = slot), aggregate_hash, topic, state,
+         coalesce(home.nspname, 'public'), coalesce(class.relname, 'outbox'),
+         CASE WHEN is_free THEN column_names END, CASE WHEN is_free THEN column_types END, CASE WHEN is_free THEN column_texts END
+  FROM sized LEFT JOIN pg_class AS class ON class.oid = outbox_table LEFT JOIN pg_namespace AS home ON home.oid = class.relnamespace
+  WHERE bytes_before < max_bytes
+  ORDER BY place
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_held_page(text, bigint, integer, bigint) IS
+  'Private: the next held events of a slot. Those that are parked, or wait for an event before the page, come without their columns.';

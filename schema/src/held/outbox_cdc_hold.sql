@@ -1,0 +1,54 @@
+CREATE FUNCTION outbox_cdc_hold(slot text, session uuid, events jsonb) RETURNS bigint
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  place_before bigint;
+  inherited bigint;
+  -- For the events of an outbox that was renamed or dropped, and for messages that name none.
+  default_outbox CONSTANT regclass := coalesce(
+    (SELECT min(outbox_table) FROM outbox_home.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching'))::regclass,
+    (SELECT min(outbox_table) FROM outbox_home.outbox_registry)::regclass);
+BEGIN
+  UPDATE outbox_home.outbox_held_slots SET last_place = last_place + jsonb_array_length(events)
+  WHERE slot_name = slot AND relay_session = session
+  RETURNING last_place - jsonb_array_length(events), session_place INTO place_before, inherited;
+  IF NOT FOUND THEN
+    RAISE EXCEPTION USING ERRCODE = 'object_in_use', MESSAGE = format('Another session has taken over slot "%s".', slot);
+  END IF;
+
+  -- After a restart, the slot repeats events that are stored here, and others that were in flight before them. Moving
+  -- each stored one to the end restores their order. A fallback row has no LSN, and can be the copy of a streamed event.
+  -- It is stored only when nothing is in flight, and is not repeated, so it and the events before it keep their places.
+  WITH outboxes AS MATERIALIZED (
+    SELECT outbox_table, nspname || '.' || relname AS table_name
+    FROM outbox_home.outbox_registry JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace),
+  given AS MATERIALIZED (
+    SELECT event.*, named.outbox, place_before + event.ordinality AS new_place,
+           (SELECT place FROM outbox_home.outbox_held AS held
+            WHERE held.event_id = event.id AND held.slot_name || '' = slot AND (held.aggregate_hash = event.hash) IS TRUE
+              AND CASE WHEN event.lsn IS NULL THEN held.outbox_table = named.outbox ELSE held.lsn = event.lsn END LIMIT 1) AS old_place
+    FROM ROWS FROM (jsonb_to_recordset(events) AS (
+      id uuid, table_name text, lsn pg_lsn, micros bigint, hash bigint, topic text, state text, reason text,
+      names text[], types text[], texts text[])) WITH ORDINALITY AS event,
+    LATERAL (SELECT coalesce(min(outbox_table)::regclass, default_outbox) FROM outboxes WHERE outboxes.table_name = event.table_name) AS named (outbox)),
+  moved AS (
+    UPDATE outbox_home.outbox_held AS held SET place = given.new_place, lsn = given.lsn FROM given
+    WHERE given.old_place IS NOT NULL AND (held.slot_name, held.place) = (slot, given.old_place) AND held.lsn IS NOT NULL AND NOT EXISTS (
+      SELECT FROM outbox_home.outbox_held AS later
+      WHERE later.lsn IS NULL AND later.aggregate_hash = held.aggregate_hash AND later.slot_name || '' = slot
+        AND later.place > held.place AND later.place <= inherited OFFSET 0))
+  INSERT INTO outbox_home.outbox_held (
+    slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts,
+    column_names, column_types, column_texts, bytes)
+  SELECT slot, new_place, outbox, id, lsn, least(now(), to_timestamp(micros / 1e6)), hash, topic, state, reason, (state = 'parked')::integer,
+         names, types, texts, (SELECT coalesce(sum(octet_length(value)), 0) FROM unnest(texts) AS value)
+  FROM given WHERE old_place IS NULL;
+  RETURN place_before;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_hold(text, uuid, jsonb) IS
+  'Private: appends events to outbox_held, and returns the place before the first.';

@@ -1,0 +1,32 @@
+CREATE FUNCTION outbox_correct_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean,
+  new_types text[], new_ids text[], new_event_types text[], new_payloads jsonb[], new_headers jsonb[]) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET enable_hashjoin = off
+SET enable_mergejoin = off
+SET jit = off
+AS $function$
+BEGIN
+  -- An event keeps its place and aggregate_hash. IS TRUE leaves only the index on the ID, whatever the statistics say.
+  UPDATE outbox_home.outbox_held AS held
+  SET state = 'queued', reason = NULL, attempts = 0, is_refused = false, holds_topic = false, column_texts = ARRAY(
+    SELECT coalesce(CASE name WHEN 'aggregate_type' THEN aggregate_type WHEN 'aggregate_id' THEN aggregate_id WHEN 'event_type' THEN event_type
+                              WHEN 'payload' THEN payload::text WHEN 'headers' THEN headers::text END, value)
+    FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
+  FROM unnest(event_ids, lsns, new_types, new_ids, new_event_types, new_payloads, new_headers)
+    AS given (id, lsn, aggregate_type, aggregate_id, event_type, payload, headers)
+  WHERE held.event_id = given.id AND (coalesce(held.lsn - '0/0', 0) = given.lsn AND outbox_table = outbox AND state <> 'spilled') IS TRUE;
+  EXECUTE format(
+    'UPDATE %s AS event SET
+       aggregate_type = coalesce(given.aggregate_type, event.aggregate_type), aggregate_id = coalesce(given.aggregate_id, event.aggregate_id),
+       event_type = coalesce(given.event_type, event.event_type), payload = coalesce(given.payload, event.payload), headers = coalesce(given.headers, event.headers)
+     FROM unnest($1, $2, $3, $4, $5, $6) AS given (id, aggregate_type, aggregate_id, event_type, payload, headers)
+     WHERE event.id = given.id AND num_nulls(published_at) = 1', outbox)
+  USING event_ids, new_types, new_ids, new_event_types, new_payloads, new_headers;
+  PERFORM outbox_home.outbox_resume_repaired(outbox, event_ids, is_last);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_correct_pending(regclass, uuid[], bigint[], boolean, text[], text[], text[], jsonb[], jsonb[]) IS
+  'Private: corrects and releases a batch of outbox_pending_events. NULL keeps a column.';

@@ -1,0 +1,26 @@
+CREATE FUNCTION outbox_discard_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  held_ids uuid[];
+BEGIN
+  PERFORM outbox_home.outbox_need_owned(outbox);
+  WITH deleted AS (
+    DELETE FROM outbox_home.outbox_held
+    WHERE event_id = ANY (event_ids)
+      AND ((event_id, coalesce(lsn - '0/0', 0)::bigint) IN (SELECT * FROM unnest(event_ids, lsns)) AND outbox_table = outbox AND state <> 'spilled') IS TRUE
+    RETURNING event_id)
+  SELECT ARRAY(TABLE deleted) INTO held_ids;
+  EXECUTE format(
+    'WITH marked AS (UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND num_nulls(published_at) = 1 RETURNING id)
+     INSERT INTO %s SELECT $2, id FROM marked ON CONFLICT DO NOTHING', outbox, $name$outbox_home.outbox_discarded$name$)
+  USING event_ids, outbox;
+  PERFORM outbox_home.outbox_resume_repaired(outbox, held_ids, is_last);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_discard_pending(regclass, uuid[], bigint[], boolean) IS
+  'Private: outbox_discard for a batch of outbox_pending_events.';

@@ -1,0 +1,33 @@
+CREATE FUNCTION outbox_pending_events(outbox regclass)
+RETURNS TABLE (event_id uuid, lsn bigint, state text, reason text, aggregate_hash bigint, aggregate_type text, topic text)
+LANGUAGE plpgsql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET jit = off
+AS $function$
+#variable_conflict use_column
+DECLARE
+  parked CONSTANT regclass := outbox_home.outbox_parked_table(outbox);
+BEGIN
+  PERFORM outbox_home.outbox_need_owned(outbox);
+  -- ID and LSN identify a held event, because its place changes when the slot repeats it.
+  RETURN QUERY
+  SELECT event_id, coalesce(lsn - '0/0', 0)::bigint, CASE WHEN holds_topic THEN 'holds_topic' WHEN state LIKE 'topic%' THEN 'awaits_topic' ELSE state END,
+         CASE state WHEN 'parked' THEN reason ELSE state END, aggregate_hash,
+         column_texts[array_position(column_names, 'aggregate_type')], nullif(topic, '')
+  FROM outbox_home.outbox_held WHERE outbox_table = outbox ORDER BY slot_name, place;
+  IF parked IS NOT NULL THEN
+    -- Under CDC, an unpublished row may have been sent. After outbox_correct, the reason is that of another aggregate type.
+    RETURN QUERY EXECUTE format(
+      $sql$SELECT id, -1::bigint, coalesce(parked.state, 'queued'),
+        CASE WHEN parked.aggregate_type <> event.aggregate_type THEN 'corrected' ELSE coalesce(parked.reason, 'queued') END,
+        hashtextextended(concat_ws(' ', event.aggregate_type, event.aggregate_id), 0), event.aggregate_type::text, NULL::text
+      FROM %1$s AS event LEFT JOIN %2$s AS parked ON parked.event_id = id AND parked.state = 'parked'
+      WHERE published_at IS NULL AND (parked.state IS NOT NULL OR $1 = 'polling' OR $1 = 'unknown' AND EXISTS (TABLE %2$s)) ORDER BY position$sql$,
+      outbox, parked)
+    USING (outbox_home.outbox_entry(outbox)).relay;
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_pending_events(regclass) IS
+  'Private: the held events of an outbox and those that the polling relay has yet to send, in order and without content.';

@@ -1,0 +1,31 @@
+CREATE FUNCTION outbox_resolve_held(outbox regclass, event_ids uuid[], discard boolean) RETURNS uuid[]
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  stopped CONSTANT text[] := '{parked, topic_denied, topic_missing}';
+  resolved uuid[];
+BEGIN
+  -- First, as in outbox_cdc_hold. The relay reads all its held events again when it sees the new number.
+  UPDATE outbox_home.outbox_held_slots SET operator_changes = operator_changes + 1
+  WHERE slot_name IN (SELECT slot_name FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped));
+  -- An event that waits for its topic is resolved only by its ID.
+  IF discard THEN
+    WITH discarded AS (
+      DELETE FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped) AND event_id = ANY (event_ids) RETURNING event_id)
+    SELECT ARRAY(TABLE discarded) INTO resolved;
+  ELSE
+    WITH released AS (
+      UPDATE outbox_home.outbox_held SET state = 'queued', reason = NULL, attempts = 0, is_refused = false, holds_topic = false
+      WHERE outbox_table = outbox AND (state = 'parked' AND event_ids IS NULL OR state = ANY (stopped) AND event_id = ANY (event_ids))
+      RETURNING event_id)
+    SELECT ARRAY(TABLE released) INTO resolved;
+  END IF;
+  -- Recovery would bring a discarded event back, or the original of a corrected one.
+  DELETE FROM outbox_home.outbox_copies WHERE outbox_table = outbox AND event_id IN (SELECT unnest(resolved));
+  RETURN resolved;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_resolve_held(regclass, uuid[], boolean) IS
+  'Private: part of outbox_release and outbox_discard.';

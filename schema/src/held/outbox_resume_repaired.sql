@@ -1,0 +1,25 @@
+CREATE FUNCTION outbox_resume_repaired(outbox regclass, event_ids uuid[], is_last boolean) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET jit = off
+AS $function$
+DECLARE
+  parked CONSTANT regclass := outbox_home.outbox_parked_table(outbox);
+BEGIN
+  -- Recovery would bring a discarded event back, or the original of a corrected one.
+  DELETE FROM outbox_home.outbox_copies WHERE outbox_table = outbox AND (event_id IN (SELECT unnest(event_ids))) IS TRUE;
+  -- The relays wait for the following locks, so only the last batch takes them.
+  IF is_last THEN
+    UPDATE outbox_home.outbox_held_slots SET operator_changes = operator_changes + 1;
+  END IF;
+  IF is_last AND parked IS NOT NULL THEN
+    -- This includes the events that the relay has parked since this transaction changed them.
+    EXECUTE format('LOCK TABLE %s IN SHARE ROW EXCLUSIVE MODE', parked);
+    EXECUTE format(
+      'DELETE FROM %s AS parked WHERE EXISTS (SELECT FROM %s WHERE id = parked.event_id AND xmin = pg_current_xact_id()::xid OFFSET 0)', parked, outbox);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_resume_repaired(regclass, uuid[], boolean) IS
+  'Private: part of outbox_correct_pending and outbox_discard_pending. Their batches share one transaction, without savepoints.';

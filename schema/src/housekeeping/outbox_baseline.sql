@@ -1,0 +1,15 @@
+-- NULL if nothing is known, or if what is known speaks of another server, slot or publication, or of other shards.
+CREATE FUNCTION outbox_baseline(outbox regclass, slot name, publication name, shards integer) RETURNS bigint
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, outbox_home, pg_temp
+AS $function$
+  SELECT mark.baseline
+  FROM outbox_marks AS mark
+  JOIN pg_catalog.pg_control_system() AS server ON server.system_identifier = mark.system_identifier
+  WHERE mark.outbox_table OPERATOR(pg_catalog.=) outbox
+    AND mark.slot_name = slot AND mark.shards = outbox_baseline.shards
+    AND mark.publication_entry = outbox_publication_entry(outbox, publication, outbox_baseline.shards)
+$function$;
+
+COMMENT ON FUNCTION outbox_baseline(regclass, name, name, integer) IS
+  'Part of outbox_mark_published and outbox_resend.';

@@ -1,0 +1,13 @@
+-- What every shard has confirmed; NULL if one has no slot. The next one may be behind, so its rows would not
+-- be published.
+CREATE FUNCTION outbox_confirmed(slot name, shards integer) RETURNS pg_lsn
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT min(s.confirmed_flush_lsn)
+  FROM generate_series(0, shards - 1) AS shard
+  JOIN pg_replication_slots AS s ON s.slot_name = outbox_home.outbox_shard_name(slot::text, shards, shard)
+  HAVING count(s.confirmed_flush_lsn) = shards AND NOT bool_or(outbox_home.outbox_note_slot_skip(s.slot_name::text))
+$function$;
+
+COMMENT ON FUNCTION outbox_confirmed(name, integer) IS 'Part of outbox_mark_published and outbox_change_shards.';

@@ -1,0 +1,127 @@
+CREATE FUNCTION outbox_mark_published(
+  batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox',
+  slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL) RETURNS integer
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
+BEGIN
+  IF entry.relay = 'polling' THEN
+    RAISE WARNING 'outbox_mark_published: nothing is marked, because the polling relay of % marks its rows itself.', outbox;
+    RETURN 0;
+  ELSIF outbox_home.outbox_discard_stale_marks(outbox) OR outbox_home.outbox_marks_await_read(outbox) THEN
+    RETURN 0;
+  END IF;
+  RETURN outbox_home.outbox_mark_rows(
+    batch, outbox, coalesce(slot, entry.slot_name::name, 'outbox'), coalesce(publication, entry.publication_name::name, 'outbox'),
+    coalesce(shards, entry.shards, 1));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_mark_published(integer, regclass, name, name, integer) IS
+  'Sets published_at of the retained rows that the previous call recorded, if the slot has confirmed them, and records up to `batch` more. Returns how many it marked, and logs a warning if it cannot mark. It does nothing for a polled outbox. Slot, publication and shards default to the registered ones.';
+
+CREATE FUNCTION outbox_marks_await_read(outbox regclass) RETURNS boolean
+LANGUAGE sql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  -- On a standby, the caller's first write then fails as read-only, which schedulers recognize.
+  SELECT NOT pg_is_in_recovery() AND EXISTS (
+    SELECT FROM outbox_home.outbox_marks AS mark
+    JOIN outbox_home.outbox_shards AS shard USING (outbox_table)
+    JOIN outbox_home.outbox_reads AS reads ON reads.outbox_table = outbox AND reads.slot_name = shard.slot_name
+    JOIN outbox_home.outbox_slots AS known ON known.slot_name = shard.slot_name AND known.relay_lsn = reads.relay_lsn
+    WHERE mark.outbox_table = outbox AND mark.noted_lsn > reads.read_lsn AND mark.noted_lsn <= pg_current_wal_insert_lsn()
+      AND outbox_home.outbox_slot_skip(shard.slot_name) IS NULL)
+  AND outbox_home.outbox_relay_obstacle(outbox, NULL::name, NULL::name, NULL::integer) IS NULL
+$function$;
+
+COMMENT ON FUNCTION outbox_marks_await_read(regclass) IS
+  'Private: whether OutboxCdcSource has yet to read a row or probe that is newer than the rows waiting to be marked.';
+
+-- Two phases, because no row says when it was committed: note visible rows and then the end of the WAL,
+-- which all their commits precede; mark them when the slot has confirmed that LSN. See
+-- docs/development/rationale.md#why-does-outbox_mark_published-need-two-calls.
+CREATE FUNCTION outbox_mark_rows(batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', shards integer DEFAULT 1)
+RETURNS integer
+LANGUAGE plpgsql
+SET enable_seqscan = off
+SET search_path = pg_catalog, outbox_home, pg_temp
+AS $function$
+DECLARE
+  is_not_held CONSTANT text := pg_catalog.format(
+    'AND NOT EXISTS (SELECT FROM outbox_held AS held WHERE held.event_id = event.id AND held.outbox_table OPERATOR(pg_catalog.=) %L::regclass OFFSET 0)', outbox);
+  obstacle text;
+  state record;
+  confirmed boolean;
+  marked integer := 0;
+  visible bigint[];
+  not_held text;
+BEGIN
+  PERFORM outbox_check_arguments('outbox_mark_published', batch, outbox);
+  IF pg_catalog.pg_current_xact_id_if_assigned() IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'active_sql_transaction',
+      MESSAGE = 'outbox_mark_published: expected a transaction that has written nothing yet, found one that has.',
+      HINT = 'Call it in a separate transaction. Otherwise the rows that this one has written would be recorded before they are committed.';
+  END IF;
+  obstacle := outbox_relay_obstacle(outbox, slot, publication, shards);
+  IF obstacle IS NOT NULL THEN
+    DELETE FROM outbox_marks AS mark
+    WHERE mark.outbox_table OPERATOR(pg_catalog.=) outbox
+      AND mark.slot_name = slot AND mark.shards = outbox_mark_rows.shards;
+    RAISE WARNING 'outbox_mark_published: nothing is marked, because %.', obstacle;
+    RETURN 0;
+  END IF;
+
+  IF outbox_baseline(outbox, slot, publication, shards) IS NULL THEN
+    PERFORM outbox_start_marks(outbox, slot, publication, shards);
+    RETURN 0;
+  END IF;
+  SELECT * INTO state FROM outbox_marks AS mark
+  WHERE mark.outbox_table OPERATOR(pg_catalog.=) outbox FOR UPDATE SKIP LOCKED;
+  IF NOT FOUND THEN
+    RETURN 0; -- another call is at it
+  END IF;
+
+  -- An LSN that lies ahead is one of another history: the note says nothing here.
+  IF state.noted_lsn <= pg_catalog.pg_current_wal_insert_lsn() THEN
+    confirmed := outbox_confirmed(slot, shards) >= state.noted_lsn;
+    IF confirmed IS NOT TRUE THEN
+      RETURN 0;
+    END IF;
+    -- Only now: an event is held before the slot passes it.
+    not_held := CASE WHEN pg_catalog.pg_relation_size('outbox_held') > 0 THEN is_not_held END;
+    PERFORM pg_catalog.set_config('outbox.marking', 'on', true);
+    EXECUTE pg_catalog.format(
+      'UPDATE %1$s SET published_at = pg_catalog.clock_timestamp()
+       WHERE published_at IS NULL AND position = ANY (ARRAY(
+         SELECT position FROM %1$s AS event
+         WHERE published_at IS NULL AND position = ANY ($1) %2$s
+         ORDER BY position
+         FOR NO KEY UPDATE SKIP LOCKED))', outbox, not_held)
+    USING state.noted_positions;
+    GET DIAGNOSTICS marked = ROW_COUNT;
+    PERFORM pg_catalog.set_config('outbox.marking', '', true);
+  END IF;
+
+  EXECUTE pg_catalog.format(
+    'SELECT pg_catalog.array_agg(position) FROM (
+       SELECT position FROM %s AS event
+       WHERE published_at IS NULL AND position > $1 %s
+       ORDER BY position LIMIT $2) AS visible',
+    outbox, CASE WHEN pg_catalog.pg_relation_size('outbox_held') > 0 THEN is_not_held END)
+  INTO visible
+  USING state.baseline, batch;
+  -- A statement of its own: the LSN has to be read after the snapshot.
+  UPDATE outbox_marks AS mark
+  SET noted_positions = visible,
+      noted_lsn = CASE WHEN visible IS NOT NULL THEN pg_catalog.pg_current_wal_insert_lsn() END
+  WHERE mark.outbox_table OPERATOR(pg_catalog.=) outbox;
+  RETURN marked;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_mark_rows(integer, regclass, name, name, integer) IS
+  'Private: part of outbox_mark_published.';

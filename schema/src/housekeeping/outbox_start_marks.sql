@@ -1,0 +1,19 @@
+-- The position is read after the slot was seen: what gets a higher one is committed after it.
+CREATE FUNCTION outbox_start_marks(outbox regclass, slot name, publication name, shards integer) RETURNS void
+LANGUAGE sql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  -- The publication can be dropped after the caller's check. No earlier baseline may then remain.
+  WITH publishing AS (SELECT outbox_home.outbox_publication_entry(outbox, publication, shards) AS entry),
+  outdated AS (DELETE FROM outbox_home.outbox_marks USING publishing WHERE outbox_table = outbox AND entry IS NULL)
+  INSERT INTO outbox_home.outbox_marks (outbox_table, system_identifier, slot_name, shards, publication_entry, baseline)
+  SELECT outbox, server.system_identifier, slot, shards, entry, outbox_home.outbox_highest_position(outbox)
+  FROM pg_control_system() AS server, publishing WHERE entry IS NOT NULL
+  ON CONFLICT (outbox_table) DO UPDATE SET
+    system_identifier = excluded.system_identifier, slot_name = excluded.slot_name, shards = excluded.shards,
+    publication_entry = excluded.publication_entry, baseline = excluded.baseline,
+    noted_positions = NULL, noted_lsn = NULL
+$function$;
+
+COMMENT ON FUNCTION outbox_start_marks(regclass, name, name, integer) IS
+  'Part of outbox_mark_published and outbox_resend.';

@@ -1,0 +1,11 @@
+CREATE FUNCTION inbox_first_time(consumer text, message_id uuid) RETURNS boolean
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, inbox_home, pg_temp
+AS $function$
+BEGIN
+  RETURN (SELECT count(*) = 0 FROM inbox_record(consumer, ARRAY[message_id]));
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_first_time(text, uuid) IS
+  'Records that the consumer applies this message. Returns true the first time, and false for a duplicate. Call it in the transaction that applies the message.';

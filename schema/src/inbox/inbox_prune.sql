@@ -1,0 +1,20 @@
+CREATE FUNCTION inbox_prune(keep interval, batch integer DEFAULT 10000) RETURNS integer
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, inbox_home, pg_temp
+AS $function$
+DECLARE
+  cutoff CONSTANT timestamptz := now() - keep;
+BEGIN
+  -- Not keep itself: '1 month -29 days' is positive and ends in the future from a February on.
+  IF (cutoff <= now()) IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('inbox_prune: expected a retention period for applied messages, found %s.', coalesce(keep::text, 'NULL')),
+      HINT = 'For example inbox_prune(''30 days''): longer than the broker can redeliver.';
+  END IF;
+  RETURN (inbox_prune_until(cutoff, '-infinity', batch)).deleted;
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_prune(interval, integer) IS
+  'Deletes up to `batch` messages that were applied more than `keep` ago, oldest first, or truncates one daily partition. Returns their number. Repeat until it returns 0. It also deletes the inbox_parked rows of applied messages, and waits if a redrive has locked one. It does not check Kafka''s retention.';

@@ -1,0 +1,137 @@
+CREATE FUNCTION inbox_prune_until(
+  until timestamptz, after timestamptz DEFAULT '-infinity', batch integer DEFAULT 10000,
+  OUT deleted integer, OUT reached timestamptz
+)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, inbox_home, pg_temp
+AS $function$
+DECLARE
+  part regclass;
+  is_default boolean;
+BEGIN
+  IF (until <= now() AND after IS NOT NULL) IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('inbox_prune_until: expected a past timestamp for until and a timestamp for after, found %s and %s.',
+                       coalesce(until::text, 'NULL'), coalesce(after::text, 'NULL'));
+  END IF;
+  IF (batch >= 1) IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('inbox_prune: expected a batch of at least 1 row, found %s.', coalesce(batch::text, 'NULL')),
+      HINT = 'The batch is the maximum number of rows per call. Omit it to use the default.';
+  END IF;
+
+  IF after = '-infinity' THEN -- once for a run: it reads all that is set aside
+    PERFORM inbox_unpark_applied(until);
+  END IF;
+
+  IF (SELECT relkind <> 'p' FROM pg_class WHERE oid = 'inbox'::regclass) THEN
+    SELECT * INTO deleted, reached FROM inbox_delete_rows('inbox', until, after, batch);
+    RETURN;
+  END IF;
+
+  IF current_setting('transaction_isolation') <> 'read committed' THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'active_sql_transaction',
+      MESSAGE = 'inbox_prune: expected READ COMMITTED, because it checks the rows after taking the lock.',
+      HINT = 'Prune a partitioned inbox in a READ COMMITTED transaction.';
+  END IF;
+  reached := after;
+  deleted := inbox_empty_partition(until);
+  IF deleted = 0 THEN
+    -- Row by row where that is the only way: days that a late message keeps, and what fits into no day.
+    FOR part, is_default IN
+      SELECT partition, starts IS NULL FROM inbox_partitions() WHERE starts IS NULL OR ends <= until - interval '24 hours'
+    LOOP
+      SELECT * INTO deleted, reached
+      FROM inbox_delete_rows(part, until, CASE WHEN is_default THEN after ELSE '-infinity' END, batch);
+      reached := CASE WHEN is_default THEN reached ELSE after END;
+      EXIT WHEN deleted > 0;
+    END LOOP;
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_prune_until(timestamp with time zone, timestamp with time zone, integer) IS
+  'Like inbox_prune, for messages that were applied before `until`. Pass the previous `reached` as `after`, to skip the dead rows that earlier calls left. Repeat until `deleted` is 0.';
+
+-- A message can be set aside at one offset and applied at another. Its dead letter outlives every
+-- retention of the source topic, and a redrive would apply it again once the inbox has forgotten it.
+CREATE FUNCTION inbox_unpark_applied(until timestamptz) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, inbox_home, pg_temp
+AS $function$
+BEGIN
+  IF EXISTS (SELECT FROM inbox_parked) THEN -- or all partitions of the inbox would be locked for nothing
+    DELETE FROM inbox_parked AS parked WHERE until > (
+      SELECT received_at FROM inbox WHERE inbox.consumer = parked.consumer AND inbox.message_id = parked.message_id);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_unpark_applied(timestamp with time zone) IS 'Part of inbox_prune.';
+
+-- From "after" on, because whoever begins at the oldest row each time steps over all that it has deleted
+-- until vacuum comes.
+CREATE FUNCTION inbox_delete_rows(
+  part regclass, until timestamptz, after timestamptz, batch integer, OUT deleted integer, OUT reached timestamptz
+)
+LANGUAGE plpgsql VOLATILE
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET search_path = pg_catalog, inbox_home, pg_temp
+AS $function$
+BEGIN
+  EXECUTE format($delete$
+    WITH gone AS (
+      DELETE FROM ONLY %1$s AS inbox WHERE inbox.ctid = ANY (ARRAY(
+        SELECT old.ctid FROM ONLY %1$s AS old
+        WHERE old.received_at >= $1 AND old.received_at < $2
+        ORDER BY old.received_at LIMIT $3
+        FOR UPDATE SKIP LOCKED))
+      RETURNING inbox.received_at)
+    SELECT count(*), coalesce(max(received_at), $1) FROM gone $delete$, part)
+  INTO deleted, reached USING after, until, batch;
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_delete_rows(regclass, timestamp with time zone, timestamp with time zone, integer) IS
+  'Part of inbox_prune.';
+
+-- Empties the oldest partition that holds nothing but old messages. Only that table is locked, and those
+-- who want it wait for a moment: nobody but a consumer of messages as old as it.
+CREATE FUNCTION inbox_empty_partition(until timestamptz) RETURNS integer
+LANGUAGE plpgsql VOLATILE
+SET lock_timeout = '100ms'
+SET search_path = pg_catalog, inbox_home, pg_temp
+AS $function$
+DECLARE
+  part regclass;
+  held integer;
+  young boolean;
+BEGIN
+  FOR part IN SELECT partition FROM inbox_partitions() WHERE ends <= until LOOP
+    EXECUTE format('SELECT count(*) FILTER (WHERE old), bool_or(NOT old) FROM (
+      (SELECT true AS old FROM %1$s WHERE received_at < $1 LIMIT 1) UNION ALL
+      (SELECT false FROM %1$s WHERE received_at >= $1 LIMIT 1)) AS found', part)
+    INTO held, young USING until;
+    CONTINUE WHEN held = 0 OR young;
+    BEGIN
+      EXECUTE format('SELECT count(*) FROM %s', part) INTO held;
+      EXECUTE format('LOCK TABLE %s IN ACCESS EXCLUSIVE MODE', part);
+      EXECUTE format('SELECT EXISTS (SELECT FROM %s WHERE received_at >= $1)', part) INTO young USING until;
+      IF NOT young THEN
+        EXECUTE format('TRUNCATE %s', part);
+        RETURN held;
+      END IF;
+    EXCEPTION
+      WHEN lock_not_available OR undefined_table THEN
+        RAISE NOTICE 'Partition % is in use; a later run empties it.', part;
+    END;
+  END LOOP;
+  RETURN 0;
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_empty_partition(timestamp with time zone) IS 'Part of inbox_prune.';

@@ -1,0 +1,42 @@
+-- Repeats are rare, and ON CONFLICT makes each row pay for them: it searches the index once more, takes a
+-- lock and writes a second WAL record. So a plain insert comes first. Little is lost when that fails: repeats
+-- are older than the rest, and ids of version 7 sort by age.
+--
+-- Both insert in the order of the ids, or two batches that overlap could wait for each other.
+--
+-- No search_path of its own: it finds the inbox that an INSERT of its caller finds, and has no more rights.
+CREATE FUNCTION inbox_record(consumer text, message_ids uuid[]) RETURNS SETOF uuid
+LANGUAGE plpgsql VOLATILE
+AS $function$
+#variable_conflict use_column
+BEGIN
+  -- The caller commits a Kafka offset after this transaction.
+  IF pg_catalog.current_setting('synchronous_commit') = 'off' THEN
+    PERFORM pg_catalog.set_config('synchronous_commit', 'on', true);
+  END IF;
+  BEGIN
+    -- Inserts nothing, but needs the key and the privilege to read it.
+    INSERT INTO inbox (consumer, message_id) SELECT NULL, NULL WHERE false ON CONFLICT (consumer, message_id) DO NOTHING;
+    -- V5 explains why a plain insert comes first, and why both are ordered.
+    INSERT INTO inbox (consumer, message_id)
+    SELECT inbox_record.consumer, id FROM pg_catalog.unnest(message_ids) AS id ORDER BY id;
+  EXCEPTION
+    WHEN invalid_column_reference THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'invalid_column_reference',
+        MESSAGE = 'Table inbox cannot detect duplicates, because it has no unique key on (consumer, message_id).',
+        HINT = 'Give it PRIMARY KEY (consumer, message_id), and drop any other key on message_id.';
+    WHEN unique_violation THEN
+      -- A conflict on any other index is an error, not a duplicate.
+      RETURN QUERY
+        WITH inserted AS (
+          INSERT INTO inbox (consumer, message_id)
+          SELECT inbox_record.consumer, id FROM pg_catalog.unnest(message_ids) AS id ORDER BY id
+          ON CONFLICT (consumer, message_id) DO NOTHING RETURNING message_id)
+        SELECT pg_catalog.unnest(message_ids) EXCEPT SELECT message_id FROM inserted;
+  END;
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_record(text, uuid[]) IS
+  'Records that the consumer applies these messages, and returns the IDs that were already recorded: skip those. Call it in the transaction that applies the others.';

@@ -1,0 +1,29 @@
+-- The owner and the privileges of new objects. Every routine of the inbox runs with its caller's privileges.
+DO $block$
+DECLARE
+  callers_path CONSTANT text := pg_catalog.current_setting('search_path');
+  new_names CONSTANT name[] := :new_names;
+  for_everyone CONSTANT name[] := '{
+    inbox_record, inbox_record_local, inbox_first_time, inbox_installed_version, inbox_installed_objects}';
+  keeps_default_privileges CONSTANT name[] := '{
+    inbox, inbox_progress, inbox_attempt, inbox_parked, inbox_first_id, inbox_id_time, inbox_partitions,
+    inbox_prune_until, inbox_delete_rows, inbox_empty_partition, inbox_unpark_applied}';
+  owner regrole;
+  object record;
+BEGIN
+  SET LOCAL search_path = pg_catalog, pg_temp;
+  SELECT relowner INTO STRICT owner FROM pg_class WHERE oid = $name$inbox_home.inbox$name$::regclass;
+  FOR object IN
+    SELECT name, coalesce('TABLE ' || relation, 'ROUTINE ' || routine) AS identity
+    FROM inbox_home.inbox_installed_objects() WHERE name = ANY (new_names)
+  LOOP
+    IF object.name = ANY (for_everyone) THEN
+      EXECUTE format('GRANT EXECUTE ON %s TO PUBLIC', object.identity);
+    ELSIF object.name <> ALL (keeps_default_privileges) THEN
+      EXECUTE format('REVOKE ALL ON %s FROM PUBLIC', object.identity);
+    END IF;
+    EXECUTE format('ALTER %s OWNER TO %s', object.identity, owner);
+  END LOOP;
+  PERFORM set_config('search_path', callers_path, true);
+END
+$block$;

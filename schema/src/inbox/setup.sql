@@ -1,0 +1,21 @@
+-- The consumer looks up the key of every record, and would fail at one that the encoding cannot represent.
+DO $block$
+BEGIN
+  IF pg_catalog.getdatabaseencoding() <> 'UTF8' THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'feature_not_supported',
+      MESSAGE = pg_catalog.format('Tables of the consumer: expected a database in UTF8, found %s.', pg_catalog.getdatabaseencoding()),
+      HINT = 'Inbox alone needs only V1 and V2 of migrations/inbox, and V5 for lists. Run those files by hand.';
+  END IF;
+END
+$block$;
+
+-- Neither keys nor IDs. Without USAGE on the schema, a grant on the table has no effect.
+GRANT SELECT (consumer, reason, parked_at) ON inbox_parked TO pg_monitor;
+DO $block$
+BEGIN
+  IF NOT pg_catalog.has_schema_privilege('pg_monitor', pg_catalog.current_schema(), 'USAGE') THEN
+    EXECUTE pg_catalog.format('GRANT USAGE ON SCHEMA %I TO pg_monitor', pg_catalog.current_schema());
+  END IF;
+END
+$block$;

@@ -1,0 +1,53 @@
+CREATE FUNCTION outbox_align_owners() RETURNS regrole
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  shared CONSTANT regrole := to_regrole('outbox_owner');
+  blocker CONSTANT text := $name$outbox_home.outbox_emit()$name$;
+  owner regrole;
+  stray record;
+BEGIN
+  SELECT proowner INTO STRICT owner FROM pg_proc WHERE oid = $name$outbox_home.outbox_object_names()$name$::regprocedure;
+  IF NOT pg_has_role(owner, 'USAGE') THEN
+    RETURN NULL;
+  END IF;
+  FOR stray IN
+    SELECT oid::regclass AS name, relowner::regrole AS owner FROM pg_class
+    WHERE relowner <> owner AND oid IN (SELECT relation FROM outbox_home.outbox_installed_objects())
+  LOOP
+    IF owner = shared AND stray.owner::text ~ '^outbox_owner_[a-z0-9_]+$' THEN
+      RETURN stray.owner;
+    ELSIF pg_has_role(stray.owner, 'USAGE') THEN
+      EXECUTE format('ALTER TABLE %s OWNER TO %s', stray.name, owner);
+    END IF;
+  END LOOP;
+
+  -- The first release's admin/1_roles.sql calls none of our functions, and would leave most tables with their previous
+  -- owner. It grants everything named outbox_emit as a function, so a procedure with that name makes it fail.
+  SELECT relowner INTO owner FROM pg_class WHERE oid = to_regclass($name$outbox_home.outbox$name$) AND pg_has_role(relowner, 'USAGE');
+  IF NOT FOUND THEN
+    RETURN NULL;
+  ELSIF EXISTS (SELECT FROM pg_proc WHERE oid = to_regprocedure(blocker) AND strpos(prosrc, '-- Made by outbox_create') = 0) THEN
+    RETURN NULL; -- that routine is the user's
+  ELSIF owner = shared THEN
+    IF to_regprocedure(blocker) IS NOT NULL THEN
+      EXECUTE 'DROP PROCEDURE ' || blocker;
+    END IF;
+    RETURN NULL;
+  ELSIF to_regprocedure(blocker) IS NULL THEN
+    -- outbox_regenerate tolerates a routine with the second line. At the start, that line would mark a write function.
+    EXECUTE format('CREATE PROCEDURE %s LANGUAGE sql AS %L', blocker,
+                   E'-- Does nothing.\n-- Made by outbox_create; a change is lost when it is called again.');
+    EXECUTE format('REVOKE ALL ON PROCEDURE %s FROM PUBLIC', blocker);
+    EXECUTE format('COMMENT ON PROCEDURE %s IS %L', blocker, 'Private: stops an outdated admin/1_roles.sql. Run the current one.');
+  END IF;
+  IF (SELECT proowner <> owner FROM pg_proc WHERE oid = blocker::regprocedure) THEN
+    EXECUTE format('ALTER PROCEDURE %s OWNER TO %s', blocker, owner);
+  END IF;
+  RETURN NULL;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_align_owners() IS
+  'Private: gives the tables of the migrations to the owner of their functions. If they belong to an installation with its own roles, it returns that owner instead.';

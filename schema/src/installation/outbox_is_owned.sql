@@ -1,0 +1,9 @@
+CREATE FUNCTION outbox_is_owned(outbox regclass) RETURNS boolean
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT EXISTS (SELECT FROM pg_class WHERE oid = outbox AND pg_has_role(relowner, 'USAGE'))
+$function$;
+
+COMMENT ON FUNCTION outbox_is_owned(regclass) IS
+  'Private: whether the current role has the privileges of the table''s owner.';

@@ -1,0 +1,29 @@
+-- It goes by name alone, which is safe only for the random name of a forwarder. New migrations use privileges.sql.
+CREATE FUNCTION outbox_secure_objects(names text[]) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  home oid;
+  owner regrole;
+  object text;
+BEGIN
+  SELECT relnamespace, relowner INTO STRICT home, owner FROM pg_class WHERE oid = $name$outbox_home.outbox$name$::regclass;
+  FOR object IN
+    SELECT 'ROUTINE ' || oid::regprocedure FROM pg_proc
+    WHERE pronamespace = home AND proname = ANY (names) AND pg_get_userbyid(proowner) = current_user
+    UNION ALL
+    SELECT 'TABLE ' || oid::regclass FROM pg_class WHERE relnamespace = home AND relname = ANY (names)
+  LOOP
+    EXECUTE format('REVOKE ALL ON %s FROM PUBLIC', object);
+    EXECUTE format('ALTER %s OWNER TO %s', object, owner);
+  END LOOP;
+  -- A function, unlike the rows of a table, is part of a schema-only dump.
+  EXECUTE format(
+    'CREATE OR REPLACE FUNCTION %s RETURNS name[] LANGUAGE sql STABLE AS %L', $name$outbox_home.outbox_object_names()$name$,
+    format('SELECT %L::pg_catalog.name[]', ARRAY(SELECT DISTINCT unnest(outbox_home.outbox_object_names() || names::name[]) ORDER BY 1)));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_secure_objects(text[]) IS
+  'Private: gives the objects of a migration the owner of table outbox and no public privileges, and adds them to outbox_object_names.';

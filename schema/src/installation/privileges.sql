@@ -1,0 +1,47 @@
+-- The owner and the first privileges of new objects. admin/1_roles.sql decides what each role may do.
+DO $block$
+DECLARE
+  callers_path CONSTANT text := pg_catalog.current_setting('search_path');
+  new_names CONSTANT name[] := :new_names;
+  routines_by_role CONSTANT jsonb := :routines_by_role;
+  -- Whoever may call one of these does the work of that role.
+  typical_routine CONSTANT jsonb := '{
+    "relay": "outbox_cdc_delivered", "poller": "outbox_polling_register",
+    "housekeeper": "outbox_cleanup", "monitor": "outbox_read_status"}';
+  keeps_default_privileges CONSTANT name[] := '{outbox_marks, outbox_partition_ends}';
+  owner regrole;
+  object record;
+BEGIN
+  SET LOCAL search_path = pg_catalog, pg_temp;
+  SELECT relowner INTO STRICT owner FROM pg_class WHERE oid = $name$outbox_home.outbox$name$::regclass;
+  FOR object IN
+    SELECT name, coalesce('TABLE ' || relation, 'ROUTINE ' || routine) AS identity
+    FROM outbox_home.outbox_installed_objects() WHERE name = ANY (new_names)
+  LOOP
+    IF object.name = 'outbox_check_event' THEN -- whoever changes a row calls it
+      EXECUTE format('GRANT EXECUTE ON %s TO PUBLIC', object.identity);
+    ELSIF object.name <> ALL (keeps_default_privileges) THEN
+      EXECUTE format('REVOKE ALL ON %s FROM PUBLIC', object.identity);
+    END IF;
+    EXECUTE format('ALTER %s OWNER TO %s', object.identity, owner);
+  END LOOP;
+
+  -- Relays, monitors and scheduled jobs must keep working before admin/1_roles.sql has been run again.
+  FOR object IN
+    SELECT DISTINCT added.routine, privilege.grantee::regrole
+    FROM jsonb_each(routines_by_role) AS wanted (role, names)
+    JOIN outbox_home.outbox_installed_objects() AS added ON wanted.names ? added.name
+    JOIN outbox_home.outbox_installed_objects() AS typical ON typical.name = typical_routine ->> wanted.role
+    JOIN pg_proc ON pg_proc.oid = typical.routine, aclexplode(proacl) AS privilege
+    WHERE privilege.grantee NOT IN (0, proowner) ORDER BY 1, 2
+  LOOP
+    EXECUTE format('GRANT EXECUTE ON ROUTINE %s TO %s', object.routine, object.grantee);
+  END LOOP;
+
+  -- Released tools find our objects in this list.
+  EXECUTE format(
+    'CREATE OR REPLACE FUNCTION %s RETURNS name[] LANGUAGE sql STABLE AS %L', $name$outbox_home.outbox_object_names()$name$,
+    format('SELECT %L::pg_catalog.name[]', ARRAY(SELECT DISTINCT unnest(outbox_home.outbox_object_names() || new_names) ORDER BY 1)));
+  PERFORM set_config('search_path', callers_path, true);
+END
+$block$;

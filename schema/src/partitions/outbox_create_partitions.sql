@@ -1,0 +1,69 @@
+-- A new table that is attached, and not CREATE TABLE … PARTITION OF: that would lock out all writers.
+-- It is empty, so there is nothing to scan and no CHECK is needed to spare the scan.
+CREATE FUNCTION outbox_create_partitions(
+  outbox regclass, days_ahead integer DEFAULT 7, first_day date DEFAULT (now() AT TIME ZONE 'UTC')::date
+) RETURNS integer
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET timezone = 'UTC'
+SET datestyle = 'ISO'
+AS $function$
+DECLARE
+  default_partition regclass;
+  home regnamespace;
+  outbox_name name;
+  outbox_owner regrole;
+  gap tstzrange;
+  partition_name text;
+  made integer := 0;
+BEGIN
+  SELECT partition INTO default_partition FROM outbox_home.outbox_partitions(outbox) WHERE starts IS NULL;
+  IF FOUND THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = format('%s has a default partition: each new partition would lock and scan %s.', outbox, default_partition),
+      HINT = 'Detach it, create the partitions, then move its rows.';
+  END IF;
+  IF (days_ahead BETWEEN 0 AND 366 AND isfinite(first_day)) IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('Partitions of %s: expected 0 to 366 days ahead of a day, found %s days ahead of %s.',
+                       outbox, coalesce(days_ahead::text, 'NULL'), coalesce(first_day::text, 'NULL'));
+  END IF;
+  SELECT relnamespace, relname, relowner INTO STRICT home, outbox_name, outbox_owner FROM pg_class WHERE oid = outbox;
+  IF octet_length(outbox_name) > 50 THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_name',
+      MESSAGE = format('Partitioned outbox %s: expected a name of at most 50 bytes, found %s bytes.',
+                       outbox, octet_length(outbox_name)),
+      HINT = 'PostgreSQL truncates names to 63 bytes, and partitions are named <table>_p<yyyymmdd>.';
+  END IF;
+
+  -- Two calls at once would make the same partitions. Writers wait neither for this lock nor behind it.
+  EXECUTE format('LOCK TABLE ONLY %s IN SHARE UPDATE EXCLUSIVE MODE', outbox);
+
+  -- What counts is the bounds, not the names: somebody may have made partitions of other lengths.
+  FOR gap IN
+    SELECT unnest(tstzmultirange(tstzrange(day, day + interval '1 day')) - taken)
+    FROM generate_series(first_day::timestamptz, first_day::timestamptz + make_interval(days => days_ahead), interval '1 day') AS day,
+         (SELECT coalesce(range_agg(tstzrange(starts, ends)), '{}') FROM outbox_home.outbox_partitions(outbox)) AS partitions (taken)
+    ORDER BY 1
+  LOOP
+    SELECT format('%s.%I', home, candidate) INTO STRICT partition_name
+    FROM generate_series(0, 99) AS nr,
+         concat(outbox_name, to_char(lower(gap), '"_p"YYYYMMDD'), '_' || nullif(nr, 0)) AS candidate
+    WHERE to_regclass(format('%s.%I', home, candidate)) IS NULL
+    ORDER BY nr
+    LIMIT 1;
+    -- No INCLUDING IDENTITY: positions come from the parent.
+    EXECUTE format('CREATE TABLE %s (LIKE %s INCLUDING CONSTRAINTS INCLUDING DEFAULTS INCLUDING STORAGE INCLUDING COMPRESSION)', partition_name, outbox);
+    EXECUTE format('ALTER TABLE %s OWNER TO %s', partition_name, outbox_owner);
+    EXECUTE format('ALTER TABLE %s ATTACH PARTITION %s FOR VALUES FROM (%L) TO (%L)', outbox, partition_name, lower(gap), upper(gap));
+    made := made + 1;
+  END LOOP;
+  RETURN made;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_create_partitions(regclass, integer, date) IS
+  'Creates the missing daily (UTC) partitions from first_day to days_ahead days later, and returns their number. It blocks neither readers nor writers, and fills only the gaps between partitions of your own. A name that is taken gets a number. Run it daily: an event is rejected if its day has no partition.';

@@ -1,0 +1,138 @@
+-- It commits after each step, which excludes SET clauses.
+CREATE PROCEDURE outbox_drop_partitions(outbox regclass, keep interval, slots name[], attempts integer DEFAULT 20)
+LANGUAGE plpgsql
+AS $procedure$
+DECLARE
+  expired CONSTANT regclass[] := ARRAY(SELECT partition FROM outbox_home.outbox_expired_partitions(outbox, keep, slots));
+  names CONSTANT text[] := expired;
+  attempts_left integer := attempts;
+  attempt record;
+BEGIN
+  IF (attempts >= 1) IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = pg_catalog.format('Partitions of %s: expected 1 or more attempts, found %s.', outbox, coalesce(attempts::text, 'NULL'));
+  END IF;
+  COMMIT;
+  SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+  PERFORM outbox_home.outbox_note_partition_ends(outbox);
+
+  FOR nr IN 1 .. pg_catalog.cardinality(expired) LOOP
+    LOOP
+      COMMIT;
+      SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+      attempt := outbox_home.outbox_drop_partition(outbox, expired[nr], slots);
+      COMMIT;
+      attempts_left := attempts_left - 1;
+      EXIT WHEN attempt.kept_because IS NULL OR NOT attempt.try_again OR attempts_left < 1;
+      PERFORM pg_catalog.pg_sleep(0.5); -- holds no lock
+    END LOOP;
+    IF attempt.kept_because IS NULL THEN
+      RAISE NOTICE 'Dropped partition %.', names[nr];
+    ELSE
+      RAISE WARNING 'Kept partition %: %.', names[nr], attempt.kept_because;
+    END IF;
+  END LOOP;
+END
+$procedure$;
+
+COMMENT ON PROCEDURE outbox_drop_partitions(regclass, interval, name[], integer) IS
+  'Drops the partitions that ended at least `keep` ago, hold only published rows, and are confirmed by every slot in `slots` (an empty array under polling). A warning explains each expired partition that stays. Attempts to lock the table are half a second apart. It commits after each step, so CALL it outside a transaction block.';
+
+CREATE FUNCTION outbox_note_partition_ends(outbox regclass) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  ended record;
+BEGIN
+  DELETE FROM outbox_home.outbox_partition_ends AS note
+  WHERE NOT EXISTS (SELECT FROM pg_class WHERE oid = note.partition AND relispartition)
+     OR EXISTS (
+       SELECT FROM outbox_home.outbox_partitions(outbox) AS found
+       WHERE found.partition = note.partition AND (found.ends, outbox_home.outbox_cluster()) IS DISTINCT FROM (note.ends, note.cluster));
+
+  FOR ended IN
+    SELECT found.partition, found.ends FROM outbox_home.outbox_partitions(outbox) AS found
+    WHERE found.ends <= now()
+      AND NOT EXISTS (SELECT FROM outbox_home.outbox_partition_ends AS note WHERE note.partition = found.partition)
+  LOOP
+    IF outbox_home.outbox_partition_open_because(ended.partition, ended.ends) IS NULL THEN
+      INSERT INTO outbox_home.outbox_partition_ends (partition, ends, cluster, lsn)
+      VALUES (ended.partition, ended.ends, outbox_home.outbox_cluster(), outbox_home.outbox_wal_end())
+      ON CONFLICT DO NOTHING;
+    END IF;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_note_partition_ends(regclass) IS 'Part of outbox_drop_partitions.';
+
+-- One attempt in one transaction. Never waits for long: all writers wait behind a waiting lock.
+CREATE FUNCTION outbox_drop_partition(
+  outbox regclass, candidate regclass, slots name[], OUT kept_because text, OUT try_again boolean
+)
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET lock_timeout = '100ms'
+AS $function$
+BEGIN
+  IF current_setting('transaction_isolation') <> 'read committed' THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'active_sql_transaction',
+      MESSAGE = 'outbox_drop_partition: expected READ COMMITTED, because it checks the rows after taking the lock.',
+      HINT = 'CALL outbox_drop_partitions.';
+  END IF;
+
+  try_again := true;
+  IF NOT pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_drop_partition', outbox::oid::bigint)) THEN
+    kept_because := 'another outbox_drop_partitions is running';
+    RETURN;
+  END IF;
+  kept_because := outbox_home.outbox_partition_kept_because(outbox, candidate, slots);
+  IF kept_because IS NOT NULL THEN
+    try_again := false;
+    RETURN;
+  END IF;
+
+  -- Whoever has used the table for a second may go on for an hour.
+  SELECT format('%s uses it%s',
+                coalesce('process ' || pid, 'a prepared transaction (see pg_prepared_xacts)'),
+                CASE WHEN xact_start IS NOT NULL THEN ' and has been in a transaction for longer than a second' END)
+  INTO kept_because
+  FROM pg_locks LEFT JOIN pg_stat_activity AS activity USING (pid)
+  WHERE locktype = 'relation' AND granted AND relation IN (outbox, candidate)
+    AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
+    AND pid IS DISTINCT FROM pg_backend_pid()
+    AND (xact_start < clock_timestamp() - interval '1 second') IS NOT FALSE
+  LIMIT 1;
+  IF FOUND THEN
+    RETURN;
+  END IF;
+
+  -- The parent first, as everybody does: the other way round there would be deadlocks.
+  BEGIN
+    EXECUTE format('LOCK TABLE ONLY %s IN ACCESS EXCLUSIVE MODE', outbox);
+    IF NOT EXISTS (SELECT FROM pg_inherits WHERE inhrelid = candidate AND inhparent = outbox) THEN
+      kept_because := format('it is no longer a partition of %s', outbox);
+      try_again := false;
+      RETURN;
+    END IF;
+    EXECUTE format('LOCK TABLE %s IN ACCESS EXCLUSIVE MODE', candidate);
+    kept_because := outbox_home.outbox_partition_kept_because(outbox, candidate, slots); -- nobody writes any more
+    IF kept_because IS NULL THEN
+      EXECUTE format('DROP TABLE %s', candidate);
+      DELETE FROM outbox_home.outbox_partition_ends WHERE partition = candidate;
+    END IF;
+    try_again := false;
+  EXCEPTION
+    WHEN lock_not_available THEN
+      kept_because := 'other transactions are using it continuously';
+    WHEN dependent_objects_still_exist THEN
+      kept_because := 'other objects depend on it: ' || SQLERRM;
+      try_again := false;
+  END;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_drop_partition(regclass, regclass, name[]) IS 'Part of outbox_drop_partitions.';

@@ -1,0 +1,31 @@
+CREATE FUNCTION outbox_expired_partitions(
+  outbox regclass, keep interval, slots name[],
+  OUT partition regclass, OUT ends timestamptz, OUT kept_because text
+) RETURNS SETOF record
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET timezone = 'UTC' -- a day of keep has 24 hours
+AS $function$
+#variable_conflict use_column
+BEGIN
+  IF (keep >= interval '0' AND isfinite(keep)) IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('Partitions of %s: expected a retention period of 0 or more, found %s.', outbox, coalesce(keep::text, 'NULL'));
+  END IF;
+  IF slots IS NULL OR array_position(slots, NULL) IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('Partitions of %s: expected the names of all slots that must have confirmed them, found NULL.', outbox),
+      HINT = 'Give ''{outbox}'', or ''{}'' if no relay reads this outbox through a slot.';
+  END IF;
+
+  RETURN QUERY
+  SELECT partition, ends, outbox_home.outbox_partition_kept_because(outbox, partition, slots)
+  FROM outbox_home.outbox_partitions(outbox)
+  WHERE ends + keep <= now();
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_expired_partitions(regclass, interval, name[]) IS
+  'Lists the partitions that ended at least `keep` ago. kept_because is the reason why outbox_drop_partitions would keep one, or NULL.';

@@ -1,0 +1,29 @@
+-- created_at is the start of the transaction: one that began before the end may still add a row.
+CREATE FUNCTION outbox_partition_open_because(partition regclass, ends timestamptz) RETURNS text
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT CASE
+    -- now(), because pg_stat_activity doesn't change any more once this transaction has looked at it.
+    WHEN (ends <= now()) IS NOT TRUE THEN 'it has not ended'
+    WHEN EXISTS (
+      SELECT FROM pg_locks
+      WHERE locktype = 'relation' AND relation = partition AND pid IS NULL
+        AND database = (SELECT oid FROM pg_database WHERE datname = current_database()))
+    THEN 'a prepared transaction has rows in it (see pg_prepared_xacts)'
+    ELSE (
+      SELECT CASE WHEN xact_start IS NOT NULL THEN format('process %s is in a transaction that began before the end', pid)
+             ELSE format('the transaction of process %s is hidden and may have begun before the end (GRANT pg_read_all_stats TO %I)', pid, current_user)
+             END
+      FROM pg_locks JOIN pg_stat_activity USING (pid)
+      WHERE locktype = 'virtualxid' AND mode = 'ExclusiveLock'
+        AND datname = current_database() AND pid <> pg_backend_pid()
+        AND backend_type IS DISTINCT FROM 'autovacuum worker'
+        AND (xact_start < ends OR xact_start IS NULL AND (query = '<insufficient privilege>' OR state = 'disabled'))
+      ORDER BY xact_start
+      LIMIT 1)
+  END
+$function$;
+
+COMMENT ON FUNCTION outbox_partition_open_because(regclass, timestamp with time zone) IS
+  'Part of outbox_drop_partitions.';

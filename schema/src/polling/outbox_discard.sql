@@ -1,0 +1,56 @@
+-- Only what is parked: the relay may just be sending an event in another state.
+CREATE FUNCTION outbox_discard(event_ids uuid[], outbox regclass DEFAULT 'outbox')
+RETURNS integer
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  parked CONSTANT regclass := outbox_home.outbox_need_parked_table('outbox_discard'::text, outbox);
+  discarded uuid[] := '{}';
+  unknown text;
+BEGIN
+  IF event_ids IS NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = 'outbox_discard: expected the ids of parked events, found NULL.',
+      HINT = format('Pass the ID of each event to discard. They are listed in %s, and by outboxctl parked list.', coalesce(parked, $name$outbox_home.outbox_held$name$));
+  END IF;
+
+  IF parked IS NOT NULL THEN
+    EXECUTE format(
+      'WITH discarded AS (DELETE FROM %s WHERE event_id = ANY ($1) AND state = ''parked'' RETURNING event_id)
+       SELECT ARRAY(TABLE discarded)', parked)
+    INTO STRICT discarded USING event_ids;
+  END IF;
+  IF pg_relation_size($name$outbox_home.outbox_held$name$) > 0 THEN
+    discarded := discarded || outbox_home.outbox_resolve_held(outbox, event_ids, true);
+  END IF;
+  SELECT coalesce(given.id::text, 'NULL') INTO unknown
+  FROM unnest(event_ids) AS given (id) WHERE (given.id = ANY (discarded)) IS NOT TRUE LIMIT 1;
+  IF FOUND THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('outbox_discard: expected the ids of parked events, found %s, which is not parked.', unknown),
+      HINT = format('Look for it in %s: only events in state parked can be discarded. Nothing has been changed.', coalesce(parked, $name$outbox_home.outbox_held$name$));
+  END IF;
+
+  EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND published_at IS NULL', outbox) USING discarded;
+  -- Released versions of admin/1_roles.sql grant nothing on outbox_discarded.
+  IF has_table_privilege($name$outbox_home.outbox_discarded$name$, 'INSERT') THEN
+    -- Cleanup has deleted these events since.
+    EXECUTE format(
+      'DELETE FROM %s AS old WHERE outbox_table = $1 AND NOT EXISTS (SELECT FROM %s WHERE id = old.id)',
+      $name$outbox_home.outbox_discarded$name$, outbox)
+    USING outbox;
+    INSERT INTO outbox_home.outbox_discarded SELECT outbox, unnest(discarded) ON CONFLICT DO NOTHING;
+  ELSE
+    RAISE WARNING USING
+      MESSAGE = format('outbox_discard: %I may not record discarded events, so a replay can send these.', current_user),
+      HINT = 'Run outboxctl install, or the current admin/1_roles.sql.';
+  END IF;
+  RETURN cardinality(discarded);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_discard(uuid[], regclass) IS
+  'Gives up parked events, so that later events of their aggregates follow. A retained row is marked as published, and a replay sends it only by its ID; a transient event is gone. Returns their number. It changes nothing if one of them neither is parked nor waits for its topic.';

@@ -1,0 +1,51 @@
+-- Writers queue behind a lock that waits, so it gives up; but not before the server has sent an autovacuum
+-- away that is in its way (deadlock_timeout, 1 s).
+CREATE FUNCTION outbox_notify(enabled boolean, outbox regclass DEFAULT 'outbox') RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET lock_timeout = '2s'
+SET search_path = pg_catalog, outbox_home, pg_temp
+AS $function$
+DECLARE
+  is_enabled CONSTANT boolean := EXISTS (
+    SELECT FROM pg_catalog.pg_trigger AS t
+    WHERE t.tgrelid OPERATOR(pg_catalog.=) outbox AND t.tgname = 'outbox_notify'::name
+      AND t.tgfoid IN (SELECT oid FROM pg_catalog.pg_proc WHERE proname = 'outbox_notify_relay'::name));
+BEGIN
+  PERFORM outbox_check_arguments('outbox_notify', 1, outbox);
+  IF enabled IS NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = 'outbox_notify: expected enabled to be true or false, found NULL.',
+      HINT = 'Pass true to make writers notify the polling relay, or false to rely on polling alone.';
+  END IF;
+
+  IF enabled AND NOT is_enabled THEN
+    EXECUTE pg_catalog.format(
+      'CREATE TRIGGER outbox_notify AFTER INSERT ON %s FOR EACH STATEMENT EXECUTE FUNCTION outbox_notify_relay()', outbox);
+  ELSIF is_enabled AND NOT enabled THEN
+    EXECUTE pg_catalog.format('DROP TRIGGER outbox_notify ON %s', outbox);
+  END IF;
+EXCEPTION
+  WHEN lock_not_available THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'lock_not_available',
+      MESSAGE = pg_catalog.format('outbox_notify: nothing was changed, because other transactions have locked %s for 2 seconds.', outbox),
+      HINT = 'Call it again when no long transaction writes to the table.';
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_notify(boolean, regclass) IS
+  'Creates or drops the trigger that wakes the polling relay at each commit with new events, on channel outbox.<oid>. It waits at most 2 seconds for its lock. PostgreSQL serializes notifying commits across the server, and PREPARE TRANSACTION rejects them. Transient events notify too, so use it only with polling.';
+
+-- An empty payload: PostgreSQL sends equal notifications of a transaction once. Without a SET clause, which
+-- would cost each insert more; so all names are qualified.
+CREATE FUNCTION outbox_notify_relay() RETURNS trigger
+LANGUAGE plpgsql VOLATILE
+AS $function$
+BEGIN
+  PERFORM pg_catalog.pg_notify(pg_catalog.concat('outbox.', TG_RELID), '');
+  RETURN NULL;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_notify_relay() IS 'Part of outbox_notify.';

@@ -1,0 +1,19 @@
+-- Only one of the outbox's owner: in a schema where others may create, they could have put one there.
+CREATE FUNCTION outbox_parked_table(outbox regclass) RETURNS regclass
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, outbox_home, pg_temp
+AS $function$
+  SELECT parked.oid::regclass
+  FROM pg_catalog.pg_class AS owned
+  JOIN pg_catalog.pg_class AS parked
+    ON parked.relnamespace = owned.relnamespace AND parked.relowner = owned.relowner AND parked.relkind = 'r'
+       AND parked.relname::text = owned.relname::text || '_parked'::text
+  JOIN pg_catalog.pg_attribute AS attribute
+    ON attribute.attrelid = parked.oid AND NOT attribute.attisdropped
+       AND attribute.attname = ANY ('{event_id, aggregate_type, aggregate_id, reason, attempts, first_at, last_at, state}'::name[])
+  WHERE owned.oid OPERATOR(pg_catalog.=) outbox
+  GROUP BY parked.oid HAVING pg_catalog.count(*) = 8
+$function$;
+
+COMMENT ON FUNCTION outbox_parked_table(regclass) IS
+  'Returns the table of parked events of an outbox, or NULL if it has none.';

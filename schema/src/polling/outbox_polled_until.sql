@@ -1,0 +1,21 @@
+CREATE FUNCTION outbox_polled_until(outbox regclass, OUT oldest timestamptz, OUT oldest_sendable timestamptz)
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  parked CONSTANT regclass := outbox_home.outbox_parked_table(outbox);
+  first_row CONSTANT text :=
+    'SELECT coalesce((SELECT created_at FROM %s AS event WHERE published_at IS NULL %s ORDER BY position LIMIT 1), ''infinity'')';
+BEGIN
+  EXECUTE format(first_row, outbox, '') INTO oldest;
+  oldest_sendable := oldest;
+  IF parked IS NOT NULL THEN
+    EXECUTE format(first_row, outbox, format('AND NOT EXISTS (SELECT FROM %s WHERE event_id = event.id AND state = ''parked'')', parked))
+    INTO oldest_sendable;
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_polled_until(regclass) IS 'Private: part of outbox_status.';

@@ -1,0 +1,36 @@
+-- Includes transactions that have not written yet. The second round catches those that the first saw being prepared.
+CREATE FUNCTION outbox_await_transactions(slot text) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  deadline CONSTANT timestamptz := outbox_home.outbox_recovery_deadline();
+  awaited text[];
+BEGIN
+  FOR round IN 1 .. 2 LOOP
+    awaited := NULL;
+    LOOP
+      PERFORM pg_stat_clear_snapshot();
+      awaited := ARRAY(
+        SELECT name FROM (
+          SELECT format('transaction %s of process %s', virtualxid, pid) FROM pg_locks JOIN pg_stat_activity USING (pid)
+          WHERE locktype = 'virtualxid' AND virtualxid = virtualtransaction
+            AND datname = current_database() AND usesysid IS NOT NULL AND pid <> pg_backend_pid()
+          UNION ALL
+          SELECT format('prepared transaction %L', gid) FROM pg_prepared_xacts WHERE database = current_database()
+        ) AS open (name)
+        WHERE awaited IS NULL OR name = ANY (awaited));
+      EXIT WHEN awaited = '{}';
+      IF clock_timestamp() > deadline THEN
+        RAISE EXCEPTION USING
+          ERRCODE = 'object_in_use',
+          MESSAGE = format('Cannot read slot "%s" to its end while %s is open. The slot was not changed.', slot, awaited[1]),
+          HINT = 'Let it finish, then run this file again. Until then, writers keep their rows.';
+      END IF;
+      PERFORM pg_sleep(0.05);
+    END LOOP;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_await_transactions(text) IS 'Private: part of the files in recovery/.';

@@ -1,0 +1,11 @@
+CREATE FUNCTION outbox_begin_repair(slot text) RETURNS void
+LANGUAGE sql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  -- Another reader has moved the slot, so writers may have stopped copying. That is unknown once the slot is dropped.
+  UPDATE outbox_home.outbox_copying SET healthy_age = NULL WHERE slot_name = slot AND outbox_home.outbox_slot_skip(slot) IS NOT NULL;
+  INSERT INTO outbox_home.outbox_slots (slot_name, in_repair) VALUES (slot, true)
+  ON CONFLICT (slot_name) DO UPDATE SET in_repair = true
+$function$;
+
+COMMENT ON FUNCTION outbox_begin_repair(text) IS 'Private: part of the files in recovery/.';

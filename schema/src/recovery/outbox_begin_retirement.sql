@@ -1,0 +1,37 @@
+CREATE FUNCTION outbox_begin_retirement(slot text, publication text) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  heartbeat CONSTANT regclass := $name$outbox_home.outbox_heartbeat$name$;
+  code CONSTANT text := outbox_home.outbox_slot_check(heartbeat, slot, publication, NULL::text);
+  outbox regclass;
+BEGIN
+  IF code IN ('slot_invalidated', 'slot_in_repair', 'slot_undecodable')
+     OR code = 'publication_missing' AND current_setting('server_version_num')::integer < 180000 THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = format('The events cannot be copied, because %s. Nothing was changed.',
+                       outbox_home.outbox_shard_obstacle(heartbeat, slot, publication, NULL::text)),
+      HINT = 'Run recovery/repair_slot.sql first.';
+  END IF;
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  -- Retiring a slot must not hide an earlier gap.
+  PERFORM outbox_home.outbox_note_slot_skip(slot);
+  IF code = 'slot_missing' THEN
+    PERFORM outbox_home.outbox_end_repair(slot, publication);
+  END IF;
+  FOR outbox IN
+    UPDATE outbox_home.outbox_registry SET retired_after = outbox_home.outbox_last_position(outbox_table)
+    WHERE retired_after IS NULL AND outbox_table IN (
+      SELECT outbox_table FROM outbox_home.outbox_shards
+      WHERE slot_name = slot
+        AND (relay = 'cdc' OR code = 'publication_missing' OR outbox_home.outbox_is_published(outbox_table, publication_name)))
+    RETURNING outbox_table
+  LOOP
+    PERFORM outbox_home.outbox_regenerate(outbox);
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_begin_retirement(text, text) IS 'Private: part of the files in recovery/.';

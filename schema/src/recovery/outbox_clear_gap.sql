@@ -1,0 +1,14 @@
+CREATE FUNCTION outbox_clear_gap(outbox regclass DEFAULT NULL) RETURNS boolean
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  DELETE FROM outbox_home.outbox_gap_starts WHERE outbox_table = outbox OR outbox IS NULL;
+  UPDATE outbox_home.outbox_registry SET possible_gap = NULL, possible_gap_at = NULL
+  WHERE (outbox_table = outbox OR outbox IS NULL) AND possible_gap IS NOT NULL;
+  RETURN FOUND;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_clear_gap(regclass) IS
+  'Acknowledges the possible gap that outbox_status shows for an outbox, or for all outboxes. Returns whether there was one.';

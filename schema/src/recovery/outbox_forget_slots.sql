@@ -1,0 +1,40 @@
+-- Called when the undelivered events of the slots are in the tables, in the transaction that drops the slots.
+CREATE FUNCTION outbox_forget_slots(slots text[]) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  entry outbox_home.outbox_registry;
+BEGIN
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  FOR entry IN
+    SELECT * FROM outbox_home.outbox_registry
+    WHERE outbox_table IN (
+      SELECT outbox_table FROM outbox_home.outbox_shards
+      WHERE slot_name = ANY (slots) AND outbox_home.outbox_is_published(outbox_table, publication_name))
+  LOOP
+    IF entry.retired_after IS NULL THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'object_not_in_prerequisite_state',
+        MESSAGE = format('The writers of %s rely on slot "%s" again. The slot was not changed.', entry.outbox_table, entry.slot_name),
+        HINT = 'Another session ran admin/3_slot.sql or added an outbox. Run this file again.';
+    END IF;
+    -- The slots have delivered the retained rows that they saw and no longer hold.
+    IF entry.relay = 'cdc' THEN
+      EXECUTE format(
+        'UPDATE %s AS event SET published_at = now()
+         WHERE published_at IS NULL AND position > $1 AND position <= $2
+           AND NOT EXISTS (SELECT FROM %s WHERE (outbox_table, position, id) = ($3, event.position, event.id))
+           AND NOT EXISTS (SELECT FROM %s AS held WHERE (held.event_id, held.outbox_table) = (event.id, $3))',
+        entry.outbox_table, $name$outbox_home.outbox_fallback$name$, $name$outbox_home.outbox_held$name$)
+      USING outbox_home.outbox_baseline(entry.outbox_table, entry.slot_name::name, entry.publication_name::name, entry.shards),
+            entry.retired_after, entry.outbox_table;
+    END IF;
+    DELETE FROM outbox_home.outbox_marks WHERE outbox_table = entry.outbox_table;
+  END LOOP;
+  PERFORM outbox_home.outbox_end_copying(slot) FROM unnest(slots) AS slot;
+  DELETE FROM outbox_home.outbox_slots WHERE slot_name = ANY (slots);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_forget_slots(text[]) IS 'Private: part of the files in recovery/.';

@@ -1,0 +1,62 @@
+-- The slots of an outbox, or those that the settings name, after checking that they are safe to work on.
+CREATE FUNCTION outbox_recovery_slots(outbox regclass) RETURNS SETOF jsonb
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
+  base_slot CONSTANT text := coalesce(nullif(current_setting('outbox.slot_name', true), ''), entry.slot_name);
+  base_publication CONSTANT text := coalesce(nullif(current_setting('outbox.publication_name', true), ''), entry.publication_name);
+  shard_count CONSTANT integer := coalesce(nullif(current_setting('outbox.shards', true), '')::integer, entry.shards);
+  registered regclass[] := '{}';
+  home regnamespace;
+  slot text;
+  publication text;
+  refusal text;
+BEGIN
+  IF entry IS NULL THEN
+    RETURN;
+  END IF;
+  FOR home IN SELECT pronamespace FROM pg_proc WHERE proname = 'outbox_recovery_slots' AND pg_get_userbyid(proowner) = current_user LOOP
+    EXECUTE format('SELECT $1 || array_agg(outbox_table) FROM %s.outbox_registry', home) INTO registered USING registered;
+  END LOOP;
+
+  FOR shard IN 0 .. shard_count - 1 LOOP
+    slot := outbox_home.outbox_shard_name(base_slot, shard_count, shard);
+    publication := outbox_home.outbox_shard_name(base_publication, shard_count, shard);
+    refusal := CASE
+      -- With a wrong publication, a slot would look undecodable or empty. An outbox can have left a slot, though.
+      WHEN NOT EXISTS (
+             SELECT FROM outbox_home.outbox_shards WHERE outbox_table = outbox AND slot_name = slot AND publication_name = publication)
+           AND (EXISTS (SELECT FROM outbox_home.outbox_shards WHERE slot_name = slot AND publication_name <> publication)
+                OR NOT outbox_home.outbox_is_published(outbox, publication)
+                OR NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot))
+        THEN format('Outbox %s does not write to slot "%s" and publication "%s".', outbox, slot, publication)
+      WHEN EXISTS (
+        SELECT FROM pg_replication_slots
+        WHERE slot_name = slot AND (database = current_database() AND plugin = 'pgoutput' AND NOT temporary) IS NOT TRUE)
+        THEN format('Slot "%s" is not a permanent pgoutput slot of database %I.', slot, current_database())
+    END;
+    IF refusal IS NOT NULL THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'invalid_parameter_value',
+        MESSAGE = refusal || ' Nothing was changed.',
+        HINT = 'Check the database. Unset outbox.slot_name, outbox.publication_name and outbox.shards to use the registered values.';
+    END IF;
+
+    SELECT string_agg(class.oid::regclass::text, ', ') INTO refusal
+    FROM pg_class AS class
+    WHERE class.relkind IN ('r', 'p') AND class.oid::regclass <> ALL (registered)
+      AND outbox_home.outbox_is_published(class.oid::regclass, publication) AND outbox_home.outbox_is_outbox(class.oid::regclass);
+    IF refusal IS NOT NULL THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'object_not_in_prerequisite_state',
+        MESSAGE = format('Publication "%s" contains unregistered outboxes, whose events would be lost: %s. Nothing was changed.', publication, refusal),
+        HINT = 'Run all migrations and admin/1_roles.sql in their schemas, or register them with outbox_create.';
+    END IF;
+    RETURN NEXT jsonb_build_object('slot_name', slot, 'publication', publication, 'relay', entry.relay);
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_recovery_slots(regclass) IS 'Private: part of the files in recovery/.';

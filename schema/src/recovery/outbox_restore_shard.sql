@@ -1,0 +1,100 @@
+CREATE FUNCTION outbox_restore_shard(
+  slot text, outbox regclass, of_shards integer, of_shard integer, before pg_lsn, max_rows integer, flag_lsn pg_lsn) RETURNS bigint
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
+AS $function$
+DECLARE
+  batch tid[];
+  reached pg_lsn := '0/0';
+  restored bigint := 0;
+BEGIN
+  WHILE (restored >= max_rows) IS NOT TRUE LOOP
+    SELECT array_agg(ctid), '0/0'::pg_lsn + max(lsn - '0/0') INTO batch, reached
+    FROM (
+      SELECT ctid, lsn FROM outbox_home.outbox_copies
+      WHERE outbox_table = outbox AND shards = of_shards AND shard = of_shard AND lsn >= reached AND lsn < before
+      ORDER BY lsn, tiebreaker LIMIT least(max_rows, 10000)) AS due;
+    EXIT WHEN batch IS NULL;
+    IF outbox_home.outbox_restore_batch(outbox_home.outbox_entry(outbox), batch, flag_lsn) > 0 THEN
+      PERFORM outbox_home.outbox_note_gap(slot, format('recovery dropped events of %s that repeat the ID of another event with different content', outbox));
+    END IF;
+    restored := restored + cardinality(batch);
+  END LOOP;
+  RETURN restored;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_restore_shard(text, regclass, integer, integer, pg_lsn, integer, pg_lsn) IS
+  'Private: restores the copies of one shard before an LSN, oldest first. Each row is due at flag_lsn, or else where it was written.';
+
+CREATE FUNCTION outbox_restore_batch(entry outbox_registry, copies tid[], flag_lsn pg_lsn) RETURNS bigint
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off SET enable_nestloop = off
+AS $function$
+DECLARE
+  defaults text;
+  columns text;
+  hstores text;
+  repeats bigint;
+BEGIN
+  -- A default can depend on the writer's session, so it is evaluated only where it is needed.
+  SELECT string_agg(CASE WHEN fill IS NULL THEN 'NULL' ELSE format('CASE WHEN event -> %L IS NULL THEN %s END', attname, fill) END, ', ' ORDER BY attnum),
+         string_agg(quote_ident(attname), ', ' ORDER BY attnum)
+           FILTER (WHERE attgenerated = '' AND attname NOT IN ('payload', 'position', 'published_at')),
+         -- to_json makes an object of an hstore, which that type cannot read. Of two equal keys, the last counts.
+         string_agg(format($sql$|| CASE json_typeof(event -> %1$L) WHEN 'object' THEN concat(',', to_json(%1$L::text), ':', (
+           SELECT to_json(concat(%2$s.hstore(array_agg(key), array_agg(value)))) FROM json_each_text(event -> %1$L))) ELSE '' END$sql$,
+           attname, typnamespace::regnamespace), ' ') FILTER (WHERE typname = 'hstore')
+  INTO defaults, columns, hstores
+  FROM pg_attribute JOIN pg_type ON pg_type.oid = atttypid LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum),
+  LATERAL (SELECT CASE
+    WHEN attgenerated <> '' OR attname IN ('headers', 'position') THEN NULL
+    WHEN attidentity <> '' THEN format('nextval(%L)', pg_get_serial_sequence(attrelid::regclass::text, attname))
+    ELSE pg_get_expr(adbin, adrelid) END) AS own (fill)
+  WHERE attrelid = entry.outbox_table AND attnum > 0 AND NOT attisdropped;
+
+  -- A second row for a held or spilled event would change its place. Negative positions put the rows before all that writers have left in the table.
+  EXECUTE format($restore$
+    WITH taken AS (DELETE FROM %2$s WHERE ctid = ANY ($2) RETURNING lsn, tiebreaker, event_id AS id, event),
+    numbered AS (
+      SELECT *, row_number() OVER (PARTITION BY id ORDER BY lsn, tiebreaker) = 1 AS is_first FROM taken
+      WHERE NOT EXISTS (SELECT FROM %6$s AS held WHERE held.event_id = taken.id AND held.outbox_table::oid::bigint = $1::oid::bigint OFFSET 0)),
+    existing AS (
+      SELECT id, position, aggregate_type, aggregate_id, event_type, payload, headers, published_at FROM %1$s
+      WHERE id = ANY (ARRAY(SELECT id FROM taken))),
+    inserted AS (
+      INSERT INTO %1$s (%4$s, payload, position) OVERRIDING SYSTEM VALUE
+      SELECT %4$s, coalesce(payload, 'null'), outbox_position
+      FROM (
+        SELECT (restored).*, number + (
+                 SELECT coalesce(max(position), -4611686018427387904) FROM %1$s WHERE published_at IS NULL AND position < 0) AS outbox_position
+        FROM (
+          SELECT json_populate_record(ROW(%5$s)::%1$s, %7$s) AS restored, row_number() OVER (ORDER BY lsn, tiebreaker) AS number
+          FROM numbered WHERE is_first AND id NOT IN (SELECT id FROM existing) OFFSET 0) AS parsed) AS restored
+      RETURNING id, position, aggregate_type, aggregate_id, event_type, payload, headers, published_at),
+    stored AS (SELECT *, false AS existed FROM inserted UNION ALL SELECT *, true FROM existing),
+    flagged AS (
+      INSERT INTO %3$s (outbox_table, lsn, position, id, shard_hash, system_identifier, retained)
+      SELECT $1, coalesce($3, lsn), position, id, hashtextextended(aggregate_id, 0) & 9223372036854775807,
+             (SELECT system_identifier FROM pg_control_system()), existed
+      FROM stored JOIN numbered USING (id) WHERE $4 AND is_first AND published_at IS NULL
+      ON CONFLICT DO NOTHING)
+    SELECT count(*) FROM numbered LEFT JOIN stored USING (id)
+    WHERE CASE WHEN is_first AND NOT existed THEN false
+      ELSE (event ->> 'aggregate_type', event ->> 'aggregate_id', event ->> 'event_type', (event -> 'payload')::jsonb, (event -> 'headers')::jsonb)
+        IS DISTINCT FROM (aggregate_type, aggregate_id, event_type, payload, headers) END$restore$,
+    entry.outbox_table, $name$outbox_home.outbox_copies$name$, $name$outbox_home.outbox_fallback$name$, columns, defaults, $name$outbox_home.outbox_held$name$,
+    coalesce('(left(event::text, -1) ' || hstores || $sql$ || '}')::json$sql$, 'event'))
+  INTO repeats USING entry.outbox_table, copies, flag_lsn, entry.relay <> 'polling';
+  RETURN repeats;
+EXCEPTION WHEN integrity_constraint_violation OR data_exception OR syntax_error OR undefined_object THEN -- their details contain the event
+  RAISE EXCEPTION USING
+    ERRCODE = SQLSTATE,
+    MESSAGE = format('Cannot restore an undelivered event, because %s does not accept it: %s. No event is lost.',
+                     entry.outbox_table, CASE WHEN starts_with(SQLSTATE, '23') OR SQLSTATE = '42704' THEN SQLERRM ELSE 'a value does not fit its column' END),
+    HINT = 'Drop or relax that constraint, default or column until the restored events are delivered, and repeat this step.';
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_restore_batch(outbox_registry, tid[], pg_lsn) IS
+  'Private: turns safety copies into fallback rows, unless their events are held. Returns how many it dropped, because the table has another event with their ID.';

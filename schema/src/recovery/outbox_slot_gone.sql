@@ -1,0 +1,31 @@
+CREATE FUNCTION outbox_slot_gone(slot name DEFAULT 'outbox', shards integer DEFAULT 1) RETURNS boolean
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  gone text;
+  was_known boolean := false;
+BEGIN
+  FOR gone IN
+    DELETE FROM outbox_home.outbox_slots AS known
+    WHERE known.slot_name IN (SELECT outbox_home.outbox_shard_name(slot::text, shards, shard) FROM generate_series(0, shards - 1) AS shard)
+      AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = known.slot_name AND s.wal_status <> 'lost')
+    RETURNING known.slot_name
+  LOOP
+    PERFORM outbox_home.outbox_record_gap(gone, format('slot "%s" was dropped or invalidated, with any events that it had not delivered', gone), true);
+    was_known := true;
+  END LOOP;
+  -- Before a new slot exists, which would deliver the restored rows again and have to retain their WAL.
+  FOR gone IN SELECT outbox_home.outbox_shard_name(slot::text, shards, shard) FROM generate_series(0, shards - 1) AS shard LOOP
+    IF outbox_home.outbox_has_copies(gone) THEN
+      PERFORM outbox_home.outbox_restore_copies(gone, NULL::integer);
+      was_known := true;
+    END IF;
+  END LOOP;
+  DELETE FROM outbox_home.outbox_marks AS mark WHERE mark.slot_name = slot AND mark.shards = outbox_slot_gone.shards;
+  RETURN FOUND OR was_known;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_slot_gone(name, integer) IS
+  'For a missing or invalidated slot, restores the safety copies and discards what outbox_mark_published has recorded. Returns whether there was anything. If you create a slot without admin/3_slot.sql, call it and commit beforehand.';

@@ -1,0 +1,75 @@
+CREATE FUNCTION outbox_slot_made(slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', only_without_marks boolean DEFAULT false, shards integer DEFAULT 1) RETURNS integer
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  outbox regclass;
+  obstacle text;
+  outboxes integer := 0;
+BEGIN
+  PERFORM outbox_home.outbox_prove_slot(
+    outbox_home.outbox_shard_name(slot::text, shards, shard), outbox_home.outbox_shard_name(publication::text, shards, shard),
+    NOT only_without_marks)
+  FROM generate_series(0, shards - 1) AS shard;
+  -- Before outbox_marks, which is the order in which a connector locks them.
+  PERFORM outbox_home.outbox_end_retirement(slot::text, shards);
+  -- The copies of transactions that were open while the slot was missing.
+  PERFORM outbox_home.outbox_restore_copies(made, NULL::integer)
+  FROM generate_series(0, shards - 1) AS shard, outbox_home.outbox_shard_name(slot::text, shards, shard) AS made WHERE outbox_home.outbox_has_copies(made);
+
+  FOR outbox IN
+    SELECT class.oid
+    FROM pg_publication_tables AS published
+    JOIN pg_namespace AS home ON home.nspname = published.schemaname
+    JOIN pg_class AS class ON class.relnamespace = home.oid AND class.relname = published.tablename
+    WHERE published.pubname = outbox_home.outbox_shard_name(publication::text, shards, 0)
+      AND outbox_home.outbox_is_outbox(class.oid::regclass) AND pg_has_role(class.relowner, 'USAGE')
+  LOOP
+    CONTINUE WHEN only_without_marks AND outbox_home.outbox_baseline(outbox, slot, publication, shards) IS NOT NULL;
+    -- Another set of shards is still being read. outbox_change_shards takes over its marks.
+    CONTINUE WHEN EXISTS (
+      SELECT FROM outbox_home.outbox_marks AS mark
+      WHERE mark.outbox_table = outbox AND mark.slot_name = slot AND mark.shards <> outbox_slot_made.shards);
+    obstacle := outbox_home.outbox_relay_obstacle(outbox, slot, publication, shards);
+    CONTINUE WHEN only_without_marks AND obstacle IS NOT NULL;
+    IF obstacle IS NOT NULL THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'object_not_in_prerequisite_state',
+        MESSAGE = format('outbox_slot_made: expected a slot that a relay can read, but %s.', obstacle),
+        HINT = 'Run admin/3_slot.sql, which creates the slot and then calls this function.';
+    END IF;
+    PERFORM outbox_home.outbox_start_marks(outbox, slot, publication, shards);
+    outboxes := outboxes + 1;
+  END LOOP;
+  RETURN outboxes;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_slot_made(name, name, boolean, integer) IS
+  'Records which rows precede a new slot, so that they are not marked as published when it advances. If you create a slot without admin/3_slot.sql, call it right afterwards. For an existing slot, only_without_marks starts marking for outboxes that have joined it. Returns the number of outboxes.';
+
+CREATE FUNCTION outbox_end_retirement(slot text, shard_count integer) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  outbox regclass;
+BEGIN
+  -- Taking the lock needlessly could deadlock with a connector that is registering several outboxes.
+  IF NOT EXISTS (SELECT FROM outbox_home.outbox_registry WHERE retired_after IS NOT NULL AND slot_name = slot) THEN
+    RETURN;
+  END IF;
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  FOR outbox IN
+    UPDATE outbox_home.outbox_registry SET retired_after = NULL, publication_entry = NULL
+    WHERE retired_after IS NOT NULL AND slot_name = slot AND shards = shard_count
+      AND outbox_home.outbox_relay_obstacle(outbox_table, NULL::name, NULL::name, NULL::integer) IS NULL
+    RETURNING outbox_table
+  LOOP
+    PERFORM outbox_home.outbox_regenerate(outbox);
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_end_retirement(text, integer) IS
+  'Private: lets writers rely on a slot again after recovery/retire_slot.sql.';

@@ -1,0 +1,12 @@
+-- Not a column of the registry: that would break the cached plans of open sessions, and wait for pg_dump.
+CREATE TABLE outbox_gap_starts (
+  outbox_table regclass PRIMARY KEY,
+  since        timestamptz NOT NULL,
+  until        timestamptz,
+  noted_at     timestamptz
+);
+
+COMMENT ON TABLE outbox_gap_starts IS
+  'Private: for a possible gap, the time up to which every event had been delivered.';
+COMMENT ON COLUMN outbox_gap_starts.until IS
+  'Later events are not missing. It applies while noted_at equals the registry''s possible_gap_at.';

@@ -1,0 +1,18 @@
+-- Whether it is an outbox that rows can be written to: not a view, nor a partition.
+CREATE FUNCTION outbox_is_outbox(outbox regclass) RETURNS boolean
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, outbox_home, pg_temp
+AS $function$
+  SELECT pg_catalog.count(*) = 9
+  FROM pg_catalog.pg_class AS relation
+  JOIN pg_catalog.pg_attribute AS attribute ON attribute.attrelid = relation.oid
+  JOIN (VALUES
+    ('id'::name, 'uuid'::regtype), ('aggregate_type', 'text'), ('aggregate_id', 'text'), ('event_type', 'text'),
+    ('payload', 'jsonb'), ('headers', 'jsonb'), ('created_at', 'timestamptz'), ('published_at', 'timestamptz'),
+    ('position', 'bigint')) AS expected (column_name, column_type)
+    ON expected.column_name = attribute.attname AND expected.column_type OPERATOR(pg_catalog.=) attribute.atttypid
+  WHERE relation.oid OPERATOR(pg_catalog.=) outbox AND relation.relkind IN ('r', 'p') AND NOT relation.relispartition
+    AND NOT attribute.attisdropped AND (attribute.attname <> 'position'::name OR attribute.attidentity <> '')
+$function$;
+
+COMMENT ON FUNCTION outbox_is_outbox(regclass) IS 'Part of the housekeeping functions.';

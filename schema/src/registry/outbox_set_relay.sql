@@ -1,0 +1,52 @@
+CREATE FUNCTION outbox_set_relay(relay text, messages boolean DEFAULT NULL, outbox regclass DEFAULT 'outbox') RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+#variable_conflict use_variable
+DECLARE
+  previous outbox_home.outbox_registry;
+  abandoned text[];
+BEGIN
+  PERFORM outbox_home.outbox_check_arguments('outbox_set_relay'::text, 1, outbox);
+  IF relay IN ('cdc', 'polling', 'switching', 'unknown') IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('outbox_set_relay: expected cdc, polling, switching or unknown, found %L.', relay),
+      HINT = 'cdc is OutboxCdcSource. For Debezium''s own connector class, use unknown.';
+  END IF;
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  previous := outbox_home.outbox_entry(outbox);
+  IF previous.relay <> 'polling' AND (relay = 'polling' OR relay = 'switching' AND previous.relay = 'cdc' AND previous.retired_after IS NOT NULL)
+     AND EXISTS (SELECT FROM outbox_home.outbox_held AS held WHERE held.outbox_table = outbox) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = format('%s has held or spilled events, which the polling relay would never send. Its relay was not changed.', outbox),
+      HINT = 'Let OutboxCdcSource deliver them, and retry or discard parked ones. If its slot is retired, run outboxctl recover first.';
+  END IF;
+  UPDATE outbox_home.outbox_registry AS entry
+  SET relay = relay,
+      relay_since = CASE WHEN entry.relay = relay THEN entry.relay_since ELSE now() END,
+      publication_entry = CASE WHEN relay IN ('cdc', 'switching') THEN entry.publication_entry END,
+      binary_payloads = entry.binary_payloads AND relay <> 'unknown',
+      -- Open transactions can still commit messages after the function has changed.
+      messages_until = CASE
+        WHEN messages THEN 'infinity'
+        WHEN messages IS NULL AND entry.relay = relay THEN entry.messages_until
+        ELSE least(entry.messages_until, now() + interval '1 day') END
+  WHERE entry.outbox_table = outbox;
+  PERFORM outbox_home.outbox_regenerate(outbox);
+
+  -- Once OutboxCdcSource has left a slot, its records would make the slot look skipped or stalled.
+  abandoned := ARRAY(
+    SELECT shard.slot_name FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_slots AS known USING (slot_name)
+    WHERE known.relay_cluster IS NOT NULL
+    GROUP BY shard.slot_name
+    HAVING bool_or(shard.outbox_table = outbox) AND bool_and(shard.relay IN ('polling', 'unknown')));
+  PERFORM outbox_home.outbox_end_copying(slot) FROM unnest(abandoned) AS slot;
+  UPDATE outbox_home.outbox_slots SET relay_publication = NULL, relay_cluster = NULL, relay_lsn = NULL WHERE slot_name = ANY (abandoned);
+  DELETE FROM outbox_home.outbox_heartbeat WHERE slot_name = ANY (abandoned);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_set_relay(text, boolean, regclass) IS
+  'Declares the relay of an outbox and regenerates its write functions. With `polling` or `switching`, every event stays in the table. `messages => true` declares that the relay reads logical decoding messages. The connectors of this project register themselves, but only this call ends `switching`.';

@@ -1,0 +1,12 @@
+-- Which rows a shard publishes, as PostgreSQL prints it; NULL for all of them. The sign is masked because mod
+-- would keep it. admin/2_publication.sql says the same, and has to.
+CREATE FUNCTION outbox_shard_filter(shards integer, shard integer) RETURNS text
+LANGUAGE sql IMMUTABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT CASE WHEN shards > 1 THEN format(
+    '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (%s)::bigint) = %s)',
+    shards, shard) END
+$function$;
+
+COMMENT ON FUNCTION outbox_shard_filter(integer, integer) IS 'Returns the row filter of the publication of a shard.';

@@ -1,0 +1,25 @@
+-- Leaves out rows that the relay has yet to send from the table, and the copies of earlier replays.
+CREATE FUNCTION outbox_replay_events(
+  ids uuid[] DEFAULT NULL, aggregate_type text DEFAULT NULL, aggregate_id text DEFAULT NULL, event_type text DEFAULT NULL,
+  since timestamptz DEFAULT NULL, until timestamptz DEFAULT NULL, outbox regclass DEFAULT 'outbox')
+RETURNS TABLE (event_position bigint, event_id uuid, event_time timestamptz, event_aggregate_type text, fits boolean)
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  PERFORM outbox_home.outbox_check_arguments('outbox_replay_events'::text, 1, outbox);
+  RETURN QUERY EXECUTE format(
+    'SELECT position, id, created_at, aggregate_type, %s(aggregate_id, event_type, headers) FROM %s AS event
+     WHERE ($1 IS NULL OR id = ANY ($1)) AND ($2 IS NULL OR aggregate_type = $2) AND ($3 IS NULL OR aggregate_id = $3)
+       AND ($4 IS NULL OR event_type = $4) AND ($5 IS NULL OR created_at >= $5) AND ($6 IS NULL OR created_at < $6)
+       AND NOT headers ? ''__outbox.eventId''
+       AND (published_at IS NOT NULL OR $7 AND NOT EXISTS (
+         SELECT FROM %s AS flag WHERE (flag.outbox_table, flag.position, flag.id) = ($8, event.position, event.id)))
+       AND ($1 IS NOT NULL OR NOT EXISTS (SELECT FROM %s AS discarded WHERE (discarded.outbox_table, discarded.id) = ($8, event.id)))',
+    $name$outbox_home.outbox_replay_fits$name$, outbox, $name$outbox_home.outbox_fallback$name$, $name$outbox_home.outbox_discarded$name$)
+  USING ids, aggregate_type, aggregate_id, event_type, since, until, (outbox_home.outbox_entry(outbox)).relay <> 'polling', outbox;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_replay_events(uuid[], text, text, text, timestamp with time zone, timestamp with time zone, regclass) IS
+  'Lists the retained events that outbox_replay_start would queue. NULL matches everything; `since` is inclusive and `until` exclusive. It omits fallback rows, under polling all unpublished rows, and discarded events unless `ids` names them.';

@@ -1,0 +1,47 @@
+CREATE FUNCTION outbox_replay_start(
+  ids uuid[] DEFAULT NULL, aggregate_type text DEFAULT NULL, aggregate_id text DEFAULT NULL, event_type text DEFAULT NULL,
+  since timestamptz DEFAULT NULL, until timestamptz DEFAULT NULL, outbox regclass DEFAULT 'outbox',
+  for_consumer text DEFAULT NULL, label text DEFAULT NULL
+) RETURNS uuid
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  replay CONSTANT uuid := outbox_home.outbox_uuidv7();
+  queued bigint;
+  too_large text;
+BEGIN
+  PERFORM outbox_home.outbox_replay_check(outbox);
+  IF for_consumer !~ '^\S(.*\S)?$' OR length(for_consumer) > 200 THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = 'Expected a consumer name of 1 to 200 characters, without surrounding whitespace.',
+      HINT = 'Use the name in column consumer of its inbox.';
+  END IF;
+  -- outbox_cleanup cannot see the queue before this transaction commits.
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_replay', outbox::oid::bigint));
+  INSERT INTO outbox_home.outbox_replays (id, outbox_table, label, for_consumer) VALUES (replay, outbox, label, for_consumer)
+  ON CONFLICT DO NOTHING;
+  IF NOT FOUND THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_in_use',
+      MESSAGE = format('Another replay of %s has not finished.', outbox),
+      HINT = 'Finish it with outbox_replay_step, or end it with outbox_replay_cancel.';
+  END IF;
+
+  WITH event AS (SELECT * FROM outbox_home.outbox_replay_events(ids, aggregate_type, aggregate_id, event_type, since, until, outbox)),
+  inserted AS (INSERT INTO outbox_home.outbox_replay_queue SELECT outbox, event_position, event_id, event_time FROM event)
+  SELECT count(*), min(event_id::text) FILTER (WHERE NOT fits) INTO queued, too_large FROM event;
+  IF too_large IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'program_limit_exceeded',
+      MESSAGE = format('Event %s is too large for the replay headers: its aggregate ID, event type and headers exceed 64,000 bytes.', too_large),
+      HINT = 'Leave it out of the selection, and set its published_at to NULL to send it without them.';
+  END IF;
+  UPDATE outbox_home.outbox_replays SET events = queued WHERE id = replay;
+  RETURN replay;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_replay_start(uuid[], text, text, text, timestamp with time zone, timestamp with time zone, regclass, text, text) IS
+  'Queues the matching retained events for outbox_replay_step, and returns the ID of the replay. Only the inbox of for_consumer applies them again. An outbox has at most one unfinished replay. Cleanup keeps queued rows and their partitions.';

@@ -1,0 +1,78 @@
+CREATE FUNCTION outbox_replay_step(batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox') RETURNS integer
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $function$
+DECLARE
+  replay outbox_home.outbox_replays;
+  added jsonb;
+  ids uuid[];
+  times timestamptz[];
+  handed_over integer;
+BEGIN
+  PERFORM outbox_home.outbox_check_arguments('outbox_replay_step'::text, batch, outbox);
+  -- Concurrent callers take turns, which keeps the order.
+  SELECT * INTO replay FROM outbox_home.outbox_replays WHERE outbox_table = outbox AND state = 'running' FOR UPDATE;
+  IF NOT FOUND THEN
+    RETURN 0;
+  END IF;
+  WITH taken AS (
+    DELETE FROM outbox_home.outbox_replay_queue WHERE ctid = ANY (ARRAY(
+      SELECT ctid FROM outbox_home.outbox_replay_queue WHERE outbox_table = outbox ORDER BY outbox_table, position LIMIT batch))
+    RETURNING *)
+  SELECT array_agg(id ORDER BY position, id), array_agg(created_at ORDER BY position, id) INTO ids, times FROM taken;
+  PERFORM outbox_home.outbox_replay_check_payloads(outbox, ids);
+
+  added := jsonb_strip_nulls(jsonb_build_object('outboxReplayId', replay.id, 'outboxReplayFor', replay.for_consumer));
+  IF (outbox_home.outbox_entry(outbox)).relay = 'polling' THEN
+    handed_over := outbox_home.outbox_replay_as_copies(outbox, ids, times, added);
+  ELSE
+    handed_over := outbox_home.outbox_replay_through_slot(outbox, ids, times, added);
+  END IF;
+  -- Afterwards, because the slot can be lost while large rows are written.
+  PERFORM outbox_home.outbox_replay_check(outbox);
+
+  UPDATE outbox_home.outbox_replays SET sent = sent + handed_over WHERE id = replay.id;
+  UPDATE outbox_home.outbox_replays SET state = 'completed', ended_at = clock_timestamp()
+  WHERE id = replay.id AND NOT EXISTS (SELECT FROM outbox_home.outbox_replay_queue WHERE outbox_table = outbox);
+  RETURN coalesce(cardinality(ids), 0);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_replay_step(integer, regclass) IS
+  'Hands up to `batch` queued events to the relay, in the order of `position`, and returns how many it took off the queue. Commit, and repeat until it returns 0.';
+
+-- The polling relay reads only committed rows, so it gets copies. It takes the original's IDs and time from their headers.
+CREATE FUNCTION outbox_replay_as_copies(outbox regclass, ids uuid[], times timestamptz[], added jsonb) RETURNS integer
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET enable_hashjoin = off
+SET enable_mergejoin = off
+SET jit = off
+AS $function$
+DECLARE
+  columns text;
+  copied integer;
+BEGIN
+  SELECT string_agg(quote_ident(attname), ', ') INTO columns FROM pg_attribute
+  WHERE attrelid = outbox AND attnum > 0 AND NOT attisdropped AND attgenerated = '' AND attidentity = ''
+    AND attname NOT IN ('id', 'headers', 'created_at', 'published_at');
+  -- Consecutive UUIDv7 values, which are cheaper than random ones to generate and to index.
+  EXECUTE format(
+    $sql$INSERT INTO %1$s (%2$s, id, headers)
+     SELECT %2$s, ($4 || lpad(to_hex(outbox_number), 8, '0'))::uuid,
+            jsonb_build_object('__outbox.id', id) || (headers - 'outboxReplayFor') || $3 || jsonb_build_object(
+              '__outbox.eventId', id, '__outbox.createdAt', to_char(created_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"'))
+     FROM unnest($1, $2) WITH ORDINALITY AS given (id, created_at, outbox_number) JOIN %1$s USING (id, created_at)
+     ORDER BY outbox_number$sql$, outbox, columns)
+  USING ids, times, added, left(outbox_home.outbox_uuidv7()::text, 28);
+  GET DIAGNOSTICS copied = ROW_COUNT;
+  RETURN copied;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_replay_as_copies(regclass, uuid[], timestamp with time zone[], jsonb) IS
+  'Private: replays rows under polling.';

@@ -1,0 +1,41 @@
+CREATE TABLE outbox_replays (
+  id           uuid        NOT NULL,
+  outbox_table regclass    NOT NULL,
+  label        text,
+  for_consumer text,
+  events       bigint      NOT NULL DEFAULT 0,
+  sent         bigint      NOT NULL DEFAULT 0,
+  state        text        NOT NULL DEFAULT 'running' CHECK (state IN ('running', 'completed', 'cancelled')),
+  started_by   name        NOT NULL DEFAULT session_user,
+  started_at   timestamptz NOT NULL DEFAULT now(),
+  ended_at     timestamptz,
+  rate         integer     CHECK (rate >= 0),
+
+  CONSTRAINT outbox_replays_pkey PRIMARY KEY (id)
+);
+
+-- Two replays at once would interleave the events of an aggregate.
+CREATE UNIQUE INDEX outbox_replays_running ON outbox_replays (outbox_table) WHERE state = 'running';
+
+COMMENT ON TABLE outbox_replays IS
+  'One row per call of outbox_replay_start. Its id is the record header outboxReplayId.';
+COMMENT ON COLUMN outbox_replays.sent IS
+  'Events handed to the relay. In a completed replay, the others were deleted before their turn.';
+COMMENT ON COLUMN outbox_replays.rate IS
+  'The events per second at which outboxctl resumes it; 0 for no limit, NULL for the default. The SQL functions ignore it.';
+
+CREATE TABLE outbox_replay_queue (
+  outbox_table regclass    NOT NULL,
+  position     bigint      NOT NULL,
+  id           uuid        NOT NULL,
+  created_at   timestamptz NOT NULL,
+
+  CONSTRAINT outbox_replay_queue_pkey PRIMARY KEY (outbox_table, position, id)
+);
+
+COMMENT ON TABLE outbox_replay_queue IS 'Private: the rows that the running replay of each outbox has yet to send.';
+
+CREATE UNLOGGED TABLE outbox_unmarked (LIKE outbox_replay_queue INCLUDING INDEXES);
+
+COMMENT ON TABLE outbox_unmarked IS
+  'Private: the rows whose published_at an open transaction has set to NULL. Emptied before it commits.';

@@ -1,0 +1,23 @@
+CREATE FUNCTION outbox_cdc_spill_reader(slot text, session uuid, refusal text, stored_micros bigint,
+  OUT is_offset_stale boolean, OUT inherited_until bigint, OUT end_lsn bigint, OUT transaction_id bigint, OUT micros bigint)
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+  INSERT INTO outbox_home.outbox_spills AS known (slot_name, relay_session, obstacle)
+  SELECT slot, session, refusal
+  WHERE session IS NOT NULL OR NOT EXISTS (SELECT FROM outbox_home.outbox_spills WHERE slot_name = slot AND obstacle IS NOT DISTINCT FROM refusal)
+  ON CONFLICT (slot_name) DO UPDATE SET relay_session = coalesce(session, known.relay_session), is_served = true, obstacle = refusal;
+  UPDATE outbox_home.outbox_spills AS known
+  SET offset_micros = CASE WHEN (SELECT min(place) FROM outbox_home.outbox_held WHERE slot_name = slot) < 0 THEN stored_micros ELSE offset_micros END,
+      inherited_place = CASE WHEN known.system_identifier <> server.system_identifier THEN last_place ELSE inherited_place END,
+      system_identifier = server.system_identifier
+  FROM pg_control_system() AS server WHERE slot_name = slot AND session IS NOT NULL;
+  SELECT offset_micros = stored_micros, inherited_place,
+         CASE WHEN last_lsn <= pg_current_wal_insert_lsn() - '0/0' THEN last_lsn END, last_transaction, last_micros
+  FROM outbox_home.outbox_spills WHERE slot_name = slot
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_spill_reader(text, uuid, text, bigint) IS
+  'Private: declares whether OutboxCdcSource wants spilled events. A session becomes their only reader, and learns the last spilled transaction.';

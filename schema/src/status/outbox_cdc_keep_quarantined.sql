@@ -1,0 +1,17 @@
+CREATE FUNCTION outbox_cdc_keep_quarantined(table_name text, event_id uuid, event jsonb, if_registered boolean) RETURNS boolean
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  INSERT INTO outbox_home.outbox_quarantined
+  SELECT table_name, event_id, event
+  WHERE NOT if_registered OR EXISTS (
+    SELECT FROM outbox_home.outbox_registry JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace
+    WHERE nspname || '.' || relname = table_name)
+  ON CONFLICT ON CONSTRAINT outbox_quarantined_pkey DO UPDATE SET column_texts = excluded.column_texts;
+  RETURN FOUND;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_keep_quarantined(text, uuid, jsonb, boolean) IS
+  'Private: stores an event that does not fit its quarantine record, and returns whether it did.';

@@ -1,0 +1,59 @@
+CREATE FUNCTION outbox_find_problem(outbox regclass, OUT code text, OUT message text)
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
+  obstacle text;
+  is_used boolean;
+  missed bigint;
+BEGIN
+  SELECT * INTO code, message FROM outbox_home.outbox_adoption_problem(outbox);
+  IF code IS NOT NULL THEN
+    RETURN;
+  ELSIF entry.relay = 'switching' THEN
+    code := 'relay_switching';
+    message := format('%s is switching between relays, so writers keep every row. End the switch with outbox_set_relay (docs/operations/switching-relays.md).', outbox);
+    RETURN;
+  ELSIF entry.relay = 'polling' THEN
+    SELECT 'polled_with_slot',
+           format('%s is polled, but slot "%s" still retains WAL for it, and may hold events that polling cannot see. Follow docs/operations/switching-relays.md.', outbox, slot_name)
+    INTO code, message
+    FROM outbox_home.outbox_shards AS shard
+    WHERE outbox_table = outbox AND outbox_home.outbox_is_published(outbox, publication_name)
+      AND EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = shard.slot_name AND s.database = current_database())
+    LIMIT 1;
+    RETURN;
+  ELSIF entry.retired_after IS NOT NULL THEN
+    code := 'slot_retired';
+    message := format('Events of %s stay in the table, because its slot has been retired. Run admin/2_publication.sql and admin/3_slot.sql for it to resume CDC.', outbox);
+    RETURN;
+  END IF;
+
+  -- Slots are not transactional, so the two calls can disagree. The second one is the newer.
+  SELECT checked, outbox_home.outbox_shard_obstacle(outbox, slot_name, publication_name, row_filter) INTO code, obstacle
+  FROM outbox_home.outbox_shards, outbox_home.outbox_slot_check(outbox, slot_name, publication_name, row_filter) AS checked
+  WHERE outbox_table = outbox AND checked IS NOT NULL ORDER BY shard LIMIT 1;
+  IF obstacle IS NOT NULL THEN
+    -- The migrations always create table outbox, also where only other outboxes are used.
+    EXECUTE format('SELECT (SELECT min(position) FROM %s WHERE published_at IS NULL) IS NOT NULL', outbox) INTO is_used;
+    IF is_used OR entry.relay = 'cdc' OR EXISTS (SELECT FROM pg_publication_rel WHERE prrelid = outbox) THEN
+      message := format('Events of %s stay in the table, because %s. Follow docs/operations/slot-recovery.md.', outbox, obstacle);
+    END IF;
+  ELSIF entry.relay = 'cdc' AND EXISTS (
+    SELECT FROM outbox_home.outbox_shards
+    WHERE outbox_table = outbox AND NOT outbox_home.outbox_is_published($name$outbox_home.outbox_heartbeat$name$::regclass, publication_name))
+  THEN
+    code := 'heartbeat_unpublished';
+    message := format('The connector of %s cannot run, because its publication lacks outbox_heartbeat. Run admin/2_publication.sql.', outbox);
+  ELSE
+    code := 'rows_missed';
+    missed := outbox_home.outbox_missed_rows(outbox);
+    message := CASE WHEN missed > 0 THEN format(
+      '%s has %s unpublished rows that its slot may have missed. Resend them (docs/operations/slot-recovery.md).', outbox, missed) END;
+  END IF;
+  code := CASE WHEN message IS NOT NULL THEN code END;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_find_problem(regclass) IS 'Private: part of outbox_status.';

@@ -1,0 +1,25 @@
+-- Unpublished rows up to the baseline were written before the slot could see them.
+CREATE FUNCTION outbox_missed_rows(outbox regclass)
+RETURNS bigint
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
+  missed bigint;
+BEGIN
+  EXECUTE format(
+    'SELECT count(*) FROM (
+       SELECT id, position FROM %s AS event
+       WHERE published_at IS NULL AND position <= $1 AND NOT EXISTS (SELECT FROM %s AS held WHERE (held.event_id, held.outbox_table) = (event.id, $2))
+       EXCEPT ALL SELECT id, position FROM %s WHERE outbox_table = $2) AS missed',
+    outbox, $name$outbox_home.outbox_held$name$, $name$outbox_home.outbox_fallback$name$)
+  INTO missed
+  USING outbox_home.outbox_baseline(outbox, entry.slot_name::name, entry.publication_name::name, entry.shards), outbox;
+  RETURN missed;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_missed_rows(regclass) IS 'Private: part of outbox_status.';

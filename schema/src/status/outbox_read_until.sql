@@ -1,0 +1,12 @@
+CREATE FUNCTION outbox_read_until(slot text) RETURNS timestamptz
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT max(beat.beat_at)
+  FROM outbox_home.outbox_heartbeat AS beat
+  JOIN pg_control_system() AS server USING (system_identifier)
+  JOIN pg_replication_slots AS s ON s.slot_name = slot AND s.database = current_database()
+  WHERE beat.slot_name = slot AND beat.lsn <= s.confirmed_flush_lsn - '0/0'
+$function$;
+
+COMMENT ON FUNCTION outbox_read_until(text) IS 'Private: the time of the newest heartbeat that a slot has confirmed.';

@@ -1,0 +1,28 @@
+CREATE VIEW outbox_status AS SELECT * FROM outbox_home.outbox_read_status();
+
+COMMENT ON VIEW outbox_status IS
+  'One row per outbox. Query it on the primary, as a member of outbox_monitor, outbox_housekeeper, outbox_relay or outbox_poller.';
+COMMENT ON COLUMN outbox_status.relay IS 'unknown, cdc, polling or switching.';
+COMMENT ON COLUMN outbox_status.slot_name IS 'As registered, without the shard suffix.';
+COMMENT ON COLUMN outbox_status.publication_name IS 'As registered, without the shard suffix.';
+COMMENT ON COLUMN outbox_status.messages IS 'Whether the relay reads logical decoding messages.';
+COMMENT ON COLUMN outbox_status.max_event_age IS
+  'An upper bound on the age of undelivered events. Under CDC, the age of the newest heartbeat that the slowest shard has delivered, or of the oldest fallback row or held event; up to two heartbeat intervals when idle. Under polling, the age of the first unpublished row. NULL if the relay is unknown, writes no heartbeats and has no fallback rows.';
+COMMENT ON COLUMN outbox_status.fallback_rows IS 'Events that stayed in the table because no working slot existed.';
+COMMENT ON COLUMN outbox_status.problem IS 'What needs an operator now, and what to do. NULL if nothing does.';
+COMMENT ON COLUMN outbox_status.possible_gap IS
+  'The latest reason why events may have been lost, with the period if its start is known. outbox_clear_gap resets it.';
+COMMENT ON COLUMN outbox_status.slots IS 'The slot of each shard, in shard order.';
+COMMENT ON COLUMN outbox_status.relay_delay IS
+  'max_event_age without fallback rows and parked events. Spilled events count, as do those that wait behind a parked one or for their topic. NULL if unknown.';
+COMMENT ON COLUMN outbox_status.heartbeat_age IS
+  'The age of the newest heartbeat, delivered or not, of the shard where that is oldest. NULL if a shard has none, or under polling.';
+COMMENT ON COLUMN outbox_status.fallback_age IS 'The age of the oldest fallback row.';
+COMMENT ON COLUMN outbox_status.parked_events IS
+  'Events that the relay has parked. parked_event_id and parked_reason describe the oldest.';
+COMMENT ON COLUMN outbox_status.publish_errors IS 'Publish errors that the relay has reported. It never decreases.';
+COMMENT ON COLUMN outbox_status.last_publish_error IS 'The cause of the latest publish error. It contains no payload.';
+COMMENT ON COLUMN outbox_status.quarantined_events IS
+  'Events quarantined since outbox_clear_quarantine was last called. A redelivered event counts again.';
+COMMENT ON COLUMN outbox_status.problem_code IS
+  'The kind of problem, for programs; NULL if there is none. Later versions may add codes. One of not_owned, adoption_unfinished, adoption_trigger_missing, adoption_table_replaced, adoption_table_changed, adoption_updates_held, adoption_nothing_waiting, relay_switching, polled_with_slot, slot_retired, slot_missing, slot_temporary, slot_plugin, slot_invalidated, slot_incomplete, slot_in_repair, slot_undecodable, slot_unproven, publication_missing, publication_name, publication_filter, publication_incomplete, publication_unread, heartbeat_unpublished, probe_lost, rows_missed, held_stranded, topic_held, topic_denied and topic_missing.';

@@ -1,0 +1,18 @@
+CREATE FUNCTION outbox_allow_topics(topics text[], outbox regclass DEFAULT 'outbox') RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  IF topics IS NULL OR EXISTS (SELECT FROM unnest(topics) AS listed WHERE (listed COLLATE "C" ~ '^([a-zA-Z0-9._-]|[.][*])+$') IS NOT TRUE) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = 'outbox_allow_topics: expected topic names or patterns.',
+      HINT = 'Pass an array such as ''{orders, orders-.*}''.';
+  END IF;
+  PERFORM outbox_home.outbox_allow_binary(outbox);
+  PERFORM outbox_home.outbox_note_topics(outbox, 'no relay'::text, topics);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_allow_topics(text[], regclass) IS
+  'Accepts these explicit topics, and binary payloads, until a relay has started and declared its own explicit.topics. Give the relay the same list.';

@@ -1,0 +1,22 @@
+CREATE FUNCTION outbox_topic_condition(outbox regclass) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  WITH declared AS (
+    SELECT known.*,
+           CASE known.relay_name WHEN 'polling relay' THEN (outbox_home.outbox_entry(outbox)).relay IN ('polling', 'switching')
+           ELSE known.relay_name IN (
+             SELECT slot_name FROM outbox_home.outbox_shards WHERE outbox_table = outbox AND relay IN ('cdc', 'switching')) END AS is_current
+    FROM outbox_home.outbox_relay_topics AS known WHERE known.outbox_table = outbox),
+  -- Until a new relay or shard has started, the last declaration stays in force, so that writes continue.
+  relays AS (
+    SELECT DISTINCT relay_name FROM declared
+    WHERE is_current OR NOT EXISTS (SELECT FROM declared WHERE is_current) AND declared_at = (SELECT max(declared_at) FROM declared))
+  SELECT coalesce(string_agg(DISTINCT format('topic LIKE ANY (%L::text[])', ARRAY(
+    SELECT DISTINCT replace(replace(listed, '_', chr(92) || '_'), '.*', '%') FROM declared, unnest(topics) AS listed
+    WHERE declared.relay_name = relays.relay_name ORDER BY 1)), ' AND '), $sql$topic LIKE ANY ('{}'::text[])$sql$)
+  FROM relays
+$function$;
+
+COMMENT ON FUNCTION outbox_topic_condition(regclass) IS
+  'Private: an SQL condition on `topic` that holds if every current relay publishes it.';

@@ -1,0 +1,15 @@
+CREATE FUNCTION outbox_allow_binary(outbox regclass DEFAULT 'outbox') RETURNS boolean
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  PERFORM outbox_home.outbox_check_arguments('outbox_allow_binary'::text, 1, outbox);
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  UPDATE outbox_home.outbox_registry SET binary_payloads = true WHERE outbox_table = outbox;
+  PERFORM outbox_home.outbox_regenerate(outbox);
+  RETURN outbox_home.outbox_accepts_binary(outbox_home.outbox_entry(outbox));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_allow_binary(regclass) IS
+  'Accepts binary payloads and tombstones before a connector with OutboxConverter has started. Returns false if a registered relay has declared that it cannot carry them.';

@@ -1,0 +1,10 @@
+-- The qualified name of the function that writes to an outbox in the given mode.
+CREATE FUNCTION outbox_function_name(outbox regclass, suffix text) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT format('%s.%I', relnamespace::regnamespace, relname || CASE WHEN relkind = 'p' AND suffix = '_write' THEN '_append' ELSE suffix END)
+  FROM pg_class WHERE oid = outbox
+$function$;
+
+COMMENT ON FUNCTION outbox_function_name(regclass, text) IS 'Private: part of outbox_adopt.';

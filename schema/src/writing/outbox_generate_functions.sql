@@ -1,0 +1,149 @@
+CREATE FUNCTION outbox_generate_functions(entry outbox_registry) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  mode text;
+  id_type text;
+  routed CONSTANT text :=
+    $sql$coalesce(headers, '{}') || jsonb_build_object('__connect.outbox.payload', 'bytes', '__connect.outbox.topic', coalesce(topic, ''))$sql$;
+BEGIN
+  -- First, because <table>_emit copies the constraints.
+  PERFORM outbox_home.outbox_relax_constraints(entry.outbox_table);
+  PERFORM outbox_home.outbox_generate_writers(entry);
+  PERFORM outbox_home.outbox_create_replay_trigger(entry.outbox_table);
+  FOREACH mode IN ARRAY '{_write, _append, _emit}'::text[] LOOP
+    PERFORM outbox_home.outbox_create_wrapper(
+      entry.outbox_table, mode, '_bytes'::text,
+      $sql$payload bytea, headers jsonb DEFAULT '{}', id uuid DEFAULT NULL, content_type text DEFAULT NULL$sql$::text,
+      $sql$to_jsonb(replace(encode(payload, 'base64'), chr(10), '')),
+    '{"content-type": "application/octet-stream"}' || coalesce(headers, '{}')
+      || jsonb_strip_nulls(jsonb_build_object('content-type', content_type, '__connect.outbox.payload', 'bytes'))$sql$::text,
+      'Writes one event whose record value is exactly these bytes, with the header content-type: the argument, else the member of headers, else application/octet-stream.'::text);
+    PERFORM outbox_home.outbox_create_wrapper(
+      entry.outbox_table, mode, '_tombstone'::text,
+      $sql$headers jsonb DEFAULT '{}', id uuid DEFAULT NULL$sql$::text,
+      $sql$'null'::jsonb, coalesce(headers, '{}') || '{"__connect.outbox.payload": "tombstone"}'$sql$::text,
+      'Writes one event whose record value is null.'::text);
+    PERFORM outbox_home.outbox_create_wrapper(
+      entry.outbox_table, mode, '_to'::text,
+      $sql$payload jsonb, topic text, headers jsonb DEFAULT '{}', id uuid DEFAULT NULL$sql$::text,
+      $sql$CASE WHEN payload IS NOT NULL THEN jsonb_build_object('topic', topic, 'json', payload) END, $sql$ || routed,
+      'Writes one event for a topic in the relay''s explicit.topics.'::text);
+    PERFORM outbox_home.outbox_create_wrapper(
+      entry.outbox_table, mode, '_bytes_to'::text,
+      $sql$payload bytea, topic text, headers jsonb DEFAULT '{}', id uuid DEFAULT NULL, content_type text DEFAULT NULL$sql$::text,
+      $sql$CASE WHEN payload IS NOT NULL THEN jsonb_build_object('topic', topic, 'value', replace(encode(payload, 'base64'), chr(10), '')) END,
+    '{"content-type": "application/octet-stream"}' || $sql$ || routed || $sql$ || jsonb_strip_nulls(jsonb_build_object('content-type', content_type))$sql$,
+      'Writes one event with exact bytes for a topic in the relay''s explicit.topics.'::text);
+    PERFORM outbox_home.outbox_create_wrapper(
+      entry.outbox_table, mode, '_tombstone_to'::text,
+      $sql$topic text, headers jsonb DEFAULT '{}', id uuid DEFAULT NULL$sql$::text,
+      $sql$jsonb_build_object('topic', topic, 'value', NULL), $sql$ || routed,
+      'Writes one event with a null value for a topic in the relay''s explicit.topics.'::text);
+    FOREACH id_type IN ARRAY '{bigint, uuid}'::text[] LOOP
+      PERFORM outbox_home.outbox_create_overload(
+        entry.outbox_table, mode, 'text, text, text, jsonb, jsonb, uuid'::text,
+        format($sql$aggregate_type text, aggregate_id %s, event_type text, payload jsonb, headers jsonb DEFAULT '{}', id uuid DEFAULT NULL$sql$, id_type),
+        format('text, %s, text, jsonb, jsonb, uuid', id_type),
+        'aggregate_type, aggregate_id::text, event_type, payload, headers, id'::text,
+        'The same with an aggregate ID that is converted to text.'::text);
+    END LOOP;
+    -- With varchar, a call that leaves only the IDs untyped still fits the form with uuid[] better.
+    PERFORM outbox_home.outbox_create_overload(
+      entry.outbox_table, mode, 'uuid[], text[], text[], text[], text[], text[]'::text,
+      'ids text[], aggregate_types varchar[], aggregate_ids varchar[], event_types varchar[], payloads varchar[], headers varchar[]'::text,
+      'text[], varchar[], varchar[], varchar[], varchar[], varchar[]'::text,
+      'ids::uuid[], aggregate_types::text[], aggregate_ids::text[], event_types::text[], payloads::text[], headers::text[]'::text,
+      'The array form with IDs as text.'::text);
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_generate_functions(outbox_registry) IS 'Private: part of outbox_regenerate.';
+
+-- It edits the existing conditions, so a size limit that was changed stays. Every row meets the new conditions, so
+-- NOT VALID only saves the scan.
+CREATE FUNCTION outbox_relax_constraints(outbox regclass) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET lock_timeout = '3s'
+AS $function$
+DECLARE
+  no_scan CONSTANT text := (SELECT ' NOT VALID' FROM pg_class WHERE oid = outbox AND (relkind = 'p' OR pg_relation_size(oid) > 0));
+  changes CONSTANT text := (
+    SELECT string_agg(format('DROP CONSTRAINT %1$I, ADD CONSTRAINT %1$I CHECK (%2$s)%3$s', conname, relaxed, no_scan), ', ' ORDER BY conname)
+    FROM pg_constraint, pg_get_expr(conbin, conrelid) AS condition,
+    LATERAL (SELECT substring(condition FROM '^\(octet_length\(\(payload\)::text\) <= (\d{1,9})\)$')::integer) AS size (bytes),
+    LATERAL (SELECT CASE conname
+      WHEN 'outbox_headers_not_reserved' THEN replace(condition, '|^__connect")', '|^__connect" && @ != "__connect.outbox.payload")')
+      WHEN 'outbox_payload_size' THEN
+        'octet_length(payload::text) <= CASE WHEN headers ? ''__connect.outbox.payload'' THEN ' || bytes / 3 * 4 + 2 || ' ELSE ' || bytes || ' END'
+    END) AS new (relaxed)
+    WHERE conrelid = outbox AND contype = 'c' AND relaxed <> condition);
+BEGIN
+  IF changes IS NOT NULL THEN
+    -- This lock lets writers pass while it waits for autovacuum to yield. They queue behind the next one.
+    EXECUTE format('LOCK TABLE %s IN SHARE UPDATE EXCLUSIVE MODE', outbox);
+    SET LOCAL lock_timeout = '200ms';
+    EXECUTE format('ALTER TABLE %s %s', outbox, changes);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_relax_constraints(regclass) IS 'Private: part of outbox_regenerate.';
+
+-- Creates a function that calls <table><mode>. It starts with the owner and the privileges of that function.
+CREATE FUNCTION outbox_create_wrapper(outbox regclass, mode text, suffix text, parameters text, arguments text, purpose text) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  made_here CONSTANT text := '-- Made by outbox_create; a change is lost when it is called again.';
+  wrapped CONSTANT pg_proc := (
+    SELECT pg_proc FROM pg_proc JOIN pg_class AS class ON pronamespace = relnamespace AND proname = relname || mode
+    WHERE class.oid = outbox AND oidvectortypes(proargtypes) = 'text, text, text, jsonb, jsonb, uuid');
+  plain_name CONSTANT text := wrapped.proname || suffix;
+  name text;
+  is_ours boolean;
+  grantee text;
+BEGIN
+  IF wrapped.oid IS NULL THEN
+    RETURN;
+  END IF;
+  name := format('%s.%I', wrapped.pronamespace::regnamespace, plain_name);
+  SELECT bool_and(starts_with(prosrc, made_here) AND proowner = wrapped.proowner) INTO is_ours
+  FROM pg_proc WHERE pronamespace = wrapped.pronamespace AND proname = plain_name;
+  IF octet_length(plain_name) > 63 OR NOT is_ours THEN
+    RAISE NOTICE 'Function % is not created, because its name is taken or longer than 63 bytes.', name
+      USING HINT = 'OutboxWriter does not need it.';
+    RETURN;
+  END IF;
+
+  EXECUTE format(
+    'CREATE OR REPLACE FUNCTION %s(aggregate_type text, aggregate_id text, event_type text, %s) RETURNS %s
+     LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS %L',
+    name, parameters, wrapped.prorettype::regtype,
+    format(E'%s\nBEGIN\n  RETURN %s.%I(aggregate_type, aggregate_id, event_type,\n    %s, id);\nEND\n',
+           made_here, wrapped.pronamespace::regnamespace, wrapped.proname, arguments));
+  IF is_ours IS NULL THEN
+    EXECUTE format('COMMENT ON FUNCTION %s IS %L', name, format('%s Otherwise it is the same as %s.', purpose, wrapped.proname));
+    EXECUTE format('ALTER FUNCTION %s OWNER TO %s', name, wrapped.proowner::regrole);
+    FOR grantee IN
+      SELECT CASE privilege.grantee WHEN 0 THEN 'PUBLIC' ELSE privilege.grantee::regrole::text END
+      FROM pg_proc, aclexplode(coalesce(proacl, acldefault('f', proowner))) AS privilege
+      WHERE pronamespace = wrapped.pronamespace AND proname = plain_name AND privilege.grantee <> proowner
+    LOOP
+      EXECUTE format('REVOKE ALL ON FUNCTION %s FROM %s', name, grantee);
+    END LOOP;
+    FOR grantee IN
+      SELECT CASE privilege.grantee WHEN 0 THEN 'PUBLIC' ELSE privilege.grantee::regrole::text END FROM aclexplode(wrapped.proacl) AS privilege
+    LOOP
+      EXECUTE format('GRANT EXECUTE ON FUNCTION %s TO %s', name, grantee);
+    END LOOP;
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_create_wrapper(regclass, text, text, text, text, text) IS
+  'Private: part of outbox_regenerate.';

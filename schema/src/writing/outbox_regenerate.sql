@@ -1,0 +1,41 @@
+CREATE FUNCTION outbox_regenerate(outbox regclass DEFAULT NULL) RETURNS integer
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  entry outbox_home.outbox_registry;
+  regenerated integer := 0;
+BEGIN
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  IF outbox IS NOT NULL AND outbox_home.outbox_entry(outbox) IS NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'wrong_object_type',
+      MESSAGE = format('%s is not a registered outbox.', outbox),
+      HINT = 'outbox_create registers an outbox. outbox_status lists the registered ones.';
+  END IF;
+  -- The OID of a dropped table could be reused.
+  WITH dropped AS (
+    DELETE FROM outbox_home.outbox_registry WHERE NOT EXISTS (SELECT FROM pg_class WHERE oid = outbox_table)
+    RETURNING outbox_table),
+  copies AS (DELETE FROM outbox_home.outbox_copies WHERE outbox_table = ANY (ARRAY(SELECT outbox_table FROM dropped))),
+  times AS (DELETE FROM outbox_home.outbox_copy_times WHERE outbox_table IN (SELECT outbox_table FROM dropped))
+  DELETE FROM outbox_home.outbox_fallback WHERE outbox_table IN (SELECT outbox_table FROM dropped);
+
+  FOR entry IN
+    SELECT * FROM outbox_home.outbox_registry
+    WHERE outbox_table = outbox OR outbox IS NULL AND outbox_home.outbox_is_outbox(outbox_table)
+  LOOP
+    IF outbox IS NULL AND NOT (SELECT pg_has_role(relowner, 'USAGE') FROM pg_class WHERE oid = entry.outbox_table) THEN
+      RAISE WARNING 'The functions of % were not regenerated, because it belongs to another role.', entry.outbox_table
+        USING HINT = 'Run SELECT outbox_regenerate() as its owner.';
+    ELSE
+      PERFORM outbox_home.outbox_generate_functions(entry);
+      regenerated := regenerated + 1;
+    END IF;
+  END LOOP;
+  RETURN regenerated;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_regenerate(regclass) IS
+  'Generates the write functions of an outbox, or of all outboxes, from the registry. Call it after a major upgrade of PostgreSQL and after changing the constraints of an outbox. Returns the number of outboxes.';

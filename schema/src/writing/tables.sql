@@ -1,0 +1,72 @@
+-- At the end of an installation, outbox_merge_constraints hands these checks to outbox_check_event.
+CREATE TABLE outbox (
+  id             uuid        NOT NULL,
+  aggregate_type text        NOT NULL,
+  aggregate_id   text        NOT NULL,
+  event_type     text        NOT NULL,
+  payload        jsonb       NOT NULL,
+  headers        jsonb       NOT NULL DEFAULT '{}',
+  created_at     timestamptz NOT NULL DEFAULT now(),
+  published_at   timestamptz,
+  position       bigint      GENERATED ALWAYS AS IDENTITY,
+
+  CONSTRAINT outbox_pkey PRIMARY KEY (id),
+
+  -- What the relay could never deliver is refused here: further on, one bad row stops all the others.
+  -- COLLATE "C" keeps the meaning of a-z and of a blank apart from the database's locale. PostgreSQL
+  -- parses the conditions anew for each INSERT, so long ones cost more than long values.
+  CONSTRAINT outbox_aggregate_type_topic_characters CHECK (
+    aggregate_type COLLATE "C" !~ '[^a-zA-Z0-9._-]|^\.{0,2}$'),
+  -- Kafka allows 249 characters, '.events' takes 7.
+  CONSTRAINT outbox_aggregate_type_topic_length CHECK (length(aggregate_type) <= 242),
+  CONSTRAINT outbox_aggregate_id_not_blank CHECK (aggregate_id COLLATE "C" ~ '[^[:space:]]'),
+  CONSTRAINT outbox_event_type_not_blank CHECK (event_type COLLATE "C" ~ '[^[:space:]]'),
+  CONSTRAINT outbox_headers_object CHECK (jsonb_typeof(headers) = 'object'),
+  -- The relay sets these itself, and stops at a row that does, too.
+  CONSTRAINT outbox_headers_not_reserved CHECK (NOT jsonb_path_exists(
+    headers,
+    '$.keyvalue().key ? (@ like_regex "^(id|eventId|eventType|createdAt)$|^__debezium|^__connect" && @ != "__connect.outbox.payload")',
+    silent => true)),
+  -- Both together stay below the 1 MiB that Kafka's producer and broker accept by default. The text
+  -- is measured, not the stored form: 1e131071 is stored in a few bytes and sent in 131,072.
+  -- A binary payload is stored as Base64, which is a third longer.
+  CONSTRAINT outbox_payload_size CHECK (
+    octet_length(payload::text) <= CASE WHEN headers ? '__connect.outbox.payload' THEN 1200002 ELSE 900000 END),
+  CONSTRAINT outbox_key_and_headers_size CHECK (
+    octet_length(aggregate_id) + octet_length(event_type) + octet_length(headers::text) <= 65536)
+);
+
+-- Transient rows are born with published_at set, so they never touch this index.
+CREATE INDEX outbox_unpublished ON outbox (position) WHERE published_at IS NULL;
+
+-- A transient table consists of dead rows. The default of 20 % counts from a table that is empty, and
+-- the cost delay lets it grow faster than it is cleaned. How often the launcher looks at all is
+-- autovacuum_naptime, a setting of the server.
+ALTER TABLE outbox SET (
+  autovacuum_vacuum_scale_factor = 0,
+  autovacuum_vacuum_threshold = 1000,
+  autovacuum_vacuum_cost_delay = 0,
+  toast.autovacuum_vacuum_scale_factor = 0,
+  toast.autovacuum_vacuum_threshold = 1000,
+  toast.autovacuum_vacuum_cost_delay = 0
+);
+
+-- Finds what outbox_cleanup deletes. Transient rows are born with published_at = created_at, the now() of
+-- one transaction; rows that are published later differ. So a transient insert never touches this index.
+-- See docs/development/rationale.md#why-does-the-index-of-cleanup-compare-two-columns.
+CREATE INDEX outbox_published ON outbox (published_at) WHERE published_at <> created_at;
+
+COMMENT ON TABLE outbox IS
+  'Events to publish to Kafka. Write them in the business transaction, with the functions <table>_write, <table>_append or <table>_emit.';
+COMMENT ON COLUMN outbox.id IS
+  'The event ID, by default a UUIDv7. Consumers detect duplicates by it. Sent as the headers `id` and `eventId`.';
+COMMENT ON COLUMN outbox.aggregate_type IS 'The kind of entity that changed, such as `order`. It selects the topic.';
+COMMENT ON COLUMN outbox.aggregate_id IS 'The entity that changed. Sent as the record key.';
+COMMENT ON COLUMN outbox.event_type IS 'What happened, such as OrderPlaced. Sent as the header eventType.';
+COMMENT ON COLUMN outbox.payload IS 'The record value, sent as jsonb text output.';
+COMMENT ON COLUMN outbox.headers IS
+  'A JSON object with one member per record header. Values other than strings are sent as JSON text, and null is omitted.';
+COMMENT ON COLUMN outbox.created_at IS 'When the transaction began, by the database clock.';
+COMMENT ON COLUMN outbox.published_at IS
+  'NULL until the event is known to be published. A transient row that is deleted at once has it set on insert.';
+COMMENT ON COLUMN outbox.position IS 'Insertion order, with gaps. It can differ from commit order.';
