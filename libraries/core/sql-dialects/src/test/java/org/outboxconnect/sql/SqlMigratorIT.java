@@ -20,11 +20,15 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.UrlDataSource;
 import org.outboxconnect.stack.sql.SqlDatabaseServer;
 import org.outboxconnect.stack.sql.SqlProduct;
+import org.outboxconnect.storeadmin.Installable;
 import org.outboxconnect.storeadmin.StoreAdmin;
+import org.outboxconnect.storeadmin.StoreAdminException;
 import org.outboxconnect.storeadmin.StoreUrl;
 import org.outboxconnect.testing.RequiredTool;
 
@@ -156,6 +160,97 @@ class SqlMigratorIT {
           .hasMessageContaining("cannot be named");
       assertThat(admin.outboxes()).containsExactly("Billing", "outbox");
       assertThat(admin.check()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+        strings = {
+          "outbox",
+          "outbox_parked",
+          "outbox_relay",
+          "outbox_bucket",
+          "outbox_state",
+          "outbox_replays",
+          "outbox_schema_version",
+          "inbox",
+          "inbox_progress",
+          "inbox_attempt",
+          "inbox_parked"
+        })
+    void should_refuse_and_drop_nothing_when_the_application_has_the_name(String name)
+        throws SQLException {
+      Installable part = name.startsWith("inbox") ? admin.inbox() : admin.outbox("outbox");
+      part.installation().ifPresent(change -> change.action().run());
+      sql.update("CREATE TABLE same_columns AS SELECT * FROM " + name + " WHERE 1 = 0");
+      part.removal().orElseThrow().action().run();
+
+      sql.update("CREATE VIEW " + name + " AS SELECT * FROM same_columns");
+      assertRefused(part, name);
+      assertThat(part.removal()).isEmpty();
+
+      sql.update("DROP VIEW " + name);
+      sql.update("CREATE TABLE " + name + " (id INTEGER, note VARCHAR(10))");
+      assertRefused(part, name);
+      assertThat(part.removal()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"TIMESTAMP", "BIGINT"})
+    void should_not_take_over_an_inbox_when_it_has_our_column_names(String type)
+        throws SQLException {
+      createInboxOfApplication(type);
+
+      assertThat(admin.inbox().removal()).isEmpty();
+      assertRefused(admin.inbox(), "inbox");
+    }
+
+    @Test
+    void should_keep_a_table_when_it_has_replaced_one_of_ours() throws SQLException {
+      SqlMigrator.migrateInbox(source, null);
+      sql.update("DROP TABLE inbox");
+      createInboxOfApplication("TIMESTAMP");
+      sql.update("DROP TABLE outbox_replays");
+      sql.update("CREATE TABLE outbox_replays (id INTEGER, note VARCHAR(10))");
+
+      assertRefused(admin.inbox(), "inbox");
+      assertRefused(admin.outbox("outbox"), "outbox_replays");
+      admin.inbox().removal().orElseThrow().action().run();
+      admin.outbox("outbox").removal().orElseThrow().action().run();
+      assertThat(sql.number("SELECT count(*) FROM inbox, outbox_replays")).contains(0L);
+    }
+
+    @Test
+    void should_resume_and_name_each_dropped_table_when_a_column_was_added() throws SQLException {
+      sql.update("ALTER TABLE outbox ADD tenant VARCHAR(10)");
+      sql.update("ALTER TABLE outbox_parked ADD tenant VARCHAR(10)");
+      sql.update("DELETE FROM outbox_schema_version");
+
+      assertThat(SqlMigrator.migrateOutbox(source, "outbox")).isZero();
+      SqlMigrator.migrateOutbox(source, "billing");
+      assertThat(admin.outbox("outbox").removal().orElseThrow().description())
+          .isEqualTo(
+              "Drop the tables of outbox: outbox_parked, outbox_relay, outbox_bucket, outbox_state, outbox, outbox_replays, outbox_schema_version (unless another outbox or the inbox remains)");
+    }
+
+    @Test
+    void should_delete_no_rows_when_the_cleaned_table_is_not_an_outbox() throws SQLException {
+      sql.update("CREATE TABLE posts (position BIGINT PRIMARY KEY, published_at BIGINT)");
+      sql.update("INSERT INTO posts VALUES (1, 1)");
+
+      assertThatThrownBy(() -> admin.outbox("posts").cleanUp(Duration.ZERO))
+          .isInstanceOf(StoreAdminException.class);
+      assertThat(sql.number("SELECT count(*) FROM posts")).contains(1L);
+    }
+
+    private void createInboxOfApplication(String timeType) throws SQLException {
+      sql.update(
+          "CREATE TABLE inbox (consumer VARCHAR(50), message_id VARCHAR(36), received_at %s)"
+              .formatted(timeType));
+    }
+
+    private static void assertRefused(Installable part, String name) {
+      assertThatThrownBy(part::installation)
+          .hasMessageContainingAll("Table " + name + " exists", "Nothing was changed", "[Hint: ");
     }
   }
 }

@@ -170,6 +170,10 @@ record Definition(
     return column.substring(0, column.indexOf(' '));
   }
 
+  static boolean isNumber(String column) {
+    return column.matches("\\w+ (BIGINT|INTEGER).*");
+  }
+
   /** Whether NULL is a true value for existing rows. In published_at, it would send them again. */
   static boolean canAdd(String column) {
     return !column.matches("(position|published_at) .*|.* NOT NULL.*");

@@ -16,14 +16,8 @@ public final class Expiry {
 
   /** Deletes the events that were published longer ago than the retention, until interrupted. */
   public static long cleanUp(Sql sql, Table outbox, Duration retention) throws SQLException {
-    long until = Sql.micros(Sql.instant(sql.now(outbox)).minus(retention));
-    long total = 0;
-    int deleted;
-    do {
-      deleted = deleteEvents(sql, outbox, until);
-      total += deleted;
-    } while (deleted > 0 && !Thread.currentThread().isInterrupted());
-    // A relay that stops between marking and unparking leaves such rows.
+    // A relay that stops between marking and unparking leaves such rows. They go first, because
+    // this query fails if the table is not an outbox.
     List<String> orphans =
         sql.query(
             "SELECT event_id FROM %s p LEFT JOIN %s e ON e.id = p.event_id WHERE e.id IS NULL OR e.published_at IS NOT NULL ORDER BY 1 %s"
@@ -35,6 +29,13 @@ public final class Expiry {
               .formatted(outbox.with("parked"), Sql.marks(orphans)),
           orphans);
     }
+    long until = Sql.micros(Sql.instant(sql.now(outbox)).minus(retention));
+    long total = 0;
+    int deleted;
+    do {
+      deleted = deleteEvents(sql, outbox, until);
+      total += deleted;
+    } while (deleted > 0 && !Thread.currentThread().isInterrupted());
     return total;
   }
 

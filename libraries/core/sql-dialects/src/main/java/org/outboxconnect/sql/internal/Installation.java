@@ -28,7 +28,7 @@ public record Installation(Table table, boolean isInbox) {
   /** The outboxes in the connection's own schema. */
   public static List<String> outboxes(Sql sql) throws SQLException {
     Definition versions = Definition.versions(Table.inbox(null), sql.dialect());
-    return find(sql, versions) == Found.NOTHING
+    return find(sql, versions) != Found.COMPLETE
         ? List.of()
         : sql.query(
             "SELECT table_name FROM %s WHERE kind = 'outbox' ORDER BY 1"
@@ -51,13 +51,17 @@ public record Installation(Table table, boolean isInbox) {
         : Definition.outbox(table, sql.dialect());
   }
 
+  private List<Definition> definitions(Sql sql) {
+    return steps(sql).stream().flatMap(List::stream).toList();
+  }
+
   private Definition versions(Sql sql) {
     return Definition.versions(table, sql.dialect());
   }
 
   /** The version that is installed completely; 0 for none. */
   public int version(Sql sql) throws SQLException {
-    return find(sql, versions(sql)) == Found.NOTHING
+    return find(sql, versions(sql)) != Found.COMPLETE
         ? 0
         : sql.number(
                 "SELECT version FROM %s WHERE table_name = ? AND kind = ?"
@@ -98,6 +102,22 @@ public record Installation(Table table, boolean isInbox) {
    * one of the names.
    */
   public List<String> statements(Sql sql) throws SQLException {
+    List<String> statements = missing(sql);
+    if (statements.isEmpty()) {
+      return statements;
+    }
+    if (find(sql, versions(sql)) != Found.NOTHING && !isIntact(sql, versions(sql))) {
+      throw foreign(versions(sql), "rename that table, or install in another schema or database");
+    }
+    for (Definition definition : definitions(sql)) {
+      if (find(sql, definition) != Found.NOTHING && !isOurs(sql, definition)) {
+        throw foreign(definition);
+      }
+    }
+    return statements;
+  }
+
+  private List<String> missing(Sql sql) throws SQLException {
     List<String> statements = new ArrayList<>();
     Definition versions = versions(sql);
     if (find(sql, versions) != Found.COMPLETE) {
@@ -136,12 +156,7 @@ public record Installation(Table table, boolean isInbox) {
           ? definition.missingIndexes(sql)
           : definition.statements(sql.dialect());
     } else if (!isRecorded) {
-      throw refusal(
-          "Table %s exists, and is not the one that the migrations create"
-              .formatted(definition.table()),
-          isInbox
-              ? "install the inbox in another schema or database"
-              : "give the outbox another name");
+      throw foreign(definition);
     }
     List<String> statements = new ArrayList<>();
     for (String column : definition.columns()) {
@@ -156,6 +171,34 @@ public record Installation(Table table, boolean isInbox) {
       statements.add("ALTER TABLE %s ADD %s".formatted(definition.table(), column));
     }
     return statements;
+  }
+
+  /**
+   * Whether an existing table belongs to this installation. Until a version is recorded, the first
+   * table has to show that there is one: it is created before the others, and dropped after them.
+   */
+  private boolean isOurs(Sql sql, Definition definition) throws SQLException {
+    return Shape.matches(sql, definition)
+        && (version(sql) > 0 || isIntact(sql, definitions(sql).get(0)));
+  }
+
+  private static boolean isIntact(Sql sql, Definition definition) throws SQLException {
+    return find(sql, definition) == Found.COMPLETE && Shape.matches(sql, definition);
+  }
+
+  private SQLException foreign(Definition definition) {
+    return foreign(
+        definition,
+        isInbox
+            ? "install the inbox in another schema or database"
+            : "give the outbox another name");
+  }
+
+  private static SQLException foreign(Definition definition, String hint) {
+    return refusal(
+        "Table %s exists, and is not the one that the migrations create"
+            .formatted(definition.table()),
+        hint);
   }
 
   private static SQLException refusal(String problem, String hint) {
@@ -192,11 +235,23 @@ public record Installation(Table table, boolean isInbox) {
     return statements;
   }
 
+  /** Names each table that {@link #removal} can drop, also after other removals. */
+  public String describeRemoval(Sql sql) throws SQLException {
+    List<String> names = new ArrayList<>(existing(sql).stream().map(Table::toString).toList());
+    if (version(sql) > 0) {
+      names.add(
+          "%s (unless %s remains)"
+              .formatted(
+                  versions(sql).table(), isInbox ? "an outbox" : "another outbox or the inbox"));
+    }
+    return "Drop the tables of %s: %s".formatted(table, String.join(", ", names));
+  }
+
   /** Those of its tables that exist. */
   public List<Table> existing(Sql sql) throws SQLException {
     List<Table> existing = new ArrayList<>();
-    for (Definition definition : steps(sql).stream().flatMap(List::stream).toList()) {
-      if (find(sql, definition) == Found.COMPLETE) {
+    for (Definition definition : definitions(sql)) {
+      if (find(sql, definition) == Found.COMPLETE && isOurs(sql, definition)) {
         existing.add(definition.table());
       }
     }

@@ -45,7 +45,8 @@ abstract class SqlInstallable implements Installable {
                 .forEach(statement -> admin.call(sql -> sql.update(statement)));
     return statements.isEmpty()
         ? Optional.empty()
-        : Optional.of(new Change("Drop the tables of " + table, script(statements), drop));
+        : Optional.of(
+            new Change(admin.call(installation::describeRemoval), script(statements), drop));
   }
 
   private static String script(List<String> statements) {
