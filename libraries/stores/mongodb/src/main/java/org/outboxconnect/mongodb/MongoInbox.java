@@ -28,19 +28,19 @@ import org.outboxconnect.mongodb.internal.MongoStore;
 public final class MongoInbox {
 
   private final MongoCollection<Document> inbox;
+  private final MongoInboxCollection definition;
   private final String prefix;
   private final Duration retention;
   private final TransactionCheck check;
 
   private MongoInbox(MongoClient client, String database, String consumer, Duration retention) {
-    this.inbox = MongoStore.plain(client, database).getCollection(StoredForm.INBOX);
+    this.definition = new MongoInboxCollection(MongoStore.plain(client, database));
+    this.inbox = definition.database().getCollection(StoredForm.INBOX);
     this.prefix = StoredForm.inboxPrefix(consumer, retention);
     this.retention = retention;
     this.check =
         new TransactionCheck(
-            client,
-            "the inbox of [%s]".formatted(database),
-            new MongoInboxCollection(inbox)::isComplete);
+            client, "the inbox of [%s]".formatted(database), definition::isComplete);
   }
 
   /**
@@ -58,7 +58,8 @@ public final class MongoInbox {
    * does.
    */
   public void install() {
-    new MongoInboxCollection(inbox).create();
+    definition.requireOurs();
+    definition.create();
   }
 
   /**

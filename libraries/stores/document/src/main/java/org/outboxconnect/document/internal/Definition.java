@@ -24,6 +24,12 @@ public interface Definition {
     return List.of();
   }
 
+  /**
+   * Throws {@link Failure#foreign} if the application uses one of their names. It changes nothing,
+   * and must precede {@link #create} and {@link #drop}.
+   */
+  void requireOurs();
+
   /** Creates what is missing. */
   void create();
 

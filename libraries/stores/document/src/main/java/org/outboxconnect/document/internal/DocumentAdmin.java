@@ -45,8 +45,13 @@ final class DocumentAdmin implements StoreAdmin {
     return call(
         store ->
             store.outboxCandidates().stream()
-                .filter(name -> store.outbox(name).state().isPresent())
+                .filter(name -> isOutbox(store.outbox(name)))
                 .toList());
+  }
+
+  /** DynamoDB reports an initial state for every table with the right key. */
+  static boolean isOutbox(EventCollection candidate) {
+    return candidate.state().filter(state -> state.version() > 0 || candidate.exists()).isPresent();
   }
 
   @Override

@@ -20,16 +20,23 @@ abstract class DocumentInstallable<D extends Definition> implements Installable 
   }
 
   void install(D part) {
-    part.create();
+    checked(part).create();
   }
 
+  /**
+   * A new part is checked at once, so that a plan with several is refused before its first change.
+   * An upgrade is checked when it runs, because {@code doctor} asks for it too, with fewer
+   * privileges.
+   */
   @Override
   public Optional<Change> installation() {
     return admin.call(
         database ->
             Optional.of(definition(database))
                 .filter(part -> !isCurrent(part))
-                .map(part -> change("Create ", part, this::install)));
+                .map(
+                    part ->
+                        change("Create ", isInstalled() ? part : checked(part), this::install)));
   }
 
   /** Always whole, because it has the privileges, and indexes that we cannot check. */
@@ -44,7 +51,12 @@ abstract class DocumentInstallable<D extends Definition> implements Installable 
         database ->
             Optional.of(definition(database))
                 .filter(Definition::exists)
-                .map(part -> change("Remove ", part, Definition::drop)));
+                .map(part -> change("Remove ", checked(part), current -> checked(current).drop())));
+  }
+
+  private D checked(D part) {
+    part.requireOurs();
+    return part;
   }
 
   private Change change(String verb, Definition part, Consumer<D> action) {

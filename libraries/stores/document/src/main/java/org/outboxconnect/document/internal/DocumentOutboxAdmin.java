@@ -63,7 +63,7 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
 
   @Override
   public boolean isInstalled() {
-    return call(outbox -> outbox.state().isPresent());
+    return call(DocumentAdmin::isOutbox);
   }
 
   /** It scans, because an index can lag and omits invalid events. */

@@ -76,12 +76,13 @@ public enum Failure {
     }
   }
 
-  /** For a collection that an installation would take over, and whose data it could expire. */
+  /** For a collection that an installation would take over, or a removal would drop. */
   public static Known foreign(String name) {
     return new Known(
         OTHER,
-        "[%s] exists, but Outbox Connect has not created it".formatted(name),
-        "if it is your own, rename it, or choose another database or outbox name");
+        "[%s] exists, but Outbox Connect has not created it or all of its data, so it is left alone"
+            .formatted(name),
+        "if it is your own, rename it, or install with another database, prefix or outbox name");
   }
 
   StoreException forRelay(Hinted cause) {

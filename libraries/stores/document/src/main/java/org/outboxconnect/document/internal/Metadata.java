@@ -45,6 +45,7 @@ public enum Metadata {
 
   /** Creates what is missing, and then records the version, so that a second call resumes. */
   public static void install(EventCollection outbox) {
+    outbox.requireOurs();
     boolean isNew = !outbox.exists();
     outbox.create();
     if (isNew) {

@@ -42,6 +42,12 @@ abstract class DynamoDbState extends Tables implements EventCollection {
         KIND, fromS(kind), NAME, fromS(name), VERSION, number(version), TEXT, fromS(text));
   }
 
+  static boolean isRecord(Map<String, AttributeValue> item) {
+    AttributeValue kind = item.get(KIND);
+    return item.containsKey(TEXT)
+        && (fromS(StoredForm.STATE_KEY).equals(kind) || fromS(ENTRY).equals(kind));
+  }
+
   /** The first swap creates the item, so that tables from other tools need none. */
   @Override
   public Optional<Versioned> state() {

@@ -4,15 +4,18 @@ import static software.amazon.awssdk.services.dynamodb.model.ScalarAttributeType
 import static software.amazon.awssdk.services.dynamodb.model.ScalarAttributeType.S;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.outboxconnect.document.internal.Definition;
 import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.storeadmin.Finding;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
 import software.amazon.awssdk.services.dynamodb.model.AttributeDefinition;
+import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 import software.amazon.awssdk.services.dynamodb.model.BillingMode;
 import software.amazon.awssdk.services.dynamodb.model.CreateTableRequest;
 import software.amazon.awssdk.services.dynamodb.model.GlobalSecondaryIndex;
@@ -24,6 +27,7 @@ import software.amazon.awssdk.services.dynamodb.model.ScalarAttributeType;
 import software.amazon.awssdk.services.dynamodb.model.StreamSpecification;
 import software.amazon.awssdk.services.dynamodb.model.StreamViewType;
 import software.amazon.awssdk.services.dynamodb.model.TableDescription;
+import software.amazon.awssdk.services.dynamodb.model.TableStatus;
 import software.amazon.awssdk.services.dynamodb.model.TimeToLiveDescription;
 import software.amazon.awssdk.services.dynamodb.waiters.DynamoDbWaiter;
 
@@ -33,6 +37,8 @@ class Tables implements Definition {
   static final String PENDING_INDEX = "pending";
   static final String KIND = "kind";
   static final String NAME = "name";
+
+  private static final int SAMPLE = 100;
 
   private static final StreamSpecification STREAM =
       StreamSpecification.builder()
@@ -46,7 +52,7 @@ class Tables implements Definition {
       # Relays need Query, GetItem, BatchGetItem, UpdateItem and DescribeTable on %1$s; Scan and Query on its index; DescribeStream,
       # GetShardIterator and GetRecords on its stream; and GetItem, Query, PutItem and DeleteItem on %1$s_state.
       # outboxctl and the monitor also need ListTables, DescribeTable and DescribeTimeToLive, and outboxctl Scan and DeleteItem on %1$s.
-      # install needs CreateTable, UpdateTable, UpdateTimeToLive and Scan, and uninstall DeleteTable, on all tables.
+      # install needs CreateTable, UpdateTable, UpdateTimeToLive and Scan, and uninstall Scan and DeleteTable, on all tables.
       """;
 
   final DynamoDbClient client;
@@ -139,9 +145,12 @@ class Tables implements Definition {
     return table.streamSpecification() != null && table.streamSpecification().streamEnabled();
   }
 
+  private TimeToLiveDescription timeToLive() {
+    return client.describeTimeToLive(request -> request.tableName(first)).timeToLiveDescription();
+  }
+
   private boolean expires() {
-    TimeToLiveDescription ttl =
-        client.describeTimeToLive(request -> request.tableName(first)).timeToLiveDescription();
+    TimeToLiveDescription ttl = timeToLive();
     return StoredForm.EXPIRES_AT.equals(ttl.attributeName())
         && ttl.timeToLiveStatusAsString().startsWith("ENABL");
   }
@@ -189,17 +198,53 @@ class Tables implements Definition {
   }
 
   @Override
+  public void requireOurs() {
+    tables.forEach(
+        wanted -> describe(wanted.tableName()).ifPresent(table -> requireOurs(table, wanted)));
+  }
+
+  private void requireOurs(TableDescription table, CreateTableRequest wanted) {
+    String name = wanted.tableName();
+    if (!matches(table, wanted)
+        || !table.attributeDefinitions().containsAll(wanted.attributeDefinitions())) {
+      throw new Failure.Known(
+          Failure.OTHER,
+          "Table [%s] has another key, or lacks its index".formatted(name),
+          "choose another prefix in the URL, or compare it with outboxctl install --print-sql");
+    }
+    // Its index identifies the table of events, but many tables have the keys of the other two.
+    boolean isReadable =
+        table.tableStatus() != TableStatus.CREATING && table.tableStatus() != TableStatus.DELETING;
+    if (!wanted.hasGlobalSecondaryIndexes()
+        && isReadable
+        && !(name.equals(first) ? isInbox() : sample(name).allMatch(DynamoDbState::isRecord))) {
+      throw Failure.foreign(name);
+    }
+  }
+
+  private boolean isInbox() {
+    boolean expires = expires();
+    return (expires || !timeToLive().timeToLiveStatusAsString().startsWith("ENABL"))
+        && sample(first).allMatch(item -> isInboxEntry(item) && (expires || item.size() == 2));
+  }
+
+  private static boolean isInboxEntry(Map<String, AttributeValue> item) {
+    AttributeValue id = item.get(StoredForm.ID);
+    return id != null
+        && id.s().matches(StoredForm.INBOX_KEY_FORM)
+        && item.containsKey(StoredForm.EXPIRES_AT);
+  }
+
+  private Stream<Map<String, AttributeValue>> sample(String table) {
+    return client.scan(scan -> scan.tableName(table).limit(SAMPLE)).items().stream();
+  }
+
+  @Override
   public void create() {
     for (CreateTableRequest wanted : tables) {
       String name = wanted.tableName();
       TableDescription table =
           describe(name).orElseGet(() -> client.createTable(wanted).tableDescription());
-      if (!matches(table, wanted)) {
-        throw new Failure.Known(
-            Failure.OTHER,
-            "Table [%s] has another key, or lacks its index".formatted(name),
-            "choose another prefix in the URL, or compare it with outboxctl install --print-sql");
-      }
       awaitActive(name);
       if (wanted.streamSpecification() != null && !hasStream(table)) {
         client.updateTable(request -> request.tableName(name).streamSpecification(STREAM));
@@ -207,11 +252,6 @@ class Tables implements Definition {
       }
     }
     if (!expires()) {
-      if (tables.size() == 1
-          && client.scan(scan -> scan.tableName(first).limit(100)).items().stream()
-              .anyMatch(item -> item.size() != 2 || !item.containsKey(StoredForm.EXPIRES_AT))) {
-        throw Failure.foreign(first);
-      }
       client.updateTimeToLive(
           request ->
               request

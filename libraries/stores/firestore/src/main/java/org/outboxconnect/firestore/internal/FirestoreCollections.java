@@ -61,35 +61,49 @@ public class FirestoreCollections implements Definition {
 
   @Override
   public boolean exists() {
-    return store.await(marker.get()).contains(VERSION);
+    return isMarker(store.await(marker.get()));
+  }
+
+  private static boolean isMarker(DocumentSnapshot document) {
+    return document.get(VERSION) instanceof Number && document.get(TEXT) instanceof String;
   }
 
   @Override
-  public void create() {
-
+  public void requireOurs() {
+    boolean isInstalled = exists();
     for (String name : names) { // a writer can have been faster than the installation
       if (!store
           .await(store.firestore().collection(name).limit(SAMPLE).get())
           .getDocuments()
           .stream()
-          .allMatch(this::isOurs)) {
+          .allMatch(document -> isOurs(document, isInstalled))) {
         throw Failure.foreign(name);
       }
     }
-    store.await(marker.create(Map.<String, Object>of(VERSION, 0, TEXT, "")));
   }
 
-  private boolean isOurs(DocumentSnapshot document) {
+  private boolean isOurs(DocumentSnapshot document, boolean isInstalled) {
     String collection = document.getReference().getParent().getId();
-    if (collection.equals(StoredForm.INBOX)) {
+    if (document.getReference().equals(marker)) {
+      return isMarker(document);
+    } else if (collection.equals(StoredForm.INBOX)) {
       return document.getId().matches(StoredForm.INBOX_KEY_FORM);
     } else if (collection.endsWith(StoredForm.COUNTERS_SUFFIX)) {
-      return document.contains(StoredForm.LAST) || document.contains(EventKeys.HAS_PLAIN_KEYS);
+      return document.get(StoredForm.LAST) instanceof Number
+          || document.contains(EventKeys.HAS_PLAIN_KEYS);
+    } else if (collection.endsWith(StoredForm.STATE_SUFFIX)) {
+      return document.get(TEXT) instanceof String text
+          && Map.of(TEXT, text).equals(document.getData());
     }
-    return collection.endsWith(StoredForm.STATE_SUFFIX)
-        ? document.contains(TEXT)
-        : Stream.of(StoredForm.AGGREGATE_ID, StoredForm.SEQUENCE, StoredForm.PAYLOAD)
-            .allMatch(document::contains);
+    // An installed outbox can have invalid events.
+    Stream<String> fields =
+        Stream.of(StoredForm.AGGREGATE_ID, StoredForm.SEQUENCE, StoredForm.PAYLOAD);
+    return isInstalled ? fields.anyMatch(document::contains) : fields.allMatch(document::contains);
+  }
+
+  @Override
+  public void create() {
+    store.await(marker.create(Map.<String, Object>of(VERSION, 0, TEXT, "")));
   }
 
   /** The marker goes last, so that an interrupted removal can be repeated. */

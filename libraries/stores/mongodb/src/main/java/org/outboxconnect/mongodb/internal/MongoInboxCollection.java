@@ -1,22 +1,35 @@
 package org.outboxconnect.mongodb.internal;
 
 import com.mongodb.client.MongoCollection;
+import com.mongodb.client.MongoDatabase;
 import com.mongodb.client.model.Filters;
 import com.mongodb.client.model.IndexOptions;
 import com.mongodb.client.model.Indexes;
 import java.util.concurrent.TimeUnit;
 import org.bson.Document;
+import org.bson.conversions.Bson;
 import org.outboxconnect.document.internal.Definition;
 import org.outboxconnect.document.internal.StoredForm;
 
 /** The collection {@code inbox}. Its index shows that it is installed. */
-public record MongoInboxCollection(MongoCollection<Document> inbox) implements Definition {
+public record MongoInboxCollection(MongoDatabase database) implements Definition {
 
   private static final String INDEX = "outbox_connect_expiry";
+  private static final Bson IS_ENTRY =
+      Filters.and(
+          Filters.regex("_id", "^%s$".formatted(StoredForm.INBOX_KEY_FORM)),
+          Filters.exists(StoredForm.EXPIRES_AT));
 
   @Override
   public boolean exists() {
-    return MongoStore.indexesOf(inbox).contains(INDEX);
+    return MongoStore.indexesOf(inbox()).contains(INDEX);
+  }
+
+  @Override
+  public void requireOurs() {
+    if (!exists()) {
+      new Ownership(database, StoredForm.INBOX, IS_ENTRY).requireAvailable();
+    }
   }
 
   @Override
@@ -24,19 +37,19 @@ public record MongoInboxCollection(MongoCollection<Document> inbox) implements D
     if (exists()) { // a consumer may lack the privilege createIndex
       return;
     }
-    MongoStore.requireOurs(
-        inbox,
-        Filters.and(
-            Filters.regex("_id", "^%s$".formatted(StoredForm.INBOX_KEY_FORM)),
-            Filters.exists(StoredForm.EXPIRES_AT)));
-    inbox.createIndex(
-        Indexes.ascending(StoredForm.EXPIRES_AT),
-        new IndexOptions().name(INDEX).expireAfter(0L, TimeUnit.SECONDS));
+    inbox()
+        .createIndex(
+            Indexes.ascending(StoredForm.EXPIRES_AT),
+            new IndexOptions().name(INDEX).expireAfter(0L, TimeUnit.SECONDS));
   }
 
   @Override
   public void drop() {
-    inbox.drop();
+    inbox().drop();
+  }
+
+  private MongoCollection<Document> inbox() {
+    return database.getCollection(StoredForm.INBOX);
   }
 
   @Override

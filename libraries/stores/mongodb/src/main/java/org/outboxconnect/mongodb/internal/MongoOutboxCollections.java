@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.bson.Document;
 import org.bson.conversions.Bson;
@@ -48,6 +49,24 @@ class MongoOutboxCollections implements Definition {
   static final String TEXT = "text";
   private static final String EXPIRY_INDEX = "outbox_connect_expiry";
 
+  private static final Bson IS_EVENT =
+      Filters.and(
+          Filters.exists(StoredForm.AGGREGATE_ID),
+          Filters.exists(StoredForm.SEQUENCE),
+          Filters.exists(StoredForm.PAYLOAD));
+  private static final Bson IS_COUNTER =
+      Filters.and(Filters.regex("_id", " "), Filters.type(StoredForm.LAST, "number"));
+  private static final Bson IS_PARKED_ENTRY =
+      Filters.and(
+          Filters.type("_id", "string"),
+          Filters.type(TEXT, "string"),
+          Filters.jsonSchema(new Document("maxProperties", 2)));
+  private static final Bson IS_STATE =
+      Filters.and(
+          Filters.eq(StoredForm.STATE_KEY),
+          Filters.type(VERSION, "number"),
+          Filters.type(TEXT, "string"));
+
   final MongoCollection<Document> events;
   final MongoCollection<Document> state;
   private final MongoDatabase database;
@@ -80,8 +99,8 @@ class MongoOutboxCollections implements Definition {
   @Override
   public boolean isComplete() {
     return state().isPresent()
-        && missing(PENDING).isEmpty()
-        && MongoStore.indexesOf(events).contains(EXPIRY_INDEX);
+        && MongoStore.indexesOf(events).contains(EXPIRY_INDEX)
+        && missing(PENDING).isEmpty();
   }
 
   @Override
@@ -123,19 +142,22 @@ class MongoOutboxCollections implements Definition {
   }
 
   @Override
+  public void requireOurs() {
+    Consumer<Ownership> check =
+        exists() ? Ownership::requireNotReplaced : Ownership::requireAvailable;
+    if (!MongoStore.indexesOf(events).contains(PENDING.name())) {
+      check.accept(new Ownership(database, name, IS_EVENT));
+    }
+    check.accept(new Ownership(database, name + StoredForm.COUNTERS_SUFFIX, IS_COUNTER));
+    check.accept(
+        new Ownership(
+            database, name + StoredForm.STATE_SUFFIX, Filters.or(IS_STATE, IS_PARKED_ENTRY)));
+  }
+
+  @Override
   public void create() {
     MongoCollection<Document> counters = database.getCollection(name + StoredForm.COUNTERS_SUFFIX);
     boolean isInstalled = state().isPresent();
-    if (!exists()) { // a writer can have been faster than the installation
-      MongoStore.requireOurs(
-          events,
-          Filters.and(
-              Filters.exists(StoredForm.AGGREGATE_ID),
-              Filters.exists(StoredForm.SEQUENCE),
-              Filters.exists(StoredForm.PAYLOAD)));
-      MongoStore.requireOurs(counters, Filters.exists(StoredForm.LAST));
-      MongoStore.requireOurs(state, Filters.exists(TEXT));
-    }
     validator.install();
     for (Index index : missing(PENDING, POLL, HELD, AGE)) {
       events.createIndex(

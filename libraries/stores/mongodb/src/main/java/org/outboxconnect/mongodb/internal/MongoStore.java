@@ -1,23 +1,20 @@
 package org.outboxconnect.mongodb.internal;
 
 import com.mongodb.MongoClientSettings;
+import com.mongodb.MongoCommandException;
 import com.mongodb.ReadPreference;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoCollection;
 import com.mongodb.client.MongoDatabase;
-import com.mongodb.client.model.CountOptions;
-import com.mongodb.client.model.Filters;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.bson.Document;
-import org.bson.conversions.Bson;
 import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.document.internal.Definition;
 import org.outboxconnect.document.internal.DocumentDatabase;
 import org.outboxconnect.document.internal.EventCollection;
-import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.storeadmin.Finding;
 
@@ -26,6 +23,8 @@ public final class MongoStore implements DocumentDatabase {
 
   /** The codes of a missing privilege, on a server and on Atlas. */
   public static final Set<Integer> DENIED = Set.of(13, 8000);
+
+  private static final int NOT_SUPPORTED_ON_VIEW = 166;
 
   private final MongoClient client;
   private final MongoDatabase database;
@@ -43,15 +42,16 @@ public final class MongoStore implements DocumentDatabase {
         .withReadPreference(ReadPreference.primary());
   }
 
-  /** Refuses a collection with any other document, because an installation could expire it. */
-  static void requireOurs(MongoCollection<Document> collection, Bson ours) {
-    if (collection.countDocuments(Filters.nor(ours), new CountOptions().limit(1)) > 0) {
-      throw Failure.foreign(collection.getNamespace().getCollectionName());
-    }
-  }
-
+  /** Empty for a view. */
   static Set<String> indexesOf(MongoCollection<Document> collection) {
-    return collection.listIndexes().map(index -> index.getString("name")).into(new HashSet<>());
+    try {
+      return collection.listIndexes().map(index -> index.getString("name")).into(new HashSet<>());
+    } catch (MongoCommandException e) {
+      if (e.getErrorCode() != NOT_SUPPORTED_ON_VIEW) {
+        throw e;
+      }
+      return Set.of();
+    }
   }
 
   @Override
@@ -71,7 +71,7 @@ public final class MongoStore implements DocumentDatabase {
 
   @Override
   public Definition inbox() {
-    return new MongoInboxCollection(database.getCollection(StoredForm.INBOX));
+    return new MongoInboxCollection(database);
   }
 
   @Override

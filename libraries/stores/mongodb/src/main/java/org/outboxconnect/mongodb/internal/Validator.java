@@ -14,16 +14,18 @@ record Validator(MongoDatabase database, String collection) {
   /** Another instance has just created it. */
   private static final int NAMESPACE_EXISTS = 48;
 
+  static final String TITLE = "Outbox Connect event";
+
   static final String OPTIONS =
       """
-    validationLevel: "moderate", validator: {$jsonSchema: {title: "Outbox Connect event", anyOf: [
+    validationLevel: "moderate", validator: {$jsonSchema: {title: "%s", anyOf: [
       {required: ["aggregate_type", "aggregate_id", "event_type", "sequence", "payload", "pending", "created_at"], properties: {
         _id: {bsonType: ["string", "binData"], pattern: "^%s$"},
         aggregate_type: {bsonType: "string"}, aggregate_id: {bsonType: "string"}, event_type: {bsonType: "string"},
         payload: {bsonType: "string"}, headers: {bsonType: ["string", "null"]}, created_at: {bsonType: "date"},
         sequence: {bsonType: "number", minimum: 1, multipleOf: 1}, pending: {bsonType: "number", minimum: 0, maximum: 63, multipleOf: 1}}},
       {required: ["published_at"], properties: {published_at: {bsonType: "date"}}}]}}"""
-          .formatted(StoredForm.UUID_FORM);
+          .formatted(TITLE, StoredForm.UUID_FORM);
 
   /** False also if the collection has another validator, or the user may not ask. */
   boolean isMissing() {

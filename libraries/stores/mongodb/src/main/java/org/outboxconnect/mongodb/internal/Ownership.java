@@ -1,0 +1,82 @@
+package org.outboxconnect.mongodb.internal;
+
+import com.mongodb.MongoException;
+import com.mongodb.client.MongoDatabase;
+import com.mongodb.client.model.CountOptions;
+import com.mongodb.client.model.Filters;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.bson.Document;
+import org.bson.conversions.Bson;
+import org.outboxconnect.document.internal.Failure;
+import org.outboxconnect.document.internal.StoredForm;
+
+/**
+ * Tells our collection from one of the application with the same name.
+ *
+ * @param ours matches the documents that we store in it
+ */
+record Ownership(MongoDatabase database, String name, Bson ours) {
+
+  private static final List<String> OTHER_FIELDS = List.of("_id", StoredForm.EXPIRES_AT);
+
+  /**
+   * Before an installation, it must be unused or have only our documents, which can be written
+   * first.
+   */
+  void requireAvailable() {
+    if (ifAllowed(this::isView)
+        || has(Filters.nor(ours))
+        || (!has(ours) && (ifAllowed(this::hasOtherValidator) || ifAllowed(this::hasOtherIndex)))) {
+      throw Failure.foreign(name);
+    }
+  }
+
+  /**
+   * In an installation, it can also have invalid documents, and indexes that the user has added.
+   */
+  void requireNotReplaced() {
+    if (ifAllowed(this::isView) || ifAllowed(() -> has(Filters.empty()) && !has(ours))) {
+      throw Failure.foreign(name);
+    }
+  }
+
+  private boolean has(Bson filter) {
+    return database.getCollection(name).countDocuments(filter, new CountOptions().limit(1)) > 0;
+  }
+
+  /** A time series is a kind of view too. */
+  private boolean isView() {
+    return !description().get("type", "collection").equals("collection");
+  }
+
+  private boolean hasOtherValidator() {
+    Document validator = description().getEmbedded(List.of("options", "validator"), new Document());
+    return !validator.isEmpty()
+        && !Validator.TITLE.equals(validator.getEmbedded(List.of("$jsonSchema", "title"), ""));
+  }
+
+  private Document description() {
+    Document found = database.listCollections().filter(Filters.eq("name", name)).first();
+    return found == null ? new Document() : found;
+  }
+
+  private boolean hasOtherIndex() {
+    return database.getCollection(name).listIndexes().into(new ArrayList<>()).stream()
+        .flatMap(index -> index.get("key", Document.class).keySet().stream())
+        .anyMatch(field -> !StoredForm.SUMMARY.contains(field) && !OTHER_FIELDS.contains(field));
+  }
+
+  /** An application's login can complete an installation without all privileges to inspect it. */
+  private static boolean ifAllowed(BooleanSupplier question) {
+    try {
+      return question.getAsBoolean();
+    } catch (MongoException e) {
+      if (!MongoStore.DENIED.contains(e.getCode())) {
+        throw e;
+      }
+      return false;
+    }
+  }
+}
