@@ -1,6 +1,7 @@
 package org.outboxconnect.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.nio.file.Files;
 import java.sql.SQLException;
@@ -80,6 +81,16 @@ final class Installation {
     }
   }
 
+  /** Needs the connectors of 0.6.0 or later, because their heartbeats turn safety copies on. */
+  void copyEveryEvent(Outbox outbox) throws SQLException {
+    producerAdmin.execute(
+        "SELECT outbox_set_copy_after('0s', '%s')".formatted(outbox.qualifiedName()));
+    String covered = "SELECT slot_name FROM outbox_copying WHERE healthy_age IS NOT NULL";
+    await("a heartbeat for each slot")
+        .atMost(UpgradeIT.TIMEOUT)
+        .untilAsserted(() -> assertThat(producerAdmin.column(covered)).containsAll(outbox.slots()));
+  }
+
   /** The upgrade procedure. A new manual step belongs here and in the manual. */
   void upgrade() throws SQLException {
     migrate(producerMigrator, "outbox", SchemaScripts.OUTBOX);
@@ -155,7 +166,7 @@ final class Installation {
     producerAdmin.execute(settings, script);
   }
 
-  private static String login(String role, String options) {
+  static String login(String role, String options) {
     return "CREATE ROLE %s LOGIN PASSWORD '%s' %s".formatted(role, Database.PASSWORD, options);
   }
 }

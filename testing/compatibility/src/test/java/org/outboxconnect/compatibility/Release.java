@@ -26,7 +26,9 @@ enum Release {
   /** Adds explicit topics, held events and {@code @Idempotent}. */
   V0_4_0,
   /** Parks, holds and spills under CDC, and stores the payloads of quarantined events. */
-  V0_5_0;
+  V0_5_0,
+  /** Stores safety copies, and its offsets have the number of the last held event. */
+  V0_6_0;
 
   static final Release LATEST = values()[values().length - 1];
 

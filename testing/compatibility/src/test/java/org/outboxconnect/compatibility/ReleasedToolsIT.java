@@ -142,7 +142,7 @@ class ReleasedToolsIT {
   void should_keep_writing_after_the_released_outboxctl(Release release, Setup setup)
       throws Exception {
     install(release, setup);
-    Outboxctl outboxctl = new Outboxctl(release.outboxctlJar(), environment(DATABASE));
+    Outboxctl outboxctl = new Outboxctl(release.outboxctlJar(), Servers.environment(DATABASE));
 
     for (Map.Entry<String, String> report :
         Map.of("status", "outboxes", "doctor", "findings").entrySet()) {
@@ -215,7 +215,7 @@ class ReleasedToolsIT {
 
   private void installCurrent(String database, String nameAndOptions) throws Exception {
     Result result =
-        new Outboxctl(Current.outboxctlJar(), environment(database))
+        new Outboxctl(Current.outboxctlJar(), Servers.environment(database))
             .run("install --yes --relay cdc --name " + nameAndOptions);
     assertThat(result.exitCode()).as("the current install: %s", result).isZero();
   }
@@ -263,20 +263,11 @@ class ReleasedToolsIT {
         ChildProcess.start(
             "psql",
             command,
-            environment(DATABASE),
+            Servers.environment(DATABASE),
             Servers.FOLDER.path(),
             Servers.FOLDER.log("psql-" + ++processes))) {
       assertThat(psql.awaitExit(UpgradeIT.TIMEOUT)).as("end of %s", script).isTrue();
       return new Result(psql.exitCode().orElseThrow(), psql.logTail(10), "");
     }
-  }
-
-  private Map<String, String> environment(String database) {
-    return Map.of(
-        "PGHOST", server.host(),
-        "PGPORT", String.valueOf(server.port()),
-        "PGDATABASE", database,
-        "PGUSER", server.user(),
-        "PGPASSWORD", server.password());
   }
 }

@@ -45,6 +45,17 @@ final class Servers {
     return broker().bootstrapServers();
   }
 
+  /** Points psql or outboxctl at a database, as the superuser. */
+  static Map<String, String> environment(String database) {
+    PostgresServer server = postgres();
+    return Map.of(
+        "PGHOST", server.host(),
+        "PGPORT", String.valueOf(server.port()),
+        "PGDATABASE", database,
+        "PGUSER", server.user(),
+        "PGPASSWORD", server.password());
+  }
+
   static Admin kafkaAdmin() {
     return Admin.create(Map.of("bootstrap.servers", kafka()));
   }

@@ -35,6 +35,8 @@ abstract class UpgradeIT {
 
   static final Duration TIMEOUT = Duration.ofMinutes(2);
 
+  private static final String LAST_HELD = "outbox_held.public";
+
   @Parameter private Release release;
 
   private Pipeline pipeline;
@@ -108,6 +110,14 @@ abstract class UpgradeIT {
 
     Servers.broker().createTopic(Client.CONSUMER + ".dead-letters", 1);
     consumeWithRelease(deliveredByRelease);
+    if (hasSafetyCopies()) {
+      databases.copyEveryEvent(Outbox.CUSTOM);
+    }
+    if (hasLastHeldInOffsets()) {
+      await("an offset with the last held event")
+          .atMost(TIMEOUT)
+          .until(() -> lastHeld(relays.offsets()) > 0);
+    }
     releasedOffsets = relays.awaitOffsets();
     assertThat(relays.areOfOutboxCdcSource(releasedOffsets))
         .as("OutboxCdcSource has stored %s", releasedOffsets)
@@ -137,6 +147,11 @@ abstract class UpgradeIT {
     if (hasHeldEvents()) {
       tables.add(StoredRows.read(databases.producerAdmin, "outbox_held"));
       tables.add(StoredRows.read(databases.producerAdmin, "outbox_quarantined"));
+    }
+    if (hasSafetyCopies()) {
+      for (String table : List.of("outbox_copies", "outbox_copying", "outbox_copy_times")) {
+        tables.add(StoredRows.read(databases.producerAdmin, table));
+      }
     }
     for (String table : List.of("inbox", "inbox_progress", "inbox_parked")) {
       tables.add(StoredRows.read(databases.consumerAdmin, table));
@@ -255,6 +270,20 @@ abstract class UpgradeIT {
                     .allSatisfy(
                         (partition, offset) ->
                             assertThat(offset).as(partition).isNotEqualTo(before.get(partition))));
+  }
+
+  @Test
+  void should_keep_the_last_held_event_in_the_offsets() {
+    assumeTrue(hasLastHeldInOffsets(), "the release does not store it");
+
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () -> {
+              Map<String, JsonNode> offsets = relays.offsets();
+              assertThat(offsets.values()).doesNotContainAnyElementsOf(releasedOffsets.values());
+              assertThat(lastHeld(offsets)).isGreaterThanOrEqualTo(lastHeld(releasedOffsets));
+            });
   }
 
   @Test
@@ -378,6 +407,21 @@ abstract class UpgradeIT {
     Outboxctl.Result result = new Outboxctl(jar, OutboxctlOutput.environment()).run(arguments);
     assertThat(result.exitCode()).as("%s: %s", arguments, result).isZero();
     return result.out();
+  }
+
+  private static long lastHeld(Map<String, JsonNode> offsets) {
+    return offsets.values().stream()
+        .mapToLong(offset -> offset.path(LAST_HELD).asLong())
+        .max()
+        .orElse(0);
+  }
+
+  private boolean hasLastHeldInOffsets() {
+    return release.isAtLeast(Release.V0_6_0);
+  }
+
+  private boolean hasSafetyCopies() {
+    return release.isAtLeast(Release.V0_6_0);
   }
 
   private boolean hasHeldEvents() {
