@@ -1,3 +1,15 @@
+-- The uninstall of 0.6.0 and earlier does not know these two functions, and leaves them behind.
+DO $block$
+BEGIN
+  IF EXISTS (
+    SELECT FROM pg_catalog.pg_proc JOIN pg_catalog.pg_namespace ON pg_namespace.oid = pronamespace
+    WHERE nspname = pg_catalog.current_schema() AND proname = 'inbox_installed_version' AND prosrc ~ 'SELECT 8 -- of Outbox Connect')
+  THEN
+    DROP FUNCTION inbox_installed_version(), inbox_installed_objects();
+  END IF;
+END
+$block$;
+
 CREATE TABLE inbox (
   consumer    text        NOT NULL,
   message_id  uuid        NOT NULL,

@@ -205,14 +205,17 @@ class ReleasedProgramsIT {
 
   @Test
   @Order(Order.DEFAULT + 3)
-  void should_leave_nothing_when_outboxctl_uninstalls() throws Exception {
+  void should_uninstall_so_that_a_new_installation_works() throws Exception {
     outboxctl("uninstall --yes --connector " + connector());
     outboxctl("uninstall --yes --inbox-only");
 
-    assertThat(admin.column(OBJECTS)).isEmpty();
+    // It has its own list of the functions of the inbox.
+    assertThat(admin.column(OBJECTS)).allMatch(name -> name.startsWith("inbox_installed_"));
     assertThat(admin.column("SELECT slot_name FROM pg_replication_slots")).isEmpty();
     assertThat(admin.column("SELECT pubname FROM pg_publication")).isEmpty();
     assertThat(worker.rest().get("/connectors")).isEmpty();
+    assertThat(SchemaMigrator.migrate(admin.dataSource(), SchemaScripts.INBOX, null).from())
+        .isZero();
   }
 
   /** Commits an event of one aggregate in each write mode. */

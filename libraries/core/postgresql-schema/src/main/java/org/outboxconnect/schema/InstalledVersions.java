@@ -54,7 +54,10 @@ final class InstalledVersions {
               ours.stream().map(SchemaObject::name).anyMatch(part.mainTables()::contains);
           boolean hasFunction = ours.stream().anyMatch(SchemaObject::isRoutine);
           if (hasTable && (hasFunction || withConstraint.contains(schema))) {
-            int version = stated.getOrDefault(schema, marked(part, ours));
+            int marked = marked(part, ours);
+            // Beside an earlier version, the function is a leftover of another installation.
+            int version =
+                marked < part.markers().size() ? marked : stated.getOrDefault(schema, marked);
             versions.put(schema, Math.min(version, part.latest()));
           }
         });

@@ -143,12 +143,12 @@ class NamesakesIT {
     shop.run("CREATE FUNCTION outbox_uuidv7() RETURNS uuid RETURN gen_random_uuid()");
     List<String> before = shop.texts(OBJECTS.formatted(true));
 
-    ctl("install", "--inbox").exits(0);
+    shop.ctl().run("install", "--inbox", "--yes").exits(0); // with a connector and a test event
 
     assertThat(ctl("status").out()).contains("outbox_connect.outbox");
     assertThat(shop.texts("SELECT nspacl FROM pg_namespace WHERE nspname = 'public'").get(0))
         .doesNotContain("outbox");
-    uninstall();
+    shop.ctl().run("uninstall", "--yes").exits(0);
     assertThat(shop.texts(OBJECTS.formatted(true))).isEqualTo(before);
   }
 
@@ -203,6 +203,7 @@ class NamesakesIT {
   private Ctl.Result ctl(String... arguments) {
     boolean asks = !arguments[0].equals("status") && !List.of(arguments).contains("--dry-run");
     return shop.ctl()
+        .withoutConnect()
         .run(
             Stream.concat(Stream.of(arguments), asks ? Stream.of("--yes") : Stream.empty())
                 .toArray(String[]::new));

@@ -10,6 +10,7 @@ import org.outboxconnect.connect.internal.JdbcDriver;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.Queries.RowMapper;
+import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.outboxconnect.internal.standby.Standbys;
 import org.outboxconnect.postgresql.internal.Jdbc;
@@ -33,11 +34,12 @@ public final class CdcConnection implements AutoCloseable {
   private static final String INSTALLATIONS =
       """
       SELECT DISTINCT pronamespace::regnamespace::text FROM pg_proc
-      WHERE proname = 'outbox_cdc_check'
+      WHERE proname = 'outbox_cdc_check' AND %s
         AND EXISTS (SELECT FROM pg_roles AS owner WHERE rolname ~ '^outbox_owner(_|$)' AND pg_has_role(proowner, owner.oid, 'MEMBER'))
         AND has_function_privilege(oid, 'EXECUTE') AND has_schema_privilege(pronamespace, 'USAGE')
       ORDER BY 1
-      """;
+      """
+          .formatted(Installations.CONTAIN_FUNCTION);
 
   /** Work that needs more time than other statements. */
   public interface Work<T> {

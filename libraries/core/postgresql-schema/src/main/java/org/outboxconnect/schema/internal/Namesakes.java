@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The objects in one schema that have one of our names, whether they are ours or the user's.
@@ -58,9 +59,12 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
     if (installed == 0 || part == SchemaPart.INBOX) {
       return List.of();
     }
-    return part.history().created(installed, part.markers().size()).stream()
-        .filter(object -> object.isRoutine() || object.isTableOrView())
-        .map(SchemaObject::name)
+    Stream<String> introduced =
+        part.history().created(installed, part.markers().size()).stream()
+            .filter(object -> object.isRoutine() || object.isTableOrView())
+            .map(SchemaObject::name);
+    // V17 also lists one function that it only replaces.
+    return Stream.concat(introduced, installed < 17 ? Stream.of("outbox_discard") : Stream.empty())
         .toList();
   }
 

@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,10 +21,11 @@ final class RelayRegistration {
   private static final String HOMES =
       """
       SELECT pronamespace::regnamespace::text FROM pg_proc
-      WHERE proname = ?::name
+      WHERE proname = ?::name AND %s
         AND (pg_get_userbyid(proowner) ~ '^outbox_owner(_|$)' OR proowner = (SELECT relowner FROM pg_class WHERE oid = ?::bigint::oid))
         AND has_function_privilege(oid, 'EXECUTE') AND has_schema_privilege(pronamespace, 'USAGE')
-      """;
+      """
+          .formatted(Installations.CONTAIN_FUNCTION);
 
   /**
    * A slot serves an unregistered outbox if it has the outbox's name, and the table is published.

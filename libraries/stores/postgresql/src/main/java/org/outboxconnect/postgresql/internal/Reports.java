@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.outboxconnect.relay.internal.store.PendingErrors;
 
@@ -27,11 +28,12 @@ public final class Reports extends PendingErrors {
   private static final String HOMES =
       """
       SELECT DISTINCT pronamespace::regnamespace::text FROM pg_proc
-      WHERE proname = 'outbox_relay_report'
+      WHERE proname = 'outbox_relay_report' AND %s
         AND (EXISTS (SELECT FROM pg_roles AS owner WHERE rolname ~ '^outbox_owner(_|$)' AND pg_has_role(proowner, owner.oid, 'MEMBER'))
              OR proowner = (SELECT relowner FROM pg_class WHERE oid = ?::bigint::oid))
         AND has_function_privilege(oid, 'EXECUTE') AND has_schema_privilege(pronamespace, 'USAGE')
-      """;
+      """
+          .formatted(Installations.CONTAIN_FUNCTION);
 
   private static final String REPORT =
       """
