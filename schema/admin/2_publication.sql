@@ -54,7 +54,7 @@ BEGIN
   -- The schema in which the migrations ran. A database can have several.
   FOR home IN
     SELECT pronamespace FROM pg_proc
-    WHERE proname = 'outbox_entry' AND oidvectortypes(proargtypes) = 'regclass'
+    WHERE proname = 'outbox_entry' AND proargnames = '{outbox}'
       AND prorettype IN (SELECT oid FROM pg_type WHERE typname = 'outbox_registry') AND has_function_privilege(oid, 'EXECUTE')
       AND (pg_get_userbyid(proowner) ~ '^outbox_owner(_|$)' OR proowner = (SELECT relowner FROM pg_class WHERE oid = outbox))
   LOOP
@@ -125,6 +125,13 @@ BEGIN
       -- partitioned outbox can be added later.
       EXECUTE format('CREATE PUBLICATION %I FOR TABLE %s %s%s WITH (publish = ''insert'', publish_via_partition_root = true)',
                      name, outbox, columns, ' WHERE ' || filter);
+    ELSIF (publication.pubupdate OR publication.pubdelete OR publication.pubtruncate) AND name IS DISTINCT FROM adopted
+          AND EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = publication.oid)
+          AND NOT EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = publication.oid AND prrelid IN (outbox, heartbeat)) THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'object_not_in_prerequisite_state',
+        MESSAGE = format('Publication "%s" exists, and publishes the changes of other tables than %s. Nothing was changed.', name, outbox),
+        HINT = 'Register another name with outbox_create(schema, table, publication_name => ...), then run this file again.';
     -- One that is there may have been adapted on purpose: nothing of it is changed.
     ELSIF NOT publication.pubinsert
           OR (publication.pubupdate OR publication.pubdelete OR publication.pubtruncate) AND name IS DISTINCT FROM adopted THEN

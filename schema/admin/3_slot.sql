@@ -40,7 +40,8 @@ BEGIN
     SET LOCAL search_path = pg_catalog;
     owner := (SELECT relowner FROM pg_class WHERE oid = outbox AND relowner = ANY (owners::oid[]));
   END IF;
-  SELECT array_agg(DISTINCT pronamespace::regnamespace) INTO marks_of FROM pg_proc WHERE proname = 'outbox_slot_made' AND proowner = owner;
+  SELECT array_agg(pronamespace::regnamespace) INTO marks_of
+  FROM pg_proc WHERE proname = 'outbox_slot_made' AND 'only_without_marks' = ANY (proargnames) AND proowner = owner;
 
   -- As outbox_owner, because the role that may replicate need not have access to the schema.
   IF marks_of IS NOT NULL THEN
@@ -54,7 +55,7 @@ BEGIN
         MESSAGE = format('Table "%s" was not found in database %I with search_path %s.', table_name, current_database(), callers_path),
         HINT = 'Correct outbox.table_name or search_path.';
     END IF;
-    FOR home IN SELECT pronamespace FROM pg_proc WHERE proname = 'outbox_entry' AND proowner = owner LOOP
+    FOR home IN SELECT pronamespace FROM pg_proc WHERE proname = 'outbox_entry' AND proargnames = '{outbox}' AND proowner = owner LOOP
       EXECUTE format('SELECT * FROM %s.outbox_entry($1)', home) INTO registered USING outbox;
       slot_name := coalesce(slot_name, registered.slot_name);
       publication_name := coalesce(publication_name, registered.publication_name);

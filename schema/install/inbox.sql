@@ -333,14 +333,15 @@ $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- scripts/migration writes the list. It is not a table, because tests truncate tables and a dump can omit their rows.
+-- A signature is the argument types of a routine, or the columns of a table or view.
 CREATE FUNCTION inbox_installed_objects()
 RETURNS TABLE (kind text, name name, arguments text, relation regclass, routine regprocedure)
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  WITH listed (kind, name, arguments) AS (VALUES
-    ('table', 'inbox', NULL),
-    ('table', 'inbox_attempt', NULL),
+  WITH listed (kind, name, signature) AS (VALUES
+    ('table', 'inbox', 'consumer, message_id, received_at'),
+    ('table', 'inbox_attempt', 'consumer, topic, partition, record_offset, attempts, error, last_at'),
     ('function', 'inbox_create_partitioned', 'integer'),
     ('function', 'inbox_create_partitions', 'integer, date'),
     ('function', 'inbox_delete_rows', 'regclass, timestamp with time zone, timestamp with time zone, integer'),
@@ -352,21 +353,23 @@ AS $function$
     ('function', 'inbox_id_time', 'uuid'),
     ('function', 'inbox_installed_objects', ''),
     ('function', 'inbox_installed_version', ''),
-    ('table', 'inbox_parked', NULL),
+    ('table', 'inbox_parked', 'consumer, topic, partition, record_offset, message_key, message_id, reason, error, attempts, parked_at, key_hash, retry'),
     ('function', 'inbox_partitions', ''),
-    ('table', 'inbox_progress', NULL),
+    ('table', 'inbox_progress', 'consumer, topic, partition, finished_to, started_to, run, started_at'),
     ('function', 'inbox_prune', 'interval, integer'),
     ('function', 'inbox_prune_until', 'timestamp with time zone, timestamp with time zone, integer'),
     ('function', 'inbox_record', 'text, uuid[]'),
     ('function', 'inbox_record_local', 'text, uuid[]'),
     ('function', 'inbox_unpark_applied', 'timestamp with time zone')
-  ), home AS (SELECT $name$inbox_home$name$::regnamespace AS schema)
-  SELECT kind, name::name, arguments,
+  ), home AS (SELECT to_regnamespace($name$inbox_home$name$) AS schema)
+  SELECT kind, name::name, CASE WHEN kind IN ('function', 'procedure') THEN signature END,
     (SELECT oid::regclass FROM pg_class
      WHERE relnamespace = schema AND relname = name::name
-       AND (kind = 'table' AND relkind IN ('r', 'p') OR kind = 'view' AND relkind = 'v')),
+       AND (kind = 'table' AND relkind IN ('r', 'p') OR kind = 'view' AND relkind = 'v')
+       AND ARRAY(SELECT attname::text FROM pg_attribute WHERE attrelid = oid) @> string_to_array(signature, ', ')),
     (SELECT oid::regprocedure FROM pg_proc
-     WHERE pronamespace = schema AND proname = name::name AND replace(oidvectortypes(proargtypes), schema || '.', '') = arguments)
+     WHERE pronamespace = schema AND proname = name::name AND kind IN ('function', 'procedure')
+       AND replace(replace(oidvectortypes(proargtypes), schema || '.', ''), '"', '') = signature)
   FROM listed, home
 $function$;
 

@@ -17,7 +17,7 @@ DECLARE
   home regnamespace;
 BEGIN
   EXECUTE format('SET LOCAL ROLE %s', owner);
-  FOR home IN SELECT pronamespace FROM pg_proc WHERE proname = 'outbox_recovery_slots' AND proowner = owner LOOP
+  FOR home IN SELECT pronamespace FROM pg_proc WHERE proname = 'outbox_recovery_slots' AND proargnames = '{outbox}' AND proowner = owner LOOP
     RETURN QUERY EXECUTE format('SELECT concat(%s.%s)', home, format(call, VARIADIC arguments));
   END LOOP;
   EXECUTE format('SET LOCAL ROLE %I', callers_role);

@@ -237,12 +237,13 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- scripts/migration writes the list. It is not a table, because tests truncate tables and a dump can omit their rows.
+-- A signature is the argument types of a routine, or the columns of a table or view.
 CREATE FUNCTION outbox_installed_objects()
 RETURNS TABLE (kind text, name name, arguments text, relation regclass, routine regprocedure)
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  WITH listed (kind, name, arguments) AS (VALUES
+  WITH listed (kind, name, signature) AS (VALUES
     ('function', 'outbox_accepts_binary', 'outbox_registry'),
     ('procedure', 'outbox_adopt', 'regclass, text, text, jsonb, text[], text, text, boolean, regclass, integer, interval, interval, text, text, boolean, boolean, boolean'),
     ('procedure', 'outbox_adopt_must_be_called_outside_a_transaction_block', ''),
@@ -257,7 +258,7 @@ AS $function$
     ('function', 'outbox_adoption_hand_back', 'outbox_adoptions'),
     ('function', 'outbox_adoption_has_marker', 'outbox_adoptions'),
     ('function', 'outbox_adoption_has_triggers', 'outbox_adoptions'),
-    ('table', 'outbox_adoption_held', NULL),
+    ('table', 'outbox_adoption_held', 'adoption_id, held_order, is_update, source_row'),
     ('function', 'outbox_adoption_id_problem', 'outbox_adoptions, boolean'),
     ('function', 'outbox_adoption_is_schedule', 'text'),
     ('function', 'outbox_adoption_mentions', 'text, text'),
@@ -267,8 +268,8 @@ AS $function$
     ('function', 'outbox_adoption_order_columns', 'outbox_adoptions'),
     ('function', 'outbox_adoption_other_columns', 'outbox_adoptions'),
     ('function', 'outbox_adoption_problem', 'regclass'),
-    ('table', 'outbox_adoption_queue', NULL),
-    ('table', 'outbox_adoption_rows', NULL),
+    ('table', 'outbox_adoption_queue', 'event_id, aggregate_type, aggregate_id, event_type, payload, headers, adoption_id, queue_order'),
+    ('table', 'outbox_adoption_rows', 'adoption_id, source_id, fingerprint, listed_at'),
     ('function', 'outbox_adoption_state_columns', 'outbox_adoptions, boolean'),
     ('function', 'outbox_adoption_step', 'outbox_adoptions, text, interval, timestamp with time zone'),
     ('function', 'outbox_adoption_tables', 'regclass'),
@@ -278,7 +279,7 @@ AS $function$
     ('function', 'outbox_adoption_unmarked', 'outbox_adoptions, text'),
     ('function', 'outbox_adoption_waiting_index', 'outbox_adoptions'),
     ('function', 'outbox_adoption_warn_order', 'outbox_adoptions'),
-    ('table', 'outbox_adoptions', NULL),
+    ('table', 'outbox_adoptions', 'source_table, outbox_table, id, columns, constants, header_columns, backlog, slot_name, publication_name, state, source_schema, source_name, waiting, waiting_columns, order_by, send_updates, send_early, tracking, presumed_sent, has_gap, is_salted, trigger_version'),
     ('function', 'outbox_age', 'timestamp with time zone'),
     ('function', 'outbox_align_owners', ''),
     ('function', 'outbox_allow_binary', 'regclass'),
@@ -335,10 +336,10 @@ AS $function$
     ('function', 'outbox_cluster', ''),
     ('function', 'outbox_column_type', 'regclass, text'),
     ('function', 'outbox_confirmed', 'name, integer'),
-    ('table', 'outbox_copies', NULL),
+    ('table', 'outbox_copies', 'lsn, written_at, outbox_table, shards, shard, tiebreaker, event_id, event'),
     ('function', 'outbox_copies_since', 'regclass'),
-    ('table', 'outbox_copy_times', NULL),
-    ('table', 'outbox_copying', NULL),
+    ('table', 'outbox_copy_times', 'outbox_table, copy_after'),
+    ('table', 'outbox_copying', 'slot_name, system_identifier, read_from, healthy_age, relay_cluster, enabled_at, acknowledged_at, forced_at, spilled_at, copied_lsn'),
     ('function', 'outbox_copying_starts', 'outbox_copying, interval'),
     ('function', 'outbox_correct', 'uuid, jsonb, regclass'),
     ('function', 'outbox_correct_pending', 'regclass, uuid[], bigint[], boolean, text[], text[], text[], jsonb[], jsonb[]'),
@@ -357,7 +358,7 @@ AS $function$
     ('function', 'outbox_discard', 'uuid[], regclass'),
     ('function', 'outbox_discard_pending', 'regclass, uuid[], bigint[], boolean'),
     ('function', 'outbox_discard_stale_marks', 'regclass'),
-    ('table', 'outbox_discarded', NULL),
+    ('table', 'outbox_discarded', 'outbox_table, id'),
     ('function', 'outbox_drain_queue', 'outbox_adoptions'),
     ('function', 'outbox_drop_partition', 'regclass, regclass, name[]'),
     ('procedure', 'outbox_drop_partitions', 'regclass, interval, name[], integer'),
@@ -371,21 +372,21 @@ AS $function$
     ('function', 'outbox_event_of_row', 'regclass, jsonb'),
     ('function', 'outbox_expired_partitions', 'regclass, interval, name[]'),
     ('function', 'outbox_explicit_topics', 'regclass'),
-    ('table', 'outbox_fallback', NULL),
+    ('table', 'outbox_fallback', 'outbox_table, lsn, position, id, shard_hash, system_identifier, retained'),
     ('function', 'outbox_filter_obstacle', 'regclass, text, text'),
     ('function', 'outbox_find_problem', 'regclass'),
     ('function', 'outbox_flag_fallback', 'regclass, bigint[], uuid[], text[], boolean'),
     ('function', 'outbox_forget_slots', 'text[]'),
     ('function', 'outbox_function_name', 'regclass, text'),
-    ('table', 'outbox_gap_starts', NULL),
+    ('table', 'outbox_gap_starts', 'outbox_table, since, until, noted_at'),
     ('function', 'outbox_generate_functions', 'outbox_registry'),
     ('function', 'outbox_generate_writers', 'outbox_registry'),
     ('function', 'outbox_grants', 'regclass'),
     ('function', 'outbox_has_copies', 'text'),
-    ('table', 'outbox_heartbeat', NULL),
-    ('table', 'outbox_held', NULL),
+    ('table', 'outbox_heartbeat', 'slot_name, beat_at, lsn, system_identifier, acknowledged'),
+    ('table', 'outbox_held', 'slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts, first_at, last_at, is_refused, holds_topic, column_names, column_types, column_texts, bytes, transaction_id, relation, change'),
     ('function', 'outbox_held_problem', 'regclass'),
-    ('table', 'outbox_held_slots', NULL),
+    ('table', 'outbox_held_slots', 'slot_name, relay_session, is_served, last_place, session_place, operator_changes'),
     ('function', 'outbox_highest_position', 'regclass'),
     ('function', 'outbox_installed_objects', ''),
     ('function', 'outbox_installed_version', ''),
@@ -404,7 +405,7 @@ AS $function$
     ('function', 'outbox_mark_published', 'integer, regclass, name, name, integer'),
     ('function', 'outbox_mark_rows', 'integer, regclass, name, name, integer'),
     ('function', 'outbox_marker_obstacle', 'outbox_adoptions'),
-    ('table', 'outbox_marks', NULL),
+    ('table', 'outbox_marks', 'outbox_table, system_identifier, slot_name, shards, publication_entry, baseline, noted_positions, noted_lsn'),
     ('function', 'outbox_marks_await_read', 'regclass'),
     ('function', 'outbox_merge_constraints', ''),
     ('function', 'outbox_merge_headers', 'text, jsonb'),
@@ -423,7 +424,7 @@ AS $function$
     ('function', 'outbox_notify_relay', ''),
     ('function', 'outbox_object_names', ''),
     ('function', 'outbox_parked_table', 'regclass'),
-    ('table', 'outbox_partition_ends', NULL),
+    ('table', 'outbox_partition_ends', 'partition, ends, cluster, lsn, noted_at'),
     ('function', 'outbox_partition_kept_because', 'regclass, regclass, name[]'),
     ('function', 'outbox_partition_open_because', 'regclass, timestamp with time zone'),
     ('function', 'outbox_partition_undelivered', 'regclass, regclass, name[]'),
@@ -438,8 +439,8 @@ AS $function$
     ('function', 'outbox_prove_slot', 'text, text, boolean'),
     ('function', 'outbox_prune_flags', 'regclass'),
     ('function', 'outbox_publication_entry', 'regclass, name, integer'),
-    ('table', 'outbox_quarantine_resolved', NULL),
-    ('table', 'outbox_quarantined', NULL),
+    ('table', 'outbox_quarantine_resolved', 'record, outcome, resolved_at'),
+    ('table', 'outbox_quarantined', 'table_name, event_id, column_texts'),
     ('function', 'outbox_queue_backlog', 'outbox_adoptions'),
     ('function', 'outbox_queue_held', 'outbox_adoptions'),
     ('function', 'outbox_queue_rows', 'outbox_adoptions, text, text, text'),
@@ -448,7 +449,7 @@ AS $function$
     ('function', 'outbox_read_status', ''),
     ('function', 'outbox_read_string', 'bytea'),
     ('function', 'outbox_read_until', 'text'),
-    ('table', 'outbox_reads', NULL),
+    ('table', 'outbox_reads', 'slot_name, outbox_table, relay_lsn, read_lsn, lost_lsn'),
     ('function', 'outbox_record_gap', 'text, text, boolean'),
     ('function', 'outbox_recovery_deadline', ''),
     ('function', 'outbox_recovery_slots', 'regclass'),
@@ -457,12 +458,12 @@ AS $function$
     ('function', 'outbox_refuse_null', 'text, text, text'),
     ('function', 'outbox_refuse_trigger', 'text, bigint, bigint'),
     ('function', 'outbox_regenerate', 'regclass'),
-    ('table', 'outbox_registry', NULL),
+    ('table', 'outbox_registry', 'outbox_table, slot_name, publication_name, shards, relay, relay_since, messages_until, publication_entry, retired_after, possible_gap, possible_gap_at, adopted_publication, publish_errors, publish_error, publish_error_at, quarantined_events, binary_payloads, text_only_relays'),
     ('function', 'outbox_relax_constraints', 'regclass'),
     ('function', 'outbox_relay_obstacle', 'regclass, name, name, integer'),
     ('function', 'outbox_relay_problem', 'regclass'),
     ('function', 'outbox_relay_report', 'regclass, text, integer, text, integer'),
-    ('table', 'outbox_relay_topics', NULL),
+    ('table', 'outbox_relay_topics', 'outbox_table, relay_name, topics, declared_at'),
     ('function', 'outbox_release', 'uuid[], regclass'),
     ('function', 'outbox_replay_as_copies', 'regclass, uuid[], timestamp with time zone[], jsonb'),
     ('function', 'outbox_replay_cancel', 'regclass'),
@@ -471,12 +472,12 @@ AS $function$
     ('function', 'outbox_replay_events', 'uuid[], text, text, text, timestamp with time zone, timestamp with time zone, regclass'),
     ('function', 'outbox_replay_fits', 'text, text, jsonb'),
     ('function', 'outbox_replay_obstacle', 'regclass'),
-    ('table', 'outbox_replay_queue', NULL),
+    ('table', 'outbox_replay_queue', 'outbox_table, position, id, created_at'),
     ('function', 'outbox_replay_start', 'uuid[], text, text, text, timestamp with time zone, timestamp with time zone, regclass, text, text'),
     ('function', 'outbox_replay_step', 'integer, regclass'),
     ('function', 'outbox_replay_through_slot', 'regclass, uuid[], timestamp with time zone[], jsonb'),
     ('function', 'outbox_replay_unmarked', ''),
-    ('table', 'outbox_replays', NULL),
+    ('table', 'outbox_replays', 'id, outbox_table, label, for_consumer, events, sent, state, started_by, started_at, ended_at, rate'),
     ('function', 'outbox_report_adoption', 'outbox_adoptions'),
     ('function', 'outbox_report_grants', 'regclass'),
     ('function', 'outbox_require_sequence_ahead', 'regclass'),
@@ -498,17 +499,17 @@ AS $function$
     ('function', 'outbox_shard_filter', 'integer, integer'),
     ('function', 'outbox_shard_name', 'text, integer, integer'),
     ('function', 'outbox_shard_obstacle', 'regclass, text, text, text'),
-    ('view', 'outbox_shards', NULL),
+    ('view', 'outbox_shards', 'outbox_table, relay, shards, shard, slot_name, publication_name, row_filter'),
     ('function', 'outbox_slot_behind_because', 'name, pg_lsn'),
     ('function', 'outbox_slot_check', 'regclass, text, text, text'),
     ('function', 'outbox_slot_gone', 'name, integer'),
     ('function', 'outbox_slot_made', 'name, name, boolean, integer'),
     ('function', 'outbox_slot_skip', 'text'),
-    ('table', 'outbox_slots', NULL),
+    ('table', 'outbox_slots', 'slot_name, decodable_with, undecodable_at, in_repair, relay_publication, relay_cluster, relay_lsn'),
     ('function', 'outbox_spill_obstacle', 'text'),
-    ('table', 'outbox_spills', NULL),
+    ('table', 'outbox_spills', 'slot_name, relay_session, is_served, obstacle, checked_at, last_place, last_lsn, last_transaction, last_micros, offset_micros, system_identifier, inherited_place'),
     ('function', 'outbox_start_marks', 'regclass, name, name, integer'),
-    ('view', 'outbox_status', NULL),
+    ('view', 'outbox_status', 'outbox_table, relay, slot_name, publication_name, shards, messages, max_event_age, fallback_rows, problem, possible_gap, possible_gap_at, slots, relay_delay, heartbeat_age, fallback_age, parked_events, parked_event_id, parked_reason, publish_errors, last_publish_error, last_publish_error_at, quarantined_events, problem_code'),
     ('function', 'outbox_take_slot', 'outbox_adoptions'),
     ('function', 'outbox_takeover_problem', 'text, text'),
     ('function', 'outbox_template_append', 'regclass, text, regproc'),
@@ -536,16 +537,18 @@ AS $function$
     ('function', 'outbox_track_copies', 'text'),
     ('function', 'outbox_try_adoption', 'outbox_adoptions, integer, interval, interval'),
     ('function', 'outbox_unadopted_tables', 'text'),
-    ('table', 'outbox_unmarked', NULL),
+    ('table', 'outbox_unmarked', 'outbox_table, position, id, created_at'),
     ('function', 'outbox_uuidv7', ''),
     ('function', 'outbox_wal_end', '')
-  ), home AS (SELECT $name$outbox_home$name$::regnamespace AS schema)
-  SELECT kind, name::name, arguments,
+  ), home AS (SELECT to_regnamespace($name$outbox_home$name$) AS schema)
+  SELECT kind, name::name, CASE WHEN kind IN ('function', 'procedure') THEN signature END,
     (SELECT oid::regclass FROM pg_class
      WHERE relnamespace = schema AND relname = name::name
-       AND (kind = 'table' AND relkind IN ('r', 'p') OR kind = 'view' AND relkind = 'v')),
+       AND (kind = 'table' AND relkind IN ('r', 'p') OR kind = 'view' AND relkind = 'v')
+       AND ARRAY(SELECT attname::text FROM pg_attribute WHERE attrelid = oid) @> string_to_array(signature, ', ')),
     (SELECT oid::regprocedure FROM pg_proc
-     WHERE pronamespace = schema AND proname = name::name AND replace(oidvectortypes(proargtypes), schema || '.', '') = arguments)
+     WHERE pronamespace = schema AND proname = name::name AND kind IN ('function', 'procedure')
+       AND replace(replace(oidvectortypes(proargtypes), schema || '.', ''), '"', '') = signature)
   FROM listed, home
   UNION ALL
   SELECT 'function', proname, '', NULL, pg_proc.oid::regprocedure FROM pg_proc JOIN home ON pronamespace = schema
@@ -629,6 +632,73 @@ $function$;
 
 COMMENT ON FUNCTION outbox_parked_table(regclass) IS
   'Returns the table of parked events of an outbox, or NULL if it has none.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- The slots of an outbox, or those that the settings name, after checking that they are safe to work on.
+CREATE OR REPLACE FUNCTION outbox_recovery_slots(outbox regclass) RETURNS SETOF jsonb
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
+  base_slot CONSTANT text := coalesce(nullif(current_setting('outbox.slot_name', true), ''), entry.slot_name);
+  base_publication CONSTANT text := coalesce(nullif(current_setting('outbox.publication_name', true), ''), entry.publication_name);
+  shard_count CONSTANT integer := coalesce(nullif(current_setting('outbox.shards', true), '')::integer, entry.shards);
+  registered regclass[] := '{}';
+  home regnamespace;
+  slot text;
+  publication text;
+  refusal text;
+BEGIN
+  IF entry IS NULL THEN
+    RETURN;
+  END IF;
+  FOR home IN
+    SELECT pronamespace FROM pg_proc WHERE proname = 'outbox_recovery_slots' AND proargnames = '{outbox}' AND pg_get_userbyid(proowner) = current_user
+  LOOP
+    EXECUTE format('SELECT $1 || array_agg(outbox_table) FROM %s.outbox_registry', home) INTO registered USING registered;
+  END LOOP;
+
+  FOR shard IN 0 .. shard_count - 1 LOOP
+    slot := outbox_home.outbox_shard_name(base_slot, shard_count, shard);
+    publication := outbox_home.outbox_shard_name(base_publication, shard_count, shard);
+    refusal := CASE
+      -- With a wrong publication, a slot would look undecodable or empty. An outbox can have left a slot, though.
+      WHEN NOT EXISTS (
+             SELECT FROM outbox_home.outbox_shards WHERE outbox_table = outbox AND slot_name = slot AND publication_name = publication)
+           AND (EXISTS (SELECT FROM outbox_home.outbox_shards WHERE slot_name = slot AND publication_name <> publication)
+                OR NOT outbox_home.outbox_is_published(outbox, publication)
+                OR NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot))
+        THEN format('Outbox %s does not write to slot "%s" and publication "%s".', outbox, slot, publication)
+      WHEN EXISTS (
+        SELECT FROM pg_replication_slots
+        WHERE slot_name = slot AND (database = current_database() AND plugin = 'pgoutput' AND NOT temporary) IS NOT TRUE)
+        THEN format('Slot "%s" is not a permanent pgoutput slot of database %I.', slot, current_database())
+    END;
+    IF refusal IS NOT NULL THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'invalid_parameter_value',
+        MESSAGE = refusal || ' Nothing was changed.',
+        HINT = 'Check the database. Unset outbox.slot_name, outbox.publication_name and outbox.shards to use the registered values.';
+    END IF;
+
+    SELECT string_agg(class.oid::regclass::text, ', ') INTO refusal
+    FROM pg_class AS class
+    WHERE class.relkind IN ('r', 'p') AND class.oid::regclass <> ALL (registered)
+      AND outbox_home.outbox_is_published(class.oid::regclass, publication) AND outbox_home.outbox_is_outbox(class.oid::regclass);
+    IF refusal IS NOT NULL THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'object_not_in_prerequisite_state',
+        MESSAGE = format('Publication "%s" contains unregistered outboxes, whose events would be lost: %s. Nothing was changed.', publication, refusal),
+        HINT = 'Run all migrations and admin/1_roles.sql in their schemas, or register them with outbox_create.';
+    END IF;
+    RETURN NEXT jsonb_build_object('slot_name', slot, 'publication', publication, 'relay', entry.relay);
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_recovery_slots(regclass) IS 'Private: part of the files in recovery/.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$

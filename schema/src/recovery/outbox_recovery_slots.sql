@@ -17,7 +17,9 @@ BEGIN
   IF entry IS NULL THEN
     RETURN;
   END IF;
-  FOR home IN SELECT pronamespace FROM pg_proc WHERE proname = 'outbox_recovery_slots' AND pg_get_userbyid(proowner) = current_user LOOP
+  FOR home IN
+    SELECT pronamespace FROM pg_proc WHERE proname = 'outbox_recovery_slots' AND proargnames = '{outbox}' AND pg_get_userbyid(proowner) = current_user
+  LOOP
     EXECUTE format('SELECT $1 || array_agg(outbox_table) FROM %s.outbox_registry', home) INTO registered USING registered;
   END LOOP;
 

@@ -23,6 +23,10 @@ final class Leftovers {
       BEGIN
         IF (SELECT pg_catalog.count(*) = 2 FROM pg_catalog.pg_proc WHERE pronamespace = home AND {signature} IN ({proof}))
             AND NOT EXISTS (SELECT FROM pg_catalog.pg_class WHERE relnamespace = home AND relname = ANY ('{{tables}}')) THEN
+          IF EXISTS (SELECT FROM pg_catalog.pg_class JOIN pg_catalog.pg_attribute ON attrelid = oid
+                     WHERE relnamespace = home AND relname = '{part}_status' AND relkind = 'v' AND attname = 'possible_gap_at') THEN
+            DROP VIEW {part}_status;
+          END IF;
           EXECUTE (
             SELECT pg_catalog.concat('DROP ROUTINE ', pg_catalog.string_agg(oid::pg_catalog.regprocedure::text, ', '))
             FROM pg_catalog.pg_proc WHERE pronamespace = home AND (

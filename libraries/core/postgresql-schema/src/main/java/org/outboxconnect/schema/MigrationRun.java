@@ -121,9 +121,11 @@ final class MigrationRun {
   }
 
   private static SQLException explain(SQLException cause, String failed) {
+    // The server's context repeats the whole source that was running. The cause keeps it.
+    String message = String.valueOf(cause.getMessage()).replaceFirst("(?s)\\s+Where: .*", "");
     return isLockFailure(cause)
         ? new SQLException(failed + LOCKED, LOCK_NOT_AVAILABLE, cause)
-        : new SQLException(failed + cause.getMessage(), cause.getSQLState(), cause);
+        : new SQLException(failed + message, cause.getSQLState(), cause);
   }
 
   private static boolean isLockFailure(SQLException failure) {

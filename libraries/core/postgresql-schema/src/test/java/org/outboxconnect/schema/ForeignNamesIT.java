@@ -53,8 +53,7 @@ class ForeignNamesIT {
           database
               .texts(
                   "SELECT 'DROP TABLE ' || string_agg(tablename, ', ') || ' CASCADE' FROM pg_tables WHERE schemaname = 'public'")
-              .get(0),
-          "DROP VIEW outbox_status");
+              .get(0));
 
       assertThat(migrate(database).from()).isZero();
       assertThat(database.texts("SELECT outbox_cleanup()")).containsExactly("7");
@@ -119,6 +118,41 @@ class ForeignNamesIT {
               database.texts(
                   "SELECT proname FROM pg_proc WHERE proname ~ '^outbox' AND proowner <> 'outbox_owner'::regrole"))
           .containsExactlyInAnyOrder("outbox_marks", "outbox_mine");
+    }
+  }
+
+  @Test
+  void should_recognize_our_objects_when_the_server_quotes_all_identifiers() throws Exception {
+    try (TestDatabase database = TestDatabase.withOutbox(18)) {
+      database.run("SET quote_all_identifiers = on");
+
+      assertThat(SchemaMigrator.versions(database.admin(), SchemaScripts.OUTBOX))
+          .containsEntry("public", SchemaScripts.OUTBOX.scripts().size());
+      assertThat(
+              database.texts(
+                  "SELECT name FROM outbox_installed_objects() WHERE num_nonnulls(relation, routine) <> 1"))
+          .isEmpty();
+    }
+  }
+
+  @Test
+  void should_recover_beside_a_function_with_our_name_in_another_schema() throws Exception {
+    try (TestDatabase database = TestDatabase.withOutbox(18)) {
+      database.run(
+          "CREATE SCHEMA mine; CREATE FUNCTION mine.outbox_recovery_slots(int) RETURNS int RETURN 1");
+
+      assertThat(database.texts("SELECT outbox_recovery_slots('outbox')")).hasSize(1);
+    }
+  }
+
+  @Test
+  void should_not_advise_changing_a_publication_of_other_tables() throws Exception {
+    try (TestDatabase database = TestDatabase.withOutbox(18)) {
+      database.run(
+          "CREATE TABLE orders (id int PRIMARY KEY); CREATE PUBLICATION outbox FOR TABLE orders");
+
+      assertThatThrownBy(() -> SchemaScripts.ADMIN.apply(database.admin()))
+          .hasMessageContaining("Register another name");
     }
   }
 

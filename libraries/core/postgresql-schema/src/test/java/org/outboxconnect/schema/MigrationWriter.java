@@ -179,11 +179,11 @@ final class MigrationWriter {
   }
 
   private static String row(SchemaObject object) {
-    return "    ('%s', '%s', %s)"
+    return "    ('%s', '%s', '%s')"
         .formatted(
             object.kind().name().toLowerCase(Locale.ROOT),
             object.name(),
-            object.isRoutine() ? "'" + object.arguments() + "'" : "NULL");
+            object.isRoutine() ? object.arguments() : String.join(", ", object.shape()));
   }
 
   private void writeVersion(int version) throws IOException {

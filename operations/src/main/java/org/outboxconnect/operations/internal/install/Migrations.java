@@ -79,7 +79,8 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     boolean taken =
         database.holds("SELECT to_regclass(?) IS NOT NULL", name(part))
             || (part == SchemaScripts.OUTBOX
-                && database.holds("SELECT to_regtype('outbox_status') IS NOT NULL"));
+                && database.holds("SELECT to_regtype('outbox_status') IS NOT NULL")
+                && !database.hasOur("outbox_status"));
     return home.orElse(taken || path.isEmpty() ? SEPARATE_SCHEMA : path.get(0));
   }
 
@@ -151,6 +152,7 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     Namesakes namesakes = namesakes(database);
     requireNoObstacle(namesakes);
     warnOfSeized(plan, namesakes);
+    warnOfOverloads(plan, namesakes);
     plan.useSchema(schema);
     // An upgrade can stop after any migration, so what belongs to one commits with it.
     Map<Integer, String> followUps = new HashMap<>();
@@ -172,7 +174,26 @@ record Migrations(SchemaScripts part, String schema, int installed) {
       String other = schema.equals(SEPARATE_SCHEMA) ? "NAME" : SEPARATE_SCHEMA;
       throw CommandException.refused(
           taken.problem(),
-          installed == 0 ? "choose another schema with --schema " + other : taken.hint());
+          installed == 0
+              ? "rename each of them, or choose another schema with --schema " + other
+              : taken.hint());
+    }
+  }
+
+  private void warnOfOverloads(Plan plan, Namesakes namesakes) {
+    List<String> added =
+        SchemaPart.of(part).history().created(installed, part.scripts().size()).stream()
+            .filter(SchemaObject::isRoutine)
+            .map(SchemaObject::name)
+            .toList();
+    for (SchemaObject object : namesakes.foreign()) {
+      if (object.isRoutine() && added.contains(object.name())) {
+        plan.context()
+            .output()
+            .warning(
+                "The %s adds a routine with the name of your %s, so a call with untyped arguments can become ambiguous. [Hint: cast its arguments, or give a new installation another --schema]"
+                    .formatted(name(), object));
+      }
     }
   }
 

@@ -12,6 +12,8 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.schema.internal.SchemaObject;
+import org.outboxconnect.schema.internal.SchemaPart;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
@@ -84,6 +86,15 @@ final class Removal {
   private static final String UNUSED_ROLES =
       "SELECT string_agg(quote_ident(rolname), ', ') FROM pg_roles WHERE %%s HAVING NOT bool_or(%s OR %s OR NOT %s)"
           .formatted(Roles.IS_USED, Roles.IS_ALIAS, Roles.MAY_GRANT);
+
+  /** After the schema was renamed, its inventory describes whatever has the former name. */
+  private static final String OF_LATER_RELEASES =
+      """
+
+      UNION ALL SELECT relation, routine FROM %s_installed_objects()
+      LEFT JOIN pg_class ON pg_class.oid = relation LEFT JOIN pg_proc ON pg_proc.oid = routine
+      WHERE name <> ALL ('{%s}') AND coalesce(relnamespace, pronamespace) = quote_ident(current_schema())::regnamespace
+      """;
 
   private static final String INBOX =
       "SELECT concat('DROP ROUTINE ' || string_agg(routine::text, ', '), '; DROP TABLE ' || string_agg(relation::text, ', ')) FROM %s";
@@ -169,7 +180,8 @@ final class Removal {
     Roles roles = Roles.find(database).orElse(Roles.SHARED);
     database.executeScript(
         OUTBOX.formatted(OUTBOX_RELATIONS.formatted(inventory()), inventory(), arrayOf(roles)));
-    dropRoles(groupsAmong(roles));
+    // Only the shared roles are also created without a comment, as aliases.
+    dropRoles(groupsAmong(roles) + " AND shobj_description(oid, 'pg_authid') IS NOT NULL");
     if (Migrations.homes(database, SchemaScripts.OUTBOX).isEmpty()) {
       String comment = Sql.literal(Login.COMMENT.formatted(database.url().database()));
       dropRoles("starts_with(shobj_description(oid, 'pg_authid'), " + comment + ")");
@@ -179,9 +191,12 @@ final class Removal {
 
   /** Our objects, as a FROM item with the columns relation and routine. */
   private String inventory() throws SQLException {
-    if (migrations.hasInventory()) {
-      return migrations.name() + "_installed_objects()";
-    }
+    String names =
+        SchemaPart.of(migrations.part()).history().created().stream()
+            .map(SchemaObject::name)
+            .collect(Collectors.joining(","));
+    String later =
+        migrations.hasInventory() ? OF_LATER_RELEASES.formatted(migrations.name(), names) : "";
     return migrations.namesakes(database).ours().stream()
         .filter(object -> object.isRoutine() || object.isTableOrView())
         .map(
@@ -190,7 +205,8 @@ final class Removal {
                         ? "(NULL::regclass, '%s'::regprocedure)"
                         : "('%s'::regclass, NULL::regprocedure)")
                     .formatted(object.signature()))
-        .collect(Collectors.joining(", ", "(VALUES ", ") AS inventory (relation, routine)"));
+        .collect(
+            Collectors.joining(", ", "(VALUES ", later + ") AS inventory (relation, routine)"));
   }
 
   /** We create them without a login, so a login role with such a name is the user's. */

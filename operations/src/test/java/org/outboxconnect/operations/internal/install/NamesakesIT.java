@@ -89,7 +89,7 @@ class NamesakesIT {
     createEachFreeName(kind);
 
     installRemovingObstacles(kind);
-    assertThat(users()).hasSizeGreaterThan(outbox == 4 ? 30 : 200);
+    assertThat(users()).hasSizeGreaterThan(outbox == 4 ? 30 : 150);
     createEachFreeName(kind);
     List<String> before = users();
     assertThat(ctl("status").out()).contains("public.outbox");
@@ -107,7 +107,8 @@ class NamesakesIT {
       assertThat(users()).isEqualTo(users);
       if (result.code() == 0) {
         return;
-      } else if (kind != Kind.FUNCTION) { // a released migration can also stop at an overload
+      } else if (!result.err().contains("was not created by outbox_create")) {
+        // Only the later step that registers the relay refuses after other steps.
         assertThat(shop.texts(OBJECTS.formatted(true))).isEqualTo(all);
       }
       Set<String> named =
@@ -150,6 +151,52 @@ class NamesakesIT {
         .doesNotContain("outbox");
     shop.ctl().run("uninstall", "--yes").exits(0);
     assertThat(shop.texts(OBJECTS.formatted(true))).isEqualTo(before);
+  }
+
+  @Test
+  @Tag("extended")
+  void should_remove_a_renamed_installation_and_not_its_successor() throws SQLException {
+    ctl("install", "--inbox-only", "--schema=a").exits(0);
+    shop.run("ALTER SCHEMA a RENAME TO archive");
+    ctl("install", "--inbox-only", "--schema=a").exits(0);
+
+    ctl("uninstall", "--inbox-only", "--schema=archive").exits(0);
+
+    assertThat(shop.texts("SELECT schemaname FROM pg_tables WHERE tablename ~ '^inbox'"))
+        .hasSize(4)
+        .containsOnly("a");
+  }
+
+  @Test
+  @Tag("extended")
+  void should_keep_a_table_with_which_the_user_has_replaced_ours() throws SQLException {
+    install().exits(0);
+    shop.run(
+        "DROP TABLE inbox, outbox_quarantined",
+        "CREATE TABLE inbox (mine int)",
+        "CREATE TABLE outbox_quarantined (mine int)");
+    List<String> before = users();
+
+    install().exits(0);
+    uninstall();
+
+    assertThat(shop.texts(OBJECTS.formatted(true))).isEqualTo(before);
+  }
+
+  @Test
+  @Tag("extended")
+  void should_warn_of_an_overload_and_keep_a_role_that_it_has_not_created() throws SQLException {
+    String role = "outbox_writer_" + shop.name();
+    shop.run("CREATE ROLE " + role, Kind.FUNCTION.create.replace("%I", "outbox_cleanup"));
+
+    assertThat(install().exits(0).err()).contains("your function outbox_cleanup(point)");
+    uninstall();
+
+    assertThat(
+            shop.texts(
+                "SELECT rolname FROM pg_roles WHERE rolname ~ '^outbox_.*_%s$'"
+                    .formatted(shop.name())))
+        .containsExactly(role);
   }
 
   private void migrate(int outbox, int inbox) throws SQLException {

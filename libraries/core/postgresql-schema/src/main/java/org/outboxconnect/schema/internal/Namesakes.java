@@ -2,9 +2,15 @@ package org.outboxconnect.schema.internal;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.outboxconnect.contract.internal.Queries;
 
 /**
  * The objects in one schema that have one of our names, whether they are ours or the user's.
@@ -13,13 +19,42 @@ import java.util.stream.Stream;
  */
 public record Namesakes(SchemaPart part, String schema, int installed, List<SchemaObject> objects) {
 
+  /** The generator of these functions refuses any overload, which could divert events. */
+  private static final List<String> WRITERS =
+      List.of("outbox_write", "outbox_append", "outbox_emit");
+
+  /** Later migrations only warn if they cannot generate them. */
+  private static final int LAST_TO_NEED_WRITERS = 18;
+
+  private static final String FOREIGN_WRITERS =
+      """
+      SELECT proname, %s FROM pg_catalog.pg_proc JOIN pg_catalog.pg_namespace ON pg_namespace.oid = pronamespace
+      WHERE nspname = ?::name AND proname = ANY ('{%s}') AND prosrc !~ '-- Made by outbox_create'
+      """
+          .formatted(SchemaObject.ARGUMENTS, String.join(",", WRITERS));
+
+  private static final Pattern BODIES_AND_COMMENTS =
+      Pattern.compile(
+          "(?ms)(\\$(?:function|procedure)\\$).*?\\1|--[^\n]*|\\bIS\\s+'.*?';$|phrases CONSTANT.*?]];");
+
   /** Reads them from the catalog. */
   public static Namesakes read(Connection connection, SchemaPart part, String schema, int installed)
       throws SQLException {
     List<String> names = part.history().created().stream().map(SchemaObject::name).toList();
     List<SchemaObject> found =
         SchemaObject.named(connection, names).getOrDefault(schema, List.of());
-    return new Namesakes(part, schema, installed, found);
+    List<SchemaObject> objects = new ArrayList<>(found);
+    if (part == SchemaPart.OUTBOX) {
+      objects.addAll(
+          Queries.query(
+              connection,
+              FOREIGN_WRITERS,
+              row ->
+                  new SchemaObject(
+                      SchemaObject.Kind.FUNCTION, row.getString(1), row.getString(2), List.of()),
+              schema));
+    }
+    return new Namesakes(part, schema, installed, objects);
   }
 
   /** Those that the installed migrations have created. */
@@ -33,8 +68,9 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
   }
 
   private boolean isOurs(SchemaObject object) {
-    if (installed == 0) { // routines remain after a tool has dropped all tables
-      return object.isRoutine() && SchemaHistory.knows(object);
+    if (installed == 0) { // routines and a view remain after a tool has dropped all tables
+      return (object.isRoutine() || object.kind() == SchemaObject.Kind.VIEW)
+          && SchemaHistory.knows(object);
     }
     return part.history().created(0, installed).stream().anyMatch(object::matches);
   }
@@ -43,10 +79,15 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
   public List<SchemaObject> obstacles() {
     List<SchemaObject> missing = part.history().created(installed, part.latest());
     List<String> seized = seizedNames();
+    Set<String> unique = new HashSet<>(namesWithoutArguments());
+    if (installed < LAST_TO_NEED_WRITERS) {
+      unique.addAll(WRITERS);
+    }
     return foreign().stream()
         .filter(
             object ->
                 missing.stream().anyMatch(object::blocks)
+                    || (object.isRoutine() && unique.contains(object.name()))
                     || (object.kind() != SchemaObject.Kind.TYPE && seized.contains(object.name())))
         .toList();
   }
@@ -68,6 +109,27 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
         .toList();
   }
 
+  /** Those migrations also omit the arguments of some routines, and fail beside an overload. */
+  private Set<String> namesWithoutArguments() {
+    if (installed == 0 || part == SchemaPart.INBOX) {
+      return Set.of();
+    }
+    List<String> routines =
+        ours().stream().filter(SchemaObject::isRoutine).map(SchemaObject::name).toList();
+    return part.history().fileNames().stream()
+        .limit(part.markers().size())
+        .skip(installed)
+        .map(
+            file ->
+                BODIES_AND_COMMENTS
+                    .matcher(SchemaFiles.read("migrations/outbox/" + file))
+                    .replaceAll(""))
+        .flatMap(sql -> Pattern.compile("outbox_\\w++(?![(.])").matcher(sql).results())
+        .map(MatchResult::group)
+        .filter(routines::contains)
+        .collect(Collectors.toSet());
+  }
+
   /** Refuses if there are {@link #obstacles}. */
   public void requireNoObstacle() throws NameTakenException {
     List<SchemaObject> obstacles = obstacles();
@@ -82,7 +144,7 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
                 installed == 0 ? part : "upgrade of the " + part,
                 obstacles.size() == 1 ? "that name" : "those names"),
         installed == 0
-            ? "install into another schema, such as outbox_connect"
+            ? "rename each of them, or install into another schema, such as outbox_connect"
             : "rename each of them or move it to another schema, and upgrade again",
         obstacles.get(0).kind());
   }

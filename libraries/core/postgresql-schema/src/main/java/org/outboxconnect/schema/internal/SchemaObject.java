@@ -19,9 +19,11 @@ import org.outboxconnect.contract.internal.Queries;
  */
 public record SchemaObject(Kind kind, String name, String arguments, List<String> shape) {
 
-  /** For a row of pg_proc: its {@link #arguments}, whatever the search path is. */
+  /**
+   * For a row of pg_proc: its {@link #arguments}, with any search path and quote_all_identifiers.
+   */
   public static final String ARGUMENTS =
-      "pg_catalog.replace(pg_catalog.oidvectortypes(proargtypes), pg_catalog.concat(pronamespace::pg_catalog.regnamespace, '.'), '')";
+      "pg_catalog.replace(pg_catalog.replace(pg_catalog.oidvectortypes(proargtypes), pg_catalog.concat(pronamespace::pg_catalog.regnamespace, '.'), ''), '\"', '')";
 
   private static final String NAMED =
       """

@@ -16,7 +16,7 @@ public record PostgresExpiry(
   private static final String DESCRIBE =
       """
       SELECT pronamespace::regnamespace::text, relkind = 'p' FROM pg_catalog.pg_class, pg_catalog.pg_proc AS function
-      WHERE pg_class.oid = pg_catalog.to_regclass(?) AND proname = 'outbox_cleanup' AND pg_catalog.oidvectortypes(proargtypes) = 'interval, integer, regclass'
+      WHERE pg_class.oid = pg_catalog.to_regclass(?) AND proname = 'outbox_cleanup' AND proargnames = '{keep, batch, outbox}'
         AND (proowner = relowner OR pg_catalog.pg_function_is_visible(function.oid))
       ORDER BY pronamespace = relnamespace DESC, pg_catalog.pg_function_is_visible(function.oid) DESC LIMIT 1
       """;

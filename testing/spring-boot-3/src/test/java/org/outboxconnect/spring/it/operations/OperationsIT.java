@@ -119,6 +119,19 @@ class OperationsIT {
   }
 
   @Test
+  @ExtendWith(OutputCaptureExtension.class)
+  @SoakOnBoot3
+  void should_start_when_an_upgrade_that_it_does_not_need_is_refused(CapturedOutput log) {
+    SchemaScripts.OUTBOX.scripts().subList(0, 19).forEach(script -> jdbc.execute(script.text()));
+    jdbc.execute("CREATE TABLE outbox_rules (mine int)");
+
+    try (ConfigurableApplicationContext app = Servers.start(App.class, properties)) {
+      assertThat(health(app)).startsWith("UP");
+      assertThat(log).contains("Cannot upgrade the outbox", "your table outbox_rules");
+    }
+  }
+
+  @Test
   @SoakOnBoot3
   void should_find_an_installation_outside_the_search_path() throws Exception {
     SchemaMigrator.migrate(database.dataSource(), SchemaScripts.OUTBOX, "outbox_connect");

@@ -200,7 +200,7 @@ public final class Migrations implements InitializingBean {
             "The role may not upgrade the %s, which works without that. [Hint: run outboxctl install%s]"
                 .formatted(name, scripts == SchemaScripts.INBOX ? " --inbox-only" : ""));
         return false;
-      } else if (isNameTaken(e) && worksWithoutUpgrade(database, scripts, schema)) {
+      } else if (worksWithoutUpgrade(database, scripts, schema)) {
         LOG.warn(
             "Cannot upgrade the %s, which works without that. %s".formatted(name, e.getMessage()));
         return false;
