@@ -24,7 +24,10 @@ class RoutineLintIT {
   private static final Pattern DEFINED =
       Pattern.compile("(?m)^CREATE (?:OR REPLACE )?(?:FUNCTION|PROCEDURE) (\\w+)");
 
-  /** A trigger function that has no trigger yet is checked against the outbox. */
+  /**
+   * A trigger function that has no trigger yet is checked against the outbox. The omitted warning
+   * is raised for every untyped literal that initializes a variable.
+   */
   private static final String FINDINGS =
       """
       SELECT proname, lineno, message FROM pg_proc, lint.plpgsql_check_function_tb(
@@ -33,6 +36,7 @@ class RoutineLintIT {
              ELSE coalesce((SELECT min(tgrelid) FROM pg_trigger WHERE tgfoid = pg_proc.oid), 'outbox'::regclass) END,
         fatal_errors => false, extra_warnings => false)
       WHERE proname = ANY (?::name[]) AND prolang = (SELECT oid FROM pg_language WHERE lanname = 'plpgsql')
+        AND NOT (level = 'warning' AND sqlstate = '42804' AND detail LIKE 'cast "text" value%')
       """;
 
   @Test
