@@ -5,6 +5,10 @@
 -- transactions that are open. Needs wal_level = logical, and a role that may replicate, or a superuser. The
 -- login must be a member of outbox_owner, also if it has changed to another role for this file.
 --
+-- After a slot was lost, it first restores the safety copies. It commits them in batches, so an interrupted run can be
+-- repeated. It pauses while another slot has less than half of max_slot_wal_keep_size left, each time for up to
+-- outbox.recovery_timeout (default here: 2 minutes).
+--
 -- Works on table "outbox", or on that of setting outbox.table_name. The settings outbox.publication_name and
 -- outbox.shards also default to its registered values. Three shards have the slots "outbox_3_0" to "outbox_3_2".
 
@@ -28,6 +32,14 @@ DECLARE
   missing text[] := '{}';
   slot record;
   creation refcursor;
+  own_slots text[] := '{}';
+  ignored_slots text[];
+  has_copies boolean;
+  waiting jsonb;
+  batch bigint;
+  restored bigint := 0;
+  restored_before CONSTANT bigint := coalesce(nullif(pg_catalog.current_setting('outbox.restored_copies', true), '')::bigint, 0);
+  reported_at timestamptz := pg_catalog.clock_timestamp();
 BEGIN
   SET LOCAL search_path = pg_catalog; -- from here on nothing that others have made is used
 
@@ -82,6 +94,7 @@ BEGIN
     END IF;
 
     name := CASE WHEN shards = 1 THEN slot_name ELSE format('%s_%s_%s', slot_name, shards, shard) END;
+    own_slots := own_slots || name;
     SELECT * INTO slot FROM pg_replication_slots AS found WHERE found.slot_name = name;
     IF NOT FOUND THEN
       missing := missing || name;
@@ -105,6 +118,42 @@ BEGIN
       RAISE WARNING 'Slot "%" was created without the failover flag, so it will be missing after a failover.', name
         USING HINT = format('Stop the connector and run: psql -d "replication=database" -c ''ALTER_REPLICATION_SLOT %I (FAILOVER)''. Do not drop the slot: it may hold undelivered events.', name);
     END IF;
+  END LOOP;
+
+  -- Before V25, outbox_slot_gone and outbox_slot_made restore all copies at once.
+  FOR home IN
+    SELECT pronamespace FROM pg_proc WHERE pronamespace = ANY (marks_of) AND proname = 'outbox_await_headroom' AND proowner = owner
+  LOOP
+    EXECUTE format('SET LOCAL ROLE %s', owner);
+    FOREACH name IN ARRAY own_slots LOOP
+      EXECUTE format('SELECT %s.outbox_has_lost_copies($1)', home) INTO has_copies USING name;
+      CONTINUE WHEN NOT has_copies;
+      IF name = ANY (missing) THEN
+        EXECUTE format('SELECT %s.outbox_note_slot_gone($1, $2)', home) USING slot_name::name, shards;
+      END IF;
+      ignored_slots := ignored_slots || name; -- its connector reads it only after the restore
+      batch := NULL;
+      LOOP
+        COMMIT;
+        SET LOCAL search_path = pg_catalog;
+        EXECUTE format('SET LOCAL ROLE %I', callers_role);
+        -- A logical slot releases WAL only at such a record, which the server otherwise writes every 15 seconds.
+        IF waiting IS NOT NULL AND has_function_privilege(to_regprocedure('pg_log_standby_snapshot()'), 'EXECUTE') THEN
+          PERFORM pg_log_standby_snapshot();
+        END IF;
+        EXECUTE format('SET LOCAL ROLE %s', owner);
+        EXIT WHEN batch = 0;
+        EXECUTE format('SELECT * FROM %s.outbox_await_headroom($1, $2)', home) INTO ignored_slots, waiting USING ignored_slots, waiting;
+        CONTINUE WHEN waiting IS NOT NULL;
+        EXECUTE format('SELECT %s.outbox_restore_copies($1, 1000)', home) INTO batch USING name;
+        restored := restored + batch;
+        IF clock_timestamp() > reported_at + interval '10 seconds' THEN
+          RAISE NOTICE 'Restored % safety copies so far.', restored;
+          reported_at := clock_timestamp();
+        END IF;
+      END LOOP;
+    END LOOP;
+    EXECUTE format('SET LOCAL ROLE %I', callers_role);
   END LOOP;
 
   IF cardinality(missing) > 0 THEN
@@ -155,6 +204,10 @@ BEGIN
   END IF;
 
   EXECUTE format('SET LOCAL ROLE %I', callers_role);
+  restored := coalesce(nullif(current_setting('outbox.restored_copies', true), '')::bigint, 0) - restored_before;
+  IF restored > 0 THEN
+    RAISE NOTICE 'Restored % safety copies as fallback rows, which the connector sends before newer events.', restored;
+  END IF;
   PERFORM set_config('search_path', callers_path, true);
 END
 $block$;

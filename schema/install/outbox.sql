@@ -182,6 +182,28 @@ COMMENT ON TABLE outbox_adoption_held IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- A deleted row stays in its index until VACUUM removes it, which a long snapshot prevents. A statement that looks for
+-- the first row would pass all that a drained backlog has left. So the relay notes where each such scan can start.
+--
+-- Losing a bookmark costs only time. An unlogged table writes no WAL, and joins no publication of all tables.
+CREATE UNLOGGED TABLE outbox_bookmarks (
+  subject        text        NOT NULL,
+  scope          text        NOT NULL,
+  basis          text        NOT NULL,
+  start          numeric,
+  noted_at       timestamptz NOT NULL,
+  server_started timestamptz NOT NULL,
+  PRIMARY KEY (subject, scope)
+);
+
+COMMENT ON TABLE outbox_bookmarks IS 'Private: where repeated scans start, so that their cost does not depend on a backlog.';
+COMMENT ON COLUMN outbox_bookmarks.scope IS 'The outbox, shard or slot.';
+COMMENT ON COLUMN outbox_bookmarks.basis IS 'A value that changes when rows may have been added before start, which voids the bookmark.';
+COMMENT ON COLUMN outbox_bookmarks.noted_at IS 'Ten minutes later, the relay scans from the beginning again.';
+COMMENT ON COLUMN outbox_bookmarks.server_started IS 'Voids the bookmark in a dump that is restored on another server.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 CREATE TABLE outbox_slots (
   slot_name         text NOT NULL,
   decodable_with    oid,
@@ -365,6 +387,8 @@ CREATE INDEX outbox_held_fallback ON outbox_held (aggregate_hash, place) WHERE l
 CREATE INDEX outbox_held_event ON outbox_held (event_id);
 
 CREATE INDEX outbox_held_state ON outbox_held (outbox_table, state, committed_at);
+
+CREATE INDEX outbox_held_topic_holders ON outbox_held (outbox_table) WHERE holds_topic AND state = 'parked';
 
 COMMENT ON TABLE outbox_held IS
   'Private: the events that a slot has passed and Kafka has not acknowledged. OutboxCdcSource maintains the rows; operators call outbox_release, outbox_correct or outbox_discard.';
@@ -4008,6 +4032,252 @@ COMMENT ON FUNCTION outbox_unadopted_tables(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_advance_bookmarks(slot text) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  has_held_many CONSTANT boolean := outbox_home.outbox_needs_bookmarks($name$outbox_home.outbox_held$name$::regclass);
+  served outbox_home.outbox_shards;
+BEGIN
+  FOR served IN SELECT * FROM outbox_home.outbox_shards WHERE slot_name = slot AND outbox_home.outbox_is_owned(outbox_table) LOOP
+    PERFORM outbox_home.outbox_advance_flag_bookmark(served.outbox_table, served.shards, served.shard);
+    -- The connectors of all shards share the others.
+    CONTINUE WHEN NOT pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', served.outbox_table::oid::bigint));
+    PERFORM outbox_home.outbox_check_missed(served.outbox_table, true);
+    IF has_held_many THEN
+      PERFORM outbox_home.outbox_advance_held_bookmark(served.outbox_table, 'held'::text, '{parked, queued, topic_denied, topic_missing}'::text[]);
+      PERFORM outbox_home.outbox_advance_held_bookmark(served.outbox_table, 'spilled'::text, '{spilled}'::text[]);
+    END IF;
+  END LOOP;
+  IF has_held_many THEN
+    PERFORM outbox_home.outbox_set_bookmark(
+      'spilled places'::text, slot, outbox_home.outbox_held_basis(true), coalesce(outbox_home.outbox_first_spilled(slot), 0)::numeric, false);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_advance_bookmarks(text) IS
+  'Private: moves the bookmarks of a slot. OutboxCdcSource does that with each heartbeat.';
+
+CREATE FUNCTION outbox_advance_held_bookmark(outbox regclass, of_subject text, states text[]) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
+AS $function$
+DECLARE
+  basis CONSTANT text := outbox_home.outbox_held_basis(of_subject = 'spilled');
+  start numeric := outbox_home.outbox_bookmark(of_subject, outbox::oid::text, basis, false);
+BEGIN
+  IF start IS NULL THEN
+    start := '-infinity'; -- while events are still being added, a scan would be wasted
+  ELSE
+    -- The margin covers the rounding of to_timestamp.
+    SELECT coalesce(extract(epoch FROM min(committed_at)) - 0.001, 'infinity') INTO start
+    FROM unnest(states) AS kind, LATERAL (
+      SELECT committed_at FROM outbox_home.outbox_held
+      WHERE outbox_table = outbox AND state = kind AND committed_at >= to_timestamp(start) ORDER BY committed_at LIMIT 1) AS oldest;
+  END IF;
+  PERFORM outbox_home.outbox_set_bookmark(of_subject, outbox::oid::text, basis, start, false);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_advance_held_bookmark(regclass, text, text[]) IS
+  'Private: part of outbox_advance_bookmarks.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Delivery relies on these bookmarks, so each is proven. A writer locks outbox_fallback before it reads the LSN of its
+-- flag, and keeps the lock until its commit is visible. If nobody has that lock, every flag below an LSN that was read
+-- beforehand is therefore visible to the next statement: that LSN is settled.
+CREATE FUNCTION outbox_advance_flag_bookmark(outbox regclass, shards integer, shard integer) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
+AS $function$
+DECLARE
+  flags CONSTANT regclass := $name$outbox_home.outbox_fallback$name$;
+  scope CONSTANT text := concat_ws(' ', outbox::oid, shards, shard);
+  basis CONSTANT text := outbox_home.outbox_flag_basis(outbox);
+  start CONSTANT pg_lsn := '0/0'::pg_lsn + coalesce(outbox_home.outbox_bookmark('flags'::text, scope, basis, true), 0);
+  wal_end CONSTANT numeric := outbox_home.outbox_wal_end() - '0/0';
+  was_settled CONSTANT numeric := outbox_home.outbox_bookmark('settled flags'::text, scope, basis, true);
+  settled numeric := was_settled;
+  first_flag numeric;
+BEGIN
+  IF NOT outbox_home.outbox_needs_bookmarks(flags) OR current_setting('transaction_isolation') <> 'read committed' THEN
+    RETURN;
+  ELSIF NOT EXISTS (
+    SELECT FROM pg_locks
+    WHERE relation = flags AND mode = 'RowExclusiveLock' AND pid IS DISTINCT FROM pg_backend_pid()
+      AND database = (SELECT oid FROM pg_database WHERE datname = current_database()))
+  THEN
+    settled := wal_end;
+  END IF;
+
+  SELECT lsn - '0/0' INTO first_flag FROM outbox_home.outbox_fallback
+  WHERE outbox_table = outbox AND lsn >= start AND mod(shard_hash, shards) = shard ORDER BY lsn LIMIT 1;
+  IF first_flag IS NULL AND start - '0/0' = was_settled THEN
+    RETURN; -- the previous call has found none either
+  ELSIF settled IS NOT NULL THEN
+    PERFORM outbox_home.outbox_set_bookmark('settled flags'::text, scope, basis, settled, true);
+  END IF;
+  PERFORM outbox_home.outbox_set_bookmark('flags'::text, scope, basis, least(first_flag, coalesce(settled, start - '0/0')), false);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_advance_flag_bookmark(regclass, integer, integer) IS
+  'Private: moves the bookmark of a shard past its delivered fallback rows.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- A bookmark expires first for the relay that maintains it, so that readers never have to scan from the beginning.
+CREATE FUNCTION outbox_bookmark(of_subject text, of_scope text, current_basis text, to_maintain boolean) RETURNS numeric
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
+AS $function$
+DECLARE
+  lifetime CONSTANT interval := CASE WHEN to_maintain THEN interval '10 minutes' ELSE interval '15 minutes' END;
+BEGIN
+  IF pg_is_in_recovery() THEN
+    RETURN NULL; -- a standby cannot read an unlogged table
+  END IF;
+  RETURN (
+    SELECT start FROM outbox_home.outbox_bookmarks
+    WHERE subject = of_subject AND scope = of_scope AND basis = current_basis AND server_started = pg_postmaster_start_time()
+      AND noted_at BETWEEN now() - lifetime AND clock_timestamp());
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_bookmark(text, text, text, boolean) IS
+  'Private: where a scan can start, or NULL if it has to start at the beginning.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Call it in the statement that reads the flags, so that both have one snapshot.
+CREATE FUNCTION outbox_first_flag(outbox regclass, shards integer, shard integer) RETURNS pg_lsn
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  RETURN '0/0'::pg_lsn + coalesce(outbox_home.outbox_bookmark(
+    'flags'::text, concat_ws(' ', outbox::oid, shards, shard), outbox_home.outbox_flag_basis(outbox), false), 0);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_first_flag(regclass, integer, integer) IS
+  'Private: an LSN below which a shard has no fallback row.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_first_held(outbox regclass, state text) RETURNS timestamptz
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  RETURN coalesce(to_timestamp(outbox_home.outbox_bookmark(
+    CASE state WHEN 'spilled' THEN 'spilled' ELSE 'held' END::text, outbox::oid::text, outbox_home.outbox_held_basis(state = 'spilled'), false)), '-infinity');
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_first_held(regclass, text) IS
+  'Private: a time before which no held event in this state was committed.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_first_spilled(slot text) RETURNS bigint
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
+AS $function$
+  SELECT place FROM outbox_home.outbox_held
+  WHERE slot_name = slot AND place < 0 AND place >= (
+    SELECT coalesce(outbox_home.outbox_bookmark('spilled places'::text, slot, outbox_home.outbox_held_basis(true), false), -9223372036854775807)::bigint)
+  ORDER BY place LIMIT 1
+$function$;
+
+COMMENT ON FUNCTION outbox_first_spilled(text) IS 'Private: the place of the first spilled event of a slot, or NULL.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Only recovery adds flags with old LSNs, and it calls outbox_void_flag_bookmarks in the same transaction.
+CREATE FUNCTION outbox_flag_basis(outbox regclass) RETURNS text
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
+AS $function$
+BEGIN
+  IF pg_is_in_recovery() THEN
+    RETURN NULL;
+  END IF;
+  RETURN coalesce((SELECT basis FROM outbox_home.outbox_bookmarks WHERE subject = 'old flags' AND scope = outbox::oid::text), '');
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_flag_basis(regclass) IS 'Private: the basis of the bookmarks in outbox_fallback.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Every event that is held or spilled takes a new place. A change of state keeps its time and its kind.
+CREATE FUNCTION outbox_held_basis(is_spilled boolean) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT concat(pg_relation_filenode($name$outbox_home.outbox_held$name$), ' ', CASE WHEN is_spilled
+    THEN (SELECT sum(last_place) FROM outbox_home.outbox_spills)
+    ELSE (SELECT sum(last_place) FROM outbox_home.outbox_held_slots) END)
+$function$;
+
+COMMENT ON FUNCTION outbox_held_basis(boolean) IS 'Private: the basis of the bookmarks in outbox_held.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_needs_bookmarks(scanned regclass) RETURNS boolean
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  RETURN pg_relation_size(scanned) > 128 * 1024;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_needs_bookmarks(regclass) IS
+  'Private: false for a table that is cheap to read, together with its deleted rows.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- It writes only a change, because a long snapshot would keep every version of the row.
+CREATE FUNCTION outbox_set_bookmark(of_subject text, of_scope text, current_basis text, new_start numeric, renews boolean) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  previous CONSTANT numeric := outbox_home.outbox_bookmark(of_subject, of_scope, current_basis, true);
+BEGIN
+  IF previous = new_start AND NOT renews THEN
+    RETURN;
+  END IF;
+  INSERT INTO outbox_home.outbox_bookmarks AS known (subject, scope, basis, start, noted_at, server_started)
+  VALUES (of_subject, of_scope, current_basis, new_start, now(), pg_postmaster_start_time())
+  ON CONFLICT (subject, scope) DO UPDATE
+  SET basis = excluded.basis, start = excluded.start, server_started = excluded.server_started,
+      noted_at = CASE WHEN renews OR previous IS NULL THEN excluded.noted_at ELSE known.noted_at END;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_set_bookmark(text, text, text, numeric, boolean) IS
+  'Private: moves a bookmark. Read its basis before the scan that finds its start. Unless it is renewed, it keeps its expiry.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_void_flag_bookmarks(outbox regclass) RETURNS void
+LANGUAGE sql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT outbox_home.outbox_set_bookmark('old flags'::text, outbox::oid::text, gen_random_uuid()::text, NULL::numeric, true)
+$function$;
+
+COMMENT ON FUNCTION outbox_void_flag_bookmarks(regclass) IS
+  'Private: makes the next search for fallback rows start at the beginning.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- Before 14.18, 15.13, 16.9 and 17.5, a slot never decodes a table that joins its publication while a transaction has
 -- written to the table. The locks last until the commit that adds the tables.
 CREATE FUNCTION outbox_await_writers(added regclass[]) RETURNS void
@@ -4072,6 +4342,7 @@ BEGIN
   WHERE slot_name = slot AND is_served <> (coalesce(current_setting('outbox.parks', true), '') <> '') AND (NOT is_served OR is_from_relay);
   UPDATE outbox_home.outbox_held_slots SET is_served = NOT is_served
   WHERE slot_name = slot AND is_served <> (current_setting('outbox.parks', true) IS NOT DISTINCT FROM 'true');
+  PERFORM outbox_home.outbox_forget_future_times(slot);
   IF declared_age IS NOT NULL THEN
     PERFORM outbox_home.outbox_track_copies(slot);
     UPDATE outbox_home.outbox_copying
@@ -4197,17 +4468,23 @@ BEGIN
       MESSAGE = format('%s is not a registered outbox of %I.', outbox, current_user),
       HINT = 'Run admin/1_roles.sql for it.';
   END IF;
+  -- Each row is looked up by its key. With a join, outdated statistics can make the planner read the whole backlog.
   EXECUTE format(
     'WITH unflagged AS (
-       DELETE FROM %1$s AS flag USING unnest($2, $3, $4) AS given (lsn, position, id)
-       WHERE flag.outbox_table = $1 AND (flag.lsn, flag.position, flag.id) = (given.lsn, given.position, given.id)
-       RETURNING flag.position, flag.id, flag.retained),
+       DELETE FROM %1$s WHERE ctid = ANY (ARRAY(
+         SELECT flag.ctid FROM unnest($2, $3, $4) AS given (lsn, position, id), LATERAL (
+           SELECT ctid FROM %1$s WHERE (outbox_table, lsn, position, id) = ($1, given.lsn, given.position, given.id) OFFSET 0) AS flag))
+       RETURNING position, id, retained),
      marked AS (
-       UPDATE %2$s AS event SET published_at = now() FROM unflagged
-       WHERE (event.id, event.position) = (unflagged.id, unflagged.position) AND unflagged.retained AND event.published_at IS NULL
-         AND NOT EXISTS (SELECT FROM %3$s AS held WHERE (held.event_id, held.outbox_table) = (event.id, $1) AND held.place + 0 > 0))
-     DELETE FROM %2$s AS event USING unflagged
-     WHERE (event.id, event.position) = (unflagged.id, unflagged.position) AND NOT unflagged.retained',
+       UPDATE %2$s AS event SET published_at = now()
+       WHERE id = ANY (ARRAY(SELECT id FROM unflagged WHERE retained)) AND num_nulls(published_at) = 1
+         AND ((id, position) IN (SELECT id, position FROM unflagged WHERE retained)) IS TRUE
+         AND NOT EXISTS (
+           SELECT FROM %3$s AS held
+           WHERE held.event_id = event.id AND held.outbox_table::oid::bigint = $1::oid::bigint AND held.place + 0 > 0 OFFSET 0))
+     DELETE FROM %2$s
+     WHERE id = ANY (ARRAY(SELECT id FROM unflagged WHERE NOT retained))
+       AND ((id, position) IN (SELECT id, position FROM unflagged WHERE NOT retained)) IS TRUE',
     $name$outbox_home.outbox_fallback$name$, outbox, $name$outbox_home.outbox_held$name$)
   USING outbox, lsns, positions, ids;
 END
@@ -4223,29 +4500,49 @@ RETURNS TABLE (schema_name name, table_name name, flag_lsn pg_lsn, row_position 
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET plan_cache_mode = force_generic_plan
 SET jit = off
 AS $function$
+DECLARE
+  flags CONSTANT regclass := $name$outbox_home.outbox_fallback$name$;
 BEGIN
   -- The connector calls this before it hands over new changes, and there is almost never a flag.
-  IF EXISTS (SELECT FROM outbox_home.outbox_fallback) THEN
-    RETURN QUERY
-    SELECT home.nspname, class.relname, flag.lsn, flag.position, flag.id
-    FROM outbox_home.outbox_shards AS served
-    JOIN pg_class AS class ON class.oid = served.outbox_table
-    JOIN pg_namespace AS home ON home.oid = class.relnamespace,
-    LATERAL (
-      SELECT * FROM outbox_home.outbox_fallback
-      WHERE outbox_table = served.outbox_table AND mod(shard_hash, served.shards) = served.shard
-      ORDER BY outbox_table, lsn, position LIMIT max_rows) AS flag
-    WHERE served.slot_name = slot AND served.relay <> 'polling' AND pg_has_role(class.relowner, 'USAGE')
-      AND outbox_home.outbox_is_published(served.outbox_table, publication)
-    ORDER BY flag.lsn, flag.position LIMIT max_rows;
+  IF NOT outbox_home.outbox_needs_bookmarks(flags) THEN
+    PERFORM FROM outbox_home.outbox_fallback LIMIT 1;
+    IF NOT FOUND THEN
+      RETURN;
+    END IF;
   END IF;
+  RETURN QUERY
+  SELECT home.nspname, class.relname, flag.lsn, flag.position, flag.id
+  FROM outbox_home.outbox_shards AS served
+  JOIN pg_class AS class ON class.oid = served.outbox_table
+  JOIN pg_namespace AS home ON home.oid = class.relnamespace,
+  outbox_home.outbox_next_flags(served.outbox_table, served.shards, served.shard, max_rows) AS flag
+  WHERE served.slot_name = slot AND served.relay <> 'polling' AND pg_has_role(class.relowner, 'USAGE')
+    AND outbox_home.outbox_is_published(served.outbox_table, publication)
+  ORDER BY flag.lsn, flag.position LIMIT max_rows;
 END
 $function$;
 
 COMMENT ON FUNCTION outbox_cdc_fallback(text, text, integer) IS
   'Private: the oldest fallback rows that the connector of a slot has to publish.';
+
+-- Statistics from before an outage show an empty table, and the planner would then sort the whole backlog.
+CREATE FUNCTION outbox_next_flags(outbox regclass, shards integer, shard integer, max_rows integer) RETURNS SETOF outbox_fallback
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp SET enable_sort = off
+AS $function$
+BEGIN
+  RETURN QUERY
+  SELECT * FROM outbox_home.outbox_fallback
+  WHERE outbox_table = outbox AND lsn >= (SELECT outbox_home.outbox_first_flag(outbox, shards, shard)) AND mod(shard_hash, shards) = shard
+  ORDER BY outbox_table, lsn, position LIMIT max_rows;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_next_flags(regclass, integer, integer, integer) IS 'Private: part of outbox_cdc_fallback.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -4351,6 +4648,10 @@ DECLARE
   this_system CONSTANT bigint := (SELECT system_identifier FROM pg_control_system());
   entry outbox_home.outbox_registry;
   published_by text;
+  -- A bookmark shows that this server has examined the flags before.
+  may_have_inherited_flags CONSTANT boolean :=
+    NOT outbox_home.outbox_needs_bookmarks($name$outbox_home.outbox_fallback$name$::regclass)
+    OR outbox_home.outbox_bookmark('inherited flags'::text, slot, cluster, false) IS NULL;
 BEGIN
   -- An outbox that was never given a slot takes the one that reads it.
   FOR entry IN
@@ -4377,11 +4678,19 @@ BEGIN
   WHERE (known.relay_publication, known.relay_cluster) IS DISTINCT FROM (publication, cluster) OR known.relay_lsn IS NULL;
 
   -- The rows of a restored dump or an upgraded cluster are older than everything in this WAL. They keep their order.
-  UPDATE outbox_home.outbox_fallback AS flag SET lsn = '0/0'::pg_lsn + inherited.rank, system_identifier = this_system
-  FROM (
-    SELECT outbox_table, position, id, dense_rank() OVER (ORDER BY lsn) AS rank FROM outbox_home.outbox_fallback
-    WHERE system_identifier <> this_system OR lsn > pg_current_wal_insert_lsn()) AS inherited
-  WHERE (flag.outbox_table, flag.position, flag.id) = (inherited.outbox_table, inherited.position, inherited.id);
+  IF may_have_inherited_flags THEN
+    UPDATE outbox_home.outbox_fallback AS flag SET lsn = '0/0'::pg_lsn + inherited.rank, system_identifier = this_system
+    FROM (
+      SELECT outbox_table, position, id, dense_rank() OVER (ORDER BY lsn) AS rank FROM outbox_home.outbox_fallback
+      WHERE system_identifier <> this_system OR lsn > (SELECT pg_current_wal_insert_lsn())) AS inherited
+    WHERE (flag.outbox_table, flag.position, flag.id) = (inherited.outbox_table, inherited.position, inherited.id);
+    IF FOUND THEN
+      PERFORM outbox_home.outbox_void_flag_bookmarks(outbox_table) FROM outbox_home.outbox_registry;
+    END IF;
+    IF outbox_home.outbox_needs_bookmarks($name$outbox_home.outbox_fallback$name$::regclass) THEN
+      PERFORM outbox_home.outbox_set_bookmark('inherited flags'::text, slot, cluster, 0::numeric, true);
+    END IF;
+  END IF;
 
   FOR entry IN
     SELECT registered.* FROM outbox_home.outbox_registry AS registered JOIN outbox_home.outbox_shards AS shard USING (outbox_table)
@@ -4413,6 +4722,7 @@ BEGIN
       PERFORM outbox_home.outbox_start_marks(entry.outbox_table, entry.slot_name::name, entry.publication_name::name, entry.shards);
     END IF;
   END LOOP;
+  PERFORM outbox_home.outbox_advance_bookmarks(slot);
 END
 $function$;
 
@@ -4574,8 +4884,10 @@ LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
-  after_insert CONSTANT pg_lsn := outbox_home.outbox_wal_end();
+  after_insert pg_lsn;
 BEGIN
+  LOCK TABLE outbox_home.outbox_fallback IN ROW EXCLUSIVE MODE; -- before the LSN, as outbox_advance_flag_bookmark explains
+  after_insert := outbox_home.outbox_wal_end();
   INSERT INTO outbox_home.outbox_fallback (outbox_table, lsn, position, id, shard_hash, system_identifier, retained)
   SELECT outbox, after_insert, event.position, event.id, hashtextextended(event.aggregate_id, 0) & 9223372036854775807,
          server.system_identifier, is_retained
@@ -4940,6 +5252,10 @@ AS $function$
 DECLARE
   position_now record;
   passed_from pg_lsn;
+  served outbox_home.outbox_shards;
+  scope text;
+  start pg_lsn;
+  batch record;
 BEGIN
   restored := outbox_home.outbox_restore_copies(slot, max_rows);
   -- A transaction that wrote before restart_lsn has committed before confirmed_flush_lsn. The slot is read first, so
@@ -4949,14 +5265,21 @@ BEGIN
   SELECT read_from INTO passed_from FROM outbox_home.outbox_copying JOIN outbox_home.outbox_slots USING (slot_name) JOIN pg_control_system() USING (system_identifier)
   WHERE slot_name = slot AND relay_lsn >= position_now.confirmed_flush_lsn;
 
-  DELETE FROM outbox_home.outbox_copies WHERE ctid = ANY (ARRAY(
-    SELECT passed.ctid FROM outbox_home.outbox_shards AS served, LATERAL (
-      SELECT ctid FROM outbox_home.outbox_copies AS copy
-      WHERE (copy.outbox_table, copy.shards, copy.shard) = (served.outbox_table, served.shards, served.shard)
-        AND lsn >= passed_from AND lsn < position_now.restart_lsn
-      ORDER BY lsn LIMIT max_rows) AS passed
-    WHERE slot_name = slot));
-  GET DIAGNOSTICS deleted = ROW_COUNT;
+  deleted := 0;
+  FOR served IN SELECT * FROM outbox_home.outbox_shards WHERE slot_name = slot AND passed_from IS NOT NULL LOOP
+    scope := concat_ws(' ', served.outbox_table::oid, served.shards, served.shard);
+    start := greatest(passed_from, '0/0'::pg_lsn + outbox_home.outbox_bookmark('passed copies'::text, scope, passed_from::text, true));
+    WITH passed AS (
+      DELETE FROM outbox_home.outbox_copies WHERE ctid = ANY (ARRAY(
+        SELECT row_id FROM outbox_home.outbox_next_copies(served.outbox_table, served.shards, served.shard, start, position_now.restart_lsn, max_rows)))
+      RETURNING lsn)
+    SELECT count(*) AS copies, max(lsn) AS last_lsn INTO batch FROM passed;
+    deleted := deleted + batch.copies;
+    IF restored = 0 AND outbox_home.outbox_needs_bookmarks($name$outbox_home.outbox_copies$name$::regclass) THEN
+      start := greatest(start, coalesce(batch.last_lsn, position_now.restart_lsn));
+      PERFORM outbox_home.outbox_set_bookmark('passed copies'::text, scope, passed_from::text, start - '0/0', false);
+    END IF;
+  END LOOP;
 END
 $function$;
 
@@ -4969,9 +5292,9 @@ CREATE FUNCTION outbox_copies_since(outbox regclass) RETURNS timestamptz
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
 AS $function$
-  SELECT min(written_at) FROM outbox_home.outbox_shards AS served, LATERAL (
-    SELECT written_at FROM outbox_home.outbox_copies AS copy
-    WHERE (copy.outbox_table, copy.shards, copy.shard) = (outbox, served.shards, served.shard) ORDER BY lsn LIMIT 1) AS oldest
+  SELECT min(written_at) FROM outbox_home.outbox_shards AS served LEFT JOIN outbox_home.outbox_copying USING (slot_name),
+    outbox_home.outbox_bookmark('passed copies'::text, concat_ws(' ', outbox::oid, shards, shard), read_from::text, false) AS start,
+    outbox_home.outbox_next_copies(outbox, shards, shard, '0/0'::pg_lsn + coalesce(start, 0), 'FFFFFFFF/FFFFFFFF'::pg_lsn, 1)
   WHERE served.outbox_table = outbox
 $function$;
 
@@ -5010,6 +5333,23 @@ COMMENT ON FUNCTION outbox_end_copying(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Otherwise they would look like progress once the clock has reached them.
+CREATE FUNCTION outbox_forget_future_times(slot text) RETURNS void
+LANGUAGE sql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  DELETE FROM outbox_home.outbox_heartbeat WHERE slot_name = slot AND beat_at > (SELECT clock_timestamp());
+  -- Writers keep copying until Kafka has acknowledged something newer.
+  UPDATE outbox_home.outbox_copying AS state
+  SET enabled_at = clock_timestamp(), forced_at = clock_timestamp(), acknowledged_at = NULL, spilled_at = NULL
+  WHERE slot_name = slot AND outbox_home.outbox_has_future_times(state);
+$function$;
+
+COMMENT ON FUNCTION outbox_forget_future_times(text) IS
+  'Private: discards the times of a slot that were stored before the clock was set back.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 CREATE FUNCTION outbox_has_copies(slot text) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
@@ -5023,6 +5363,40 @@ COMMENT ON FUNCTION outbox_has_copies(text) IS 'Private: whether an outbox of a 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- outboxctl spill sets forced_at one second ahead.
+CREATE FUNCTION outbox_has_future_times(state outbox_copying) RETURNS boolean
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  RETURN coalesce(
+    greatest(state.enabled_at, state.acknowledged_at, state.spilled_at, state.forced_at - interval '1 second') > clock_timestamp(), false);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_has_future_times(outbox_copying) IS
+  'Private: whether the server''s clock has been set back since these times were stored. They then prove nothing.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_has_lost_copies(slot text) RETURNS boolean
+LANGUAGE sql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT EXISTS (
+    SELECT FROM outbox_home.outbox_shards AS served
+    LEFT JOIN pg_replication_slots AS s ON s.slot_name = slot AND s.database = current_database() AND s.wal_status <> 'lost'
+    LEFT JOIN outbox_home.outbox_copying AS state ON state.slot_name = slot AND s.slot_name IS NOT NULL AND outbox_home.outbox_slot_skip(slot) IS NULL,
+    outbox_home.outbox_next_copies(
+      outbox_table, shards, shard, '0/0'::pg_lsn, coalesce(state.read_from, s.confirmed_flush_lsn, 'FFFFFFFF/FFFFFFFF'), 1)
+    WHERE served.slot_name = slot)
+$function$;
+
+COMMENT ON FUNCTION outbox_has_lost_copies(text) IS
+  'Private: whether a missing or moved slot has left safety copies to restore. It changes nothing.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 CREATE FUNCTION outbox_needs_copies(slots text[], copy_after interval) RETURNS boolean
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET jit = off
@@ -5031,8 +5405,10 @@ DECLARE
   state outbox_home.outbox_copying;
 BEGIN
   FOR state IN SELECT * FROM outbox_home.outbox_copying WHERE slot_name = ANY (slots) LOOP
+    CONTINUE WHEN state.healthy_age IS NULL;
     -- A writer keeps the answer for a second.
-    CONTINUE WHEN (clock_timestamp() + interval '1 second' >= outbox_home.outbox_copying_starts(state, copy_after)) IS NOT TRUE;
+    CONTINUE WHEN NOT outbox_home.outbox_has_future_times(state)
+      AND (clock_timestamp() + interval '1 second' >= outbox_home.outbox_copying_starts(state, copy_after)) IS NOT TRUE;
     CONTINUE WHEN state.system_identifier <> (pg_control_system()).system_identifier;
     -- Debezium's own class has taken the slot. Without a heartbeat query, it would never end the copying.
     CONTINUE WHEN EXISTS (
@@ -5047,6 +5423,21 @@ $function$;
 
 COMMENT ON FUNCTION outbox_needs_copies(text[], interval) IS
   'Private: whether the relay of one of these slots is behind.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_next_copies(outbox regclass, of_shards integer, of_shard integer, start pg_lsn, before pg_lsn, max_rows integer)
+RETURNS TABLE (row_id tid, lsn pg_lsn, written_at timestamptz, bytes integer)
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
+AS $function$
+  SELECT ctid, lsn, written_at, pg_column_size(event) FROM outbox_home.outbox_copies
+  WHERE outbox_table = outbox AND shards = of_shards AND shard = of_shard AND lsn >= start AND lsn < before
+  ORDER BY lsn, tiebreaker LIMIT max_rows
+$function$;
+
+COMMENT ON FUNCTION outbox_next_copies(regclass, integer, integer, pg_lsn, pg_lsn, integer) IS
+  'Private: the first safety copies of a shard between two LSNs, read by the index whatever the statistics say.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -5083,7 +5474,10 @@ BEGIN
   FOR served IN SELECT * FROM outbox_home.outbox_shards WHERE slot_name = slot AND outbox_home.outbox_is_owned(outbox_table) LOOP
     UPDATE outbox_home.outbox_copies
     SET shards = served.shards, shard = mod(hashtextextended(event ->> 'aggregate_id', 0) & 9223372036854775807, served.shards)
-    WHERE outbox_table = served.outbox_table AND (shards BETWEEN 1 AND served.shards - 1 OR shards > served.shards);
+    WHERE outbox_table = served.outbox_table AND shards = ANY (ARRAY(SELECT generate_series(1, 64) EXCEPT SELECT served.shards));
+    IF FOUND THEN
+      DELETE FROM outbox_home.outbox_bookmarks WHERE subject IN ('restored copies', 'passed copies');
+    END IF;
     -- The events of a restored dump or an upgraded cluster are older than everything in this WAL.
     restored := restored + outbox_home.outbox_restore_shard(
       slot, served.outbox_table, served.shards, served.shard, due_before, max_rows,
@@ -5092,6 +5486,10 @@ BEGIN
 
   IF state.system_identifier <> this_system AND (max_rows IS NULL OR restored = 0) THEN
     DELETE FROM outbox_home.outbox_copying WHERE slot_name = slot;
+  END IF;
+  IF restored > 0 THEN -- recovery reports the total of its session
+    PERFORM set_config(
+      'outbox.restored_copies', (coalesce(nullif(current_setting('outbox.restored_copies', true), '')::bigint, 0) + restored)::text, false);
   END IF;
   RETURN restored;
 END
@@ -5107,8 +5505,8 @@ LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
   SELECT greatest(
-    (SELECT max(acknowledged) FROM outbox_home.outbox_heartbeat WHERE slot_name = slot),
-    (SELECT spilled_at FROM outbox_home.outbox_copying WHERE slot_name = slot))
+    (SELECT max(acknowledged) FROM outbox_home.outbox_heartbeat WHERE slot_name = slot AND beat_at <= clock_timestamp()),
+    (SELECT spilled_at FROM outbox_home.outbox_copying WHERE slot_name = slot AND spilled_at <= clock_timestamp()))
 $function$;
 
 COMMENT ON FUNCTION outbox_secured_until(text) IS
@@ -5143,6 +5541,7 @@ BEGIN
   DELETE FROM outbox_home.outbox_copy_times WHERE outbox_table = outbox;
   INSERT INTO outbox_home.outbox_copy_times (outbox_table, copy_after) SELECT outbox, duration WHERE after <> 'default';
   IF outbox_home.outbox_template_copy_setting(outbox) IS DISTINCT FROM previous THEN
+    PERFORM outbox_home.outbox_forget_future_times(slot_name) FROM outbox_home.outbox_shards WHERE outbox_table = outbox;
     UPDATE outbox_home.outbox_copying SET enabled_at = clock_timestamp()
     WHERE slot_name IN (SELECT slot_name FROM outbox_home.outbox_shards WHERE outbox_table = outbox);
   END IF;
@@ -5550,7 +5949,7 @@ AS $function$
     ('topic_denied', 'Events of %s are held, because the connector may not write to topic "%s". Grant its producer Write on that topic; they then follow in order.'),
     ('topic_missing', 'Events of %s are held, because topic "%s" does not exist and nothing creates it. Create it; they then follow in order.')
   ) AS waiting (state, text),
-  LATERAL (SELECT topic, event_id FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = waiting.state ORDER BY committed_at LIMIT 1) AS held
+  outbox_home.outbox_oldest_held(outbox, waiting.state) AS held
   UNION ALL
   SELECT 'topic_held', format(
     'All events of %s for topic "%s" are held, because several have failed with %s. They follow when event %s is retried or discarded.',
@@ -6137,12 +6536,16 @@ AS $function$
     ('function', 'outbox_adoption_waiting_index', 'outbox_adoptions'),
     ('function', 'outbox_adoption_warn_order', 'outbox_adoptions'),
     ('table', 'outbox_adoptions', 'source_table, outbox_table, id, columns, constants, header_columns, backlog, slot_name, publication_name, state, source_schema, source_name, waiting, waiting_columns, order_by, send_updates, send_early, tracking, presumed_sent, has_gap, is_salted, trigger_version'),
+    ('function', 'outbox_advance_bookmarks', 'text'),
+    ('function', 'outbox_advance_flag_bookmark', 'regclass, integer, integer'),
+    ('function', 'outbox_advance_held_bookmark', 'regclass, text, text[]'),
     ('function', 'outbox_age', 'timestamp with time zone'),
     ('function', 'outbox_align_owners', ''),
     ('function', 'outbox_allow_binary', 'regclass'),
     ('function', 'outbox_allow_topics', 'text[], regclass'),
     ('function', 'outbox_allow_untyped', 'regclass'),
     ('function', 'outbox_alter_each', 'regprocedure'),
+    ('function', 'outbox_await_headroom', 'text[], jsonb'),
     ('function', 'outbox_await_slot', 'text'),
     ('function', 'outbox_await_transactions', 'text'),
     ('function', 'outbox_await_writers', 'regclass[]'),
@@ -6150,6 +6553,8 @@ AS $function$
     ('function', 'outbox_beat', 'text, timestamp with time zone'),
     ('function', 'outbox_begin_repair', 'text'),
     ('function', 'outbox_begin_retirement', 'text, text'),
+    ('function', 'outbox_bookmark', 'text, text, text, boolean'),
+    ('table', 'outbox_bookmarks', 'subject, scope, basis, start, noted_at, server_started'),
     ('function', 'outbox_cdc_check', 'text, text'),
     ('function', 'outbox_cdc_confirm', 'text, pg_lsn'),
     ('function', 'outbox_cdc_confirm_reads', 'text, pg_lsn, oid[], pg_lsn[]'),
@@ -6185,6 +6590,7 @@ AS $function$
     ('function', 'outbox_check_adoptions', ''),
     ('function', 'outbox_check_arguments', 'text, integer, regclass'),
     ('function', 'outbox_check_event', 'oid, text, text, text, jsonb, jsonb, timestamp with time zone'),
+    ('function', 'outbox_check_missed', 'regclass, boolean'),
     ('function', 'outbox_check_names', 'text, text, text, integer'),
     ('function', 'outbox_cleanup', 'interval, integer, regclass'),
     ('function', 'outbox_cleanup_adopted', 'regclass, timestamp with time zone, integer'),
@@ -6200,6 +6606,8 @@ AS $function$
     ('function', 'outbox_copying_starts', 'outbox_copying, interval'),
     ('function', 'outbox_correct', 'uuid, jsonb, regclass'),
     ('function', 'outbox_correct_pending', 'regclass, uuid[], bigint[], boolean, text[], text[], text[], jsonb[], jsonb[]'),
+    ('function', 'outbox_count_fallback', 'regclass, integer'),
+    ('function', 'outbox_count_held', 'regclass, text[]'),
     ('function', 'outbox_count_unsent', 'outbox_adoptions'),
     ('function', 'outbox_create', 'text, text, text, text, integer'),
     ('function', 'outbox_create_aliases', 'outbox_adoptions'),
@@ -6212,6 +6620,7 @@ AS $function$
     ('function', 'outbox_create_table', 'regclass, text, text'),
     ('function', 'outbox_create_wrapper', 'regclass, text, text, text, text, text'),
     ('function', 'outbox_describe_adoption', 'outbox_adoptions'),
+    ('function', 'outbox_direct_writers', 'regclass'),
     ('function', 'outbox_discard', 'uuid[], regclass'),
     ('function', 'outbox_discard_pending', 'regclass, uuid[], bigint[], boolean'),
     ('function', 'outbox_discard_stale_marks', 'regclass'),
@@ -6224,6 +6633,7 @@ AS $function$
     ('function', 'outbox_end_repair', 'text, text'),
     ('function', 'outbox_end_retirement', 'text, integer'),
     ('function', 'outbox_entry', 'regclass'),
+    ('function', 'outbox_estimate', 'regclass, regclass, text'),
     ('function', 'outbox_event_id', 'uuid, text'),
     ('function', 'outbox_event_of_message', 'regclass, bytea, timestamp with time zone'),
     ('function', 'outbox_event_of_row', 'regclass, jsonb'),
@@ -6232,7 +6642,12 @@ AS $function$
     ('table', 'outbox_fallback', 'outbox_table, lsn, position, id, shard_hash, system_identifier, retained'),
     ('function', 'outbox_filter_obstacle', 'regclass, text, text'),
     ('function', 'outbox_find_problem', 'regclass'),
+    ('function', 'outbox_first_flag', 'regclass, integer, integer'),
+    ('function', 'outbox_first_held', 'regclass, text'),
+    ('function', 'outbox_first_spilled', 'text'),
+    ('function', 'outbox_flag_basis', 'regclass'),
     ('function', 'outbox_flag_fallback', 'regclass, bigint[], uuid[], text[], boolean'),
+    ('function', 'outbox_forget_future_times', 'text'),
     ('function', 'outbox_forget_slots', 'text[]'),
     ('function', 'outbox_function_name', 'regclass, text'),
     ('table', 'outbox_gap_starts', 'outbox_table, since, until, noted_at'),
@@ -6240,8 +6655,11 @@ AS $function$
     ('function', 'outbox_generate_writers', 'outbox_registry'),
     ('function', 'outbox_grants', 'regclass'),
     ('function', 'outbox_has_copies', 'text'),
+    ('function', 'outbox_has_future_times', 'outbox_copying'),
+    ('function', 'outbox_has_lost_copies', 'text'),
     ('table', 'outbox_heartbeat', 'slot_name, beat_at, lsn, system_identifier, acknowledged'),
     ('table', 'outbox_held', 'slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts, first_at, last_at, is_refused, holds_topic, column_names, column_types, column_texts, bytes, transaction_id, relation, change'),
+    ('function', 'outbox_held_basis', 'boolean'),
     ('function', 'outbox_held_problem', 'regclass'),
     ('table', 'outbox_held_slots', 'slot_name, relay_session, is_served, last_place, session_place, operator_changes'),
     ('function', 'outbox_highest_position', 'regclass'),
@@ -6255,6 +6673,7 @@ AS $function$
     ('function', 'outbox_is_replaying', 'regclass, bigint'),
     ('function', 'outbox_is_replaying_day', 'regclass, timestamp with time zone, timestamp with time zone'),
     ('function', 'outbox_last_position', 'regclass'),
+    ('function', 'outbox_last_restored_position', 'regclass'),
     ('function', 'outbox_list_adopted', 'outbox_adoptions, text, text[]'),
     ('function', 'outbox_map_adoption', 'regclass, regclass, jsonb, jsonb, text[], text, text'),
     ('function', 'outbox_map_columns', 'regclass, jsonb, jsonb'),
@@ -6269,10 +6688,14 @@ AS $function$
     ('function', 'outbox_missed_rows', 'regclass'),
     ('function', 'outbox_need_owned', 'regclass'),
     ('function', 'outbox_need_parked_table', 'text, regclass'),
+    ('function', 'outbox_needs_bookmarks', 'regclass'),
     ('function', 'outbox_needs_copies', 'text[], interval'),
+    ('function', 'outbox_next_copies', 'regclass, integer, integer, pg_lsn, pg_lsn, integer'),
+    ('function', 'outbox_next_flags', 'regclass, integer, integer, integer'),
     ('function', 'outbox_note_gap', 'text, text'),
     ('function', 'outbox_note_partition_ends', 'regclass'),
     ('function', 'outbox_note_payloads', 'regclass, text, boolean'),
+    ('function', 'outbox_note_slot_gone', 'name, integer'),
     ('function', 'outbox_note_slot_skip', 'text'),
     ('function', 'outbox_note_topics', 'regclass, text, text[]'),
     ('function', 'outbox_note_undecodable', 'text'),
@@ -6280,6 +6703,7 @@ AS $function$
     ('function', 'outbox_notify', 'boolean, regclass'),
     ('function', 'outbox_notify_relay', ''),
     ('function', 'outbox_object_names', ''),
+    ('function', 'outbox_oldest_held', 'regclass, text'),
     ('function', 'outbox_parked_table', 'regclass'),
     ('table', 'outbox_partition_ends', 'partition, ends, cluster, lsn, noted_at'),
     ('function', 'outbox_partition_kept_because', 'regclass, regclass, name[]'),
@@ -6295,6 +6719,7 @@ AS $function$
     ('function', 'outbox_properties', 'text'),
     ('function', 'outbox_prove_slot', 'text, text, boolean'),
     ('function', 'outbox_prune_flags', 'regclass'),
+    ('function', 'outbox_prune_polled_flags', 'regclass'),
     ('function', 'outbox_publication_entry', 'regclass, name, integer'),
     ('table', 'outbox_quarantine_resolved', 'record, outcome, resolved_at'),
     ('table', 'outbox_quarantined', 'table_name, event_id, column_texts'),
@@ -6351,6 +6776,7 @@ AS $function$
     ('function', 'outbox_save_adoption', 'outbox_adoptions'),
     ('function', 'outbox_secure_objects', 'text[]'),
     ('function', 'outbox_secured_until', 'text'),
+    ('function', 'outbox_set_bookmark', 'text, text, text, numeric, boolean'),
     ('function', 'outbox_set_copy_after', 'text, regclass'),
     ('function', 'outbox_set_relay', 'text, boolean, regclass'),
     ('function', 'outbox_shard_filter', 'integer, integer'),
@@ -6366,7 +6792,7 @@ AS $function$
     ('function', 'outbox_spill_obstacle', 'text'),
     ('table', 'outbox_spills', 'slot_name, relay_session, is_served, obstacle, checked_at, last_place, last_lsn, last_transaction, last_micros, offset_micros, system_identifier, inherited_place'),
     ('function', 'outbox_start_marks', 'regclass, name, name, integer'),
-    ('view', 'outbox_status', 'outbox_table, relay, slot_name, publication_name, shards, messages, max_event_age, fallback_rows, problem, possible_gap, possible_gap_at, slots, relay_delay, heartbeat_age, fallback_age, parked_events, parked_event_id, parked_reason, publish_errors, last_publish_error, last_publish_error_at, quarantined_events, problem_code'),
+    ('view', 'outbox_status', 'outbox_table, relay, slot_name, publication_name, shards, messages, max_event_age, fallback_rows, problem, possible_gap, possible_gap_at, slots, relay_delay, heartbeat_age, fallback_age, parked_events, parked_event_id, parked_reason, publish_errors, last_publish_error, last_publish_error_at, quarantined_events, problem_code, fallback_rows_estimated, parked_events_estimated, unfinished_check'),
     ('function', 'outbox_take_slot', 'outbox_adoptions'),
     ('function', 'outbox_takeover_problem', 'text, text'),
     ('function', 'outbox_template_append', 'regclass, text, regproc'),
@@ -6396,6 +6822,7 @@ AS $function$
     ('function', 'outbox_unadopted_tables', 'text'),
     ('table', 'outbox_unmarked', 'outbox_table, position, id, created_at'),
     ('function', 'outbox_uuidv7', ''),
+    ('function', 'outbox_void_flag_bookmarks', 'regclass'),
     ('function', 'outbox_wal_end', '')
   ), home AS (SELECT to_regnamespace($name$outbox_home$name$) AS schema)
   SELECT kind, name::name, CASE WHEN kind IN ('function', 'procedure') THEN signature END,
@@ -6422,7 +6849,7 @@ CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 24 -- of Outbox Connect
+  SELECT 25 -- of Outbox Connect
 $function$;
 
 COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the last outbox migration that this schema has.';
@@ -7314,13 +7741,49 @@ BEGIN
     PERFORM outbox_home.outbox_set_relay(CASE registered WHEN 'cdc' THEN 'switching' ELSE 'polling' END::text, false, outbox);
   END IF;
   PERFORM outbox_home.outbox_note_payloads(outbox, 'polling relay'::text, carries_bytes);
-  PERFORM outbox_home.outbox_prune_flags(outbox);
+  PERFORM outbox_home.outbox_prune_polled_flags(outbox);
   RETURN outbox_home.outbox_relay_problem(outbox);
 END
 $function$;
 
 COMMENT ON FUNCTION outbox_polling_register(regclass, boolean) IS
   'Private: registers the polling relay, and returns a warning for its log or NULL.';
+
+-- It stops after a page whose rows are all still waiting, and the next call continues behind that page.
+CREATE FUNCTION outbox_prune_polled_flags(outbox regclass) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
+AS $function$
+DECLARE
+  page CONSTANT integer := 1000;
+  max_pages CONSTANT integer := 300;
+  resumed CONSTANT bigint := outbox_home.outbox_bookmark('polled flags'::text, outbox::oid::text, ''::text, true);
+  after bigint := coalesce(resumed, -9223372036854775807);
+  examined bigint;
+  pruned bigint;
+BEGIN
+  IF NOT pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', outbox::oid::bigint)) THEN
+    RETURN; -- another task is doing it
+  END IF;
+  FOR number IN 1 .. max_pages LOOP
+    EXECUTE format(
+      'WITH page AS (SELECT ctid, position, id FROM %1$s WHERE outbox_table = $1 AND position > $2 ORDER BY position LIMIT $3),
+       pruned AS (
+         DELETE FROM %1$s WHERE ctid = ANY (ARRAY(
+           SELECT ctid FROM page
+           WHERE NOT EXISTS (SELECT FROM %2$s WHERE id = page.id AND position = page.position AND published_at IS NULL OFFSET 0)))
+         RETURNING 1)
+       SELECT count(*), max(position), (SELECT count(*) FROM pruned) FROM page', $name$outbox_home.outbox_fallback$name$, outbox)
+    INTO examined, after, pruned USING outbox, after, page;
+    EXIT WHEN examined < page OR pruned = 0;
+  END LOOP;
+  IF examined = page OR resumed IS NOT NULL THEN
+    PERFORM outbox_home.outbox_set_bookmark('polled flags'::text, outbox::oid::text, ''::text, CASE WHEN examined = page THEN after END::numeric, true);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_prune_polled_flags(regclass) IS 'Private: outbox_prune_flags for a caller that repeats.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -7348,6 +7811,43 @@ $function$;
 
 COMMENT ON FUNCTION outbox_release(uuid[], regclass) IS
   'Makes the relay retry these parked events, or all of them, and resets their attempts. Returns their number.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Restoring writes WAL, which every slot of the server has to retain. A slot whose reader runs releases it after a while.
+-- One that has not moved by the deadline is not waited for again.
+CREATE FUNCTION outbox_await_headroom(INOUT ignored text[], INOUT waiting jsonb)
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  reserve CONSTANT bigint := pg_size_bytes(current_setting('max_slot_wal_keep_size')) / 2;
+  patience CONSTANT interval := coalesce(nullif(current_setting('outbox.recovery_timeout', true), ''), '2 minutes');
+  endangered CONSTANT jsonb := (
+    SELECT jsonb_object_agg(slot_name, restart_lsn) FROM pg_replication_slots WHERE safe_wal_size < reserve AND slot_name <> ALL (ignored));
+  slot text;
+BEGIN
+  IF endangered IS NULL THEN
+    waiting := NULL;
+  ELSIF waiting IS NULL THEN
+    waiting := jsonb_build_object('until', clock_timestamp() + patience, 'slots', endangered);
+    RAISE NOTICE 'Waiting up to % for these slots to release WAL, because restoring more could invalidate them: %.',
+      patience, (SELECT string_agg(name, ', ') FROM jsonb_object_keys(endangered) AS name);
+  ELSIF clock_timestamp() < (waiting ->> 'until')::timestamptz THEN
+    PERFORM pg_sleep(0.25);
+  ELSE
+    FOR slot IN SELECT key FROM jsonb_each(endangered) WHERE value = waiting -> 'slots' -> key LOOP
+      ignored := ignored || slot;
+      RAISE WARNING 'Slot "%" has released no WAL for %, so the restore continues, and may invalidate it.', slot, patience
+        USING HINT = 'To keep that slot, interrupt this, start its reader or raise max_slot_wal_keep_size, and repeat the recovery.';
+    END LOOP;
+    waiting := NULL;
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_await_headroom(text[], jsonb) IS
+  'Private: one step of waiting until the other slots have half of their WAL limit left. Repeat it with its results until waiting is NULL.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -7497,7 +7997,7 @@ DECLARE
   is_gone CONSTANT boolean := NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot);
 BEGIN
   IF is_gone THEN
-    PERFORM outbox_home.outbox_slot_gone(slot::name, 1);
+    PERFORM outbox_home.outbox_note_slot_gone(slot::name, 1); -- admin/3_slot.sql restores the copies, in batches
   ELSE
     PERFORM outbox_home.outbox_note_slot_skip(slot);
     INSERT INTO outbox_home.outbox_slots (slot_name, decodable_with)
@@ -7609,6 +8109,33 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_note_gap(text, text) IS 'Private: records a possible gap for the outboxes of a slot.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_note_slot_gone(slot name, shards integer) RETURNS boolean
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  gone text;
+  was_known boolean := false;
+BEGIN
+  FOR gone IN
+    DELETE FROM outbox_home.outbox_slots AS known
+    WHERE known.slot_name IN (SELECT outbox_home.outbox_shard_name(slot::text, shards, shard) FROM generate_series(0, shards - 1) AS shard)
+      AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = known.slot_name AND s.wal_status <> 'lost')
+    RETURNING known.slot_name
+  LOOP
+    PERFORM outbox_home.outbox_record_gap(gone, format('slot "%s" was dropped or invalidated, with any events that it had not delivered', gone), true);
+    was_known := true;
+  END LOOP;
+  DELETE FROM outbox_home.outbox_marks AS mark WHERE mark.slot_name = slot AND mark.shards = outbox_note_slot_gone.shards;
+  RETURN FOUND OR was_known;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_note_slot_gone(name, integer) IS
+  'Private: outbox_slot_gone without restoring, so that the gap can be committed first.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -7729,6 +8256,7 @@ DECLARE
   noted CONSTANT timestamptz := clock_timestamp();
   entry outbox_home.outbox_registry;
   copied_since timestamptz;
+  direct_writers text;
 BEGIN
   FOR entry IN
     SELECT registered.* FROM outbox_home.outbox_registry AS registered JOIN outbox_home.outbox_shards AS shard USING (outbox_table)
@@ -7743,18 +8271,21 @@ BEGIN
     FROM outbox_home.outbox_copying AS state,
       outbox_home.outbox_copying_starts(state, (SELECT copy_after FROM outbox_home.outbox_copy_times WHERE outbox_table = entry.outbox_table)) AS starts
     WHERE is_slot_loss AND slot_name = slot AND starts IS NOT NULL AND relay_cluster = outbox_home.outbox_cluster()
+      AND NOT outbox_home.outbox_has_future_times(state)
       -- The migration may have been unable to regenerate the write functions.
       AND EXISTS (
         SELECT FROM pg_class JOIN pg_proc ON pronamespace = relnamespace AND proname = (relname || '_write')::name
-        WHERE pg_class.oid = entry.outbox_table AND strpos(prosrc, outbox_home.outbox_template_copy_setting(entry.outbox_table)) > 0)
-      -- Whoever may delete rows can write transient events without the functions, and so without copies.
-      AND NOT EXISTS (
-        SELECT FROM pg_class, aclexplode(relacl) AS granted
-        WHERE oid = entry.outbox_table AND privilege_type = 'DELETE' AND grantee <> relowner
-          AND pg_get_userbyid(grantee) !~ '^outbox_housekeeper(_|$)');
+        WHERE pg_class.oid = entry.outbox_table AND strpos(prosrc, outbox_home.outbox_template_copy_setting(entry.outbox_table)) > 0);
+    direct_writers := CASE WHEN copied_since IS NOT NULL THEN outbox_home.outbox_direct_writers(entry.outbox_table) END;
+    IF direct_writers IS NOT NULL THEN
+      copied_since := NULL;
+    END IF;
     CONTINUE WHEN copied_since <= outbox_home.outbox_secured_until(slot);
 
-    UPDATE outbox_home.outbox_registry SET possible_gap = reason, possible_gap_at = noted WHERE outbox_table = entry.outbox_table;
+    UPDATE outbox_home.outbox_registry
+    SET possible_gap = concat(reason, ', and events have no safety copies if they were written with INSERT and DELETE, as these roles can: ' || direct_writers),
+        possible_gap_at = noted
+    WHERE outbox_table = entry.outbox_table;
     INSERT INTO outbox_home.outbox_gap_starts (outbox_table, since)
     SELECT entry.outbox_table, min(secured) FROM outbox_home.outbox_shards, outbox_home.outbox_secured_until(slot_name) AS secured
     WHERE outbox_table = entry.outbox_table AND entry.possible_gap IS NULL AND outbox_home.outbox_is_plain_name(entry.publication_name)
@@ -7772,6 +8303,30 @@ $function$;
 
 COMMENT ON FUNCTION outbox_record_gap(text, text, boolean) IS
   'Private: records a possible gap for the outboxes of a slot. If the slot has lost its events, the gap omits the time with safety copies, and those become due.';
+
+-- Membership counts even without inheritance, because of SET ROLE. A superuser can bypass every check of ours, so one
+-- counts only through the roles that were granted to it.
+CREATE FUNCTION outbox_direct_writers(outbox regclass) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  WITH RECURSIVE acting (login, role) AS (
+    SELECT oid, oid FROM pg_roles WHERE rolcanlogin
+    UNION
+    SELECT login, roleid FROM acting JOIN pg_auth_members AS membership ON member = role
+    -- From PostgreSQL 16 on, the creator of a role is a member that can only administer it.
+    WHERE NOT to_jsonb(membership) @> '{"inherit_option": false, "set_option": false}'),
+  writers (name) AS (
+    SELECT login::regrole::text FROM acting JOIN pg_roles ON pg_roles.oid = role WHERE NOT rolsuper
+    GROUP BY login HAVING bool_or(has_any_column_privilege(role, outbox, 'INSERT')) AND bool_or(has_table_privilege(role, outbox, 'DELETE'))
+    UNION
+    SELECT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END FROM pg_class, aclexplode(relacl)
+    WHERE oid = outbox AND privilege_type = 'DELETE' AND grantee <> relowner AND pg_get_userbyid(grantee) !~ '^outbox_housekeeper(_|$)')
+  SELECT string_agg(name, ', ' ORDER BY name) FROM writers
+$function$;
+
+COMMENT ON FUNCTION outbox_direct_writers(regclass) IS
+  'Private: the roles that can write transient events without the write functions, and so without safety copies. NULL if there is none.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -8072,22 +8627,39 @@ LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
 AS $function$
 DECLARE
+  scope CONSTANT text := concat_ws(' ', outbox::oid, of_shards, of_shard);
+  -- A transaction that commits late can add a copy before the bookmark. A call without max_rows finds that one too.
+  keeps_bookmark CONSTANT boolean :=
+    max_rows IS NOT NULL AND flag_lsn IS NULL AND outbox_home.outbox_needs_bookmarks($name$outbox_home.outbox_copies$name$::regclass);
   batch tid[];
   reached pg_lsn := '0/0';
   restored bigint := 0;
 BEGIN
-  WHILE (restored >= max_rows) IS NOT TRUE LOOP
-    SELECT array_agg(ctid), '0/0'::pg_lsn + max(lsn - '0/0') INTO batch, reached
+  IF keeps_bookmark THEN
+    reached := reached + coalesce(outbox_home.outbox_bookmark('restored copies'::text, scope, before::text, true), 0);
+  END IF;
+  LOOP
+    -- max_rows also limits the bytes, and so the WAL of one call.
+    SELECT array_agg(row_id), coalesce(max(lsn), reached) INTO batch, reached
     FROM (
-      SELECT ctid, lsn FROM outbox_home.outbox_copies
-      WHERE outbox_table = outbox AND shards = of_shards AND shard = of_shard AND lsn >= reached AND lsn < before
-      ORDER BY lsn, tiebreaker LIMIT least(max_rows, 10000)) AS due;
+      SELECT row_id, lsn, sum(bytes) OVER (ORDER BY ordinality) - bytes AS bytes_before
+      FROM outbox_home.outbox_next_copies(outbox, of_shards, of_shard, reached, before, least(max_rows, 10000)) WITH ORDINALITY) AS due
+    WHERE max_rows IS NULL OR bytes_before < max_rows * 2048::bigint;
     EXIT WHEN batch IS NULL;
     IF outbox_home.outbox_restore_batch(outbox_home.outbox_entry(outbox), batch, flag_lsn) > 0 THEN
       PERFORM outbox_home.outbox_note_gap(slot, format('recovery dropped events of %s that repeat the ID of another event with different content', outbox));
     END IF;
     restored := restored + cardinality(batch);
+    EXIT WHEN max_rows IS NOT NULL;
   END LOOP;
+
+  IF restored > 0 THEN
+    PERFORM outbox_home.outbox_void_flag_bookmarks(outbox);
+  END IF;
+  IF keeps_bookmark THEN
+    reached := CASE WHEN restored = 0 THEN least(before, outbox_home.outbox_wal_end()) ELSE reached END;
+    PERFORM outbox_home.outbox_set_bookmark('restored copies'::text, scope, before::text, reached - '0/0', false);
+  END IF;
   RETURN restored;
 END
 $function$;
@@ -8134,8 +8706,7 @@ BEGIN
       INSERT INTO %1$s (%4$s, payload, position) OVERRIDING SYSTEM VALUE
       SELECT %4$s, coalesce(payload, 'null'), outbox_position
       FROM (
-        SELECT (restored).*, number + (
-                 SELECT coalesce(max(position), -4611686018427387904) FROM %1$s WHERE published_at IS NULL AND position < 0) AS outbox_position
+        SELECT (restored).*, number + $5 AS outbox_position
         FROM (
           SELECT json_populate_record(ROW(%5$s)::%1$s, %7$s) AS restored, row_number() OVER (ORDER BY lsn, tiebreaker) AS number
           FROM numbered WHERE is_first AND id NOT IN (SELECT id FROM existing) OFFSET 0) AS parsed) AS restored
@@ -8153,7 +8724,7 @@ BEGIN
         IS DISTINCT FROM (aggregate_type, aggregate_id, event_type, payload, headers) END$restore$,
     entry.outbox_table, $name$outbox_home.outbox_copies$name$, $name$outbox_home.outbox_fallback$name$, columns, defaults, $name$outbox_home.outbox_held$name$,
     coalesce('(left(event::text, -1) ' || hstores || $sql$ || '}')::json$sql$, 'event'))
-  INTO repeats USING entry.outbox_table, copies, flag_lsn, entry.relay <> 'polling';
+  INTO repeats USING entry.outbox_table, copies, flag_lsn, entry.relay <> 'polling', outbox_home.outbox_last_restored_position(entry.outbox_table);
   RETURN repeats;
 EXCEPTION WHEN integrity_constraint_violation OR data_exception OR syntax_error OR undefined_object THEN -- their details contain the event
   RAISE EXCEPTION USING
@@ -8166,6 +8737,20 @@ $function$;
 
 COMMENT ON FUNCTION outbox_restore_batch(outbox_registry, tid[], pg_lsn) IS
   'Private: turns safety copies into fallback rows, unless their events are held. Returns how many it dropped, because the table has another event with their ID.';
+
+CREATE FUNCTION outbox_last_restored_position(outbox regclass) RETURNS bigint
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
+AS $function$
+DECLARE
+  last_position bigint;
+BEGIN
+  EXECUTE format('SELECT position FROM %s WHERE published_at IS NULL AND position < 0 ORDER BY position DESC LIMIT 1', outbox) INTO last_position;
+  RETURN coalesce(last_position, -4611686018427387904);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_last_restored_position(regclass) IS 'Private: part of outbox_restore_batch.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -8175,17 +8760,8 @@ SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
   gone text;
-  was_known boolean := false;
+  was_known boolean := outbox_home.outbox_note_slot_gone(slot, shards);
 BEGIN
-  FOR gone IN
-    DELETE FROM outbox_home.outbox_slots AS known
-    WHERE known.slot_name IN (SELECT outbox_home.outbox_shard_name(slot::text, shards, shard) FROM generate_series(0, shards - 1) AS shard)
-      AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = known.slot_name AND s.wal_status <> 'lost')
-    RETURNING known.slot_name
-  LOOP
-    PERFORM outbox_home.outbox_record_gap(gone, format('slot "%s" was dropped or invalidated, with any events that it had not delivered', gone), true);
-    was_known := true;
-  END LOOP;
   -- Before a new slot exists, which would deliver the restored rows again and have to retain their WAL.
   FOR gone IN SELECT outbox_home.outbox_shard_name(slot::text, shards, shard) FROM generate_series(0, shards - 1) AS shard LOOP
     IF outbox_home.outbox_has_copies(gone) THEN
@@ -8193,8 +8769,7 @@ BEGIN
       was_known := true;
     END IF;
   END LOOP;
-  DELETE FROM outbox_home.outbox_marks AS mark WHERE mark.slot_name = slot AND mark.shards = outbox_slot_gone.shards;
-  RETURN FOUND OR was_known;
+  RETURN was_known;
 END
 $function$;
 
@@ -9088,7 +9663,7 @@ AS $function$
   WHERE session IS NOT NULL OR NOT EXISTS (SELECT FROM outbox_home.outbox_spills WHERE slot_name = slot AND obstacle IS NOT DISTINCT FROM refusal)
   ON CONFLICT (slot_name) DO UPDATE SET relay_session = coalesce(session, known.relay_session), is_served = true, obstacle = refusal;
   UPDATE outbox_home.outbox_spills AS known
-  SET offset_micros = CASE WHEN (SELECT min(place) FROM outbox_home.outbox_held WHERE slot_name = slot) < 0 THEN stored_micros ELSE offset_micros END,
+  SET offset_micros = CASE WHEN outbox_home.outbox_first_spilled(slot) IS NOT NULL THEN stored_micros ELSE offset_micros END,
       inherited_place = CASE WHEN known.system_identifier <> server.system_identifier THEN last_place ELSE inherited_place END,
       system_identifier = server.system_identifier
   FROM pg_control_system() AS server WHERE slot_name = slot AND session IS NOT NULL;
@@ -9111,7 +9686,7 @@ SET jit = off
 AS $function$
   UPDATE outbox_home.outbox_spills SET checked_at = now()
   WHERE slot_name = (SELECT slot_name FROM outbox_home.outbox_spills WHERE slot_name = slot AND is_check FOR UPDATE SKIP LOCKED);
-  SELECT (SELECT min(place) FROM outbox_home.outbox_held WHERE slot_name = slot AND place < 0),
+  SELECT outbox_home.outbox_first_spilled(slot),
          CASE WHEN last_lsn <= pg_current_wal_insert_lsn() - '0/0' THEN last_lsn END, last_transaction, last_micros
   FROM outbox_home.outbox_spills WHERE slot_name = slot
 $function$;
@@ -9253,6 +9828,46 @@ COMMENT ON FUNCTION outbox_cdc_keep_quarantined(text, uuid, jsonb, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Examines the next 1,000 of the rows that outbox_missed_rows counts from. Behind a backlog, the relay moves a bookmark
+-- past those that are flagged or held, so that a missed row is found even if the backlog does not shrink.
+CREATE FUNCTION outbox_check_missed(outbox regclass, advances boolean, OUT missed bigint, OUT is_finished boolean)
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
+AS $function$
+DECLARE
+  page CONSTANT integer := 1000;
+  flags CONSTANT regclass := $name$outbox_home.outbox_fallback$name$;
+  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
+  baseline CONSTANT bigint := outbox_home.outbox_baseline(outbox, entry.slot_name::name, entry.publication_name::name, entry.shards);
+  basis CONSTANT text := concat_ws(' ', baseline, pg_relation_filenode(outbox), pg_relation_filenode(flags));
+  start CONSTANT bigint := outbox_home.outbox_bookmark('missed'::text, outbox::oid::text, basis, advances);
+  first_missed bigint;
+  last_examined bigint;
+BEGIN
+  EXECUTE format(
+    'SELECT count(*) FILTER (WHERE is_missed), count(*) < $4, min(position) FILTER (WHERE is_missed), max(position)
+     FROM (
+       SELECT position,
+         NOT EXISTS (SELECT FROM %2$s AS flag WHERE (flag.outbox_table, flag.position, flag.id) = ($1, event.position, event.id) OFFSET 0)
+         AND NOT EXISTS (SELECT FROM %3$s AS held WHERE held.event_id = event.id AND held.outbox_table::oid::bigint = $1::oid::bigint OFFSET 0)
+       FROM %1$s AS event WHERE published_at IS NULL AND position BETWEEN $2 AND $3 ORDER BY position LIMIT $4
+     ) AS examined (position, is_missed)', outbox, flags, $name$outbox_home.outbox_held$name$)
+  INTO missed, is_finished, first_missed, last_examined
+  USING outbox, coalesce(start, -9223372036854775807), baseline, page;
+
+  IF advances AND baseline IS NOT NULL AND (start IS NOT NULL OR NOT is_finished OR outbox_home.outbox_needs_bookmarks(flags)) THEN
+    PERFORM outbox_home.outbox_set_bookmark(
+      'missed'::text, outbox::oid::text, basis,
+      coalesce(first_missed, CASE WHEN is_finished THEN baseline ELSE last_examined END + 1)::numeric, missed > 0 OR NOT is_finished);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_check_missed(regclass, boolean) IS
+  'Private: outbox_missed_rows for callers that repeat. Unless it is finished, the number is a lower bound.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 CREATE FUNCTION outbox_clear_quarantine(outbox regclass DEFAULT NULL) RETURNS boolean
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -9269,6 +9884,83 @@ COMMENT ON FUNCTION outbox_clear_quarantine(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- A flag can outlive its row, so it looks up the rows of the first flags.
+CREATE FUNCTION outbox_count_fallback(outbox regclass, shards integer, OUT events bigint, OUT oldest timestamptz)
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
+AS $function$
+DECLARE
+  flags CONSTANT regclass := $name$outbox_home.outbox_fallback$name$;
+BEGIN
+  EXECUTE format(
+    'SELECT count(*), min(created_at) FROM (
+       SELECT created_at
+       FROM (
+         SELECT position, id FROM %1$s
+         WHERE outbox_table = $1 AND lsn >= (SELECT min(%3$s($1, $2, shard)) FROM generate_series(0, $2 - 1) AS shard)
+         ORDER BY lsn, position OFFSET 0) AS flag,
+       LATERAL (SELECT position, created_at, published_at FROM %2$s WHERE id = flag.id OFFSET 0) AS event
+       WHERE event.position = flag.position AND published_at IS NULL LIMIT 10001) AS first_rows',
+    flags, outbox, $name$outbox_home.outbox_first_flag$name$)
+  INTO events, oldest USING outbox, shards;
+  IF events > 10000 THEN
+    events := greatest(events, outbox_home.outbox_estimate(flags, outbox, 'true'::text));
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_count_fallback(regclass, integer) IS
+  'Private: part of outbox_status. A number above 10,000 is an estimate.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_count_held(outbox regclass, states text[]) RETURNS bigint
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
+AS $function$
+DECLARE
+  counted CONSTANT bigint := (
+    SELECT count(*) FROM (
+      SELECT FROM unnest(states) AS kind, outbox_home.outbox_first_held(outbox, kind) AS start, LATERAL (
+        SELECT FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = kind AND committed_at >= start OFFSET 0) AS held
+      LIMIT 10001) AS found);
+BEGIN
+  IF counted <= 10000 THEN
+    RETURN counted;
+  END IF;
+  RETURN greatest(counted, outbox_home.outbox_estimate($name$outbox_home.outbox_held$name$::regclass, outbox, format('state = ANY (%L)', states)));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_count_held(regclass, text[]) IS
+  'Private: the held events in these states. A number above 10,000 is an estimate.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- A sample of evenly spaced pages needs no statistics, which trail a growing backlog and know nothing of a single outbox.
+CREATE FUNCTION outbox_estimate(counted regclass, outbox regclass, condition text) RETURNS bigint
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
+AS $function$
+DECLARE
+  pages CONSTANT bigint := pg_relation_size(counted) / current_setting('block_size')::integer;
+  step CONSTANT bigint := pages / 200 + 1;
+  in_sample bigint;
+BEGIN
+  EXECUTE format(
+    $sample$SELECT sum(found) FROM generate_series($2 / 2, $3, $2) AS page, LATERAL (
+      SELECT count(*) FILTER (WHERE outbox_table = $1 AND %s) FROM %s
+      WHERE ctid > concat('(', page, ',0)')::tid AND ctid < concat('(', page + 1, ',0)')::tid) AS on_page (found)$sample$, condition, counted)
+  INTO in_sample USING outbox, step, pages;
+  RETURN in_sample * step;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_estimate(regclass, regclass, text) IS
+  'Private: about how many rows of one outbox a table has.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 CREATE FUNCTION outbox_find_problem(outbox regclass, OUT code text, OUT message text)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -9277,7 +9969,7 @@ DECLARE
   entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
   obstacle text;
   is_used boolean;
-  missed bigint;
+  examined record;
 BEGIN
   SELECT * INTO code, message FROM outbox_home.outbox_adoption_problem(outbox);
   IF code IS NOT NULL THEN
@@ -9319,9 +10011,10 @@ BEGIN
     message := format('The connector of %s cannot run, because its publication lacks outbox_heartbeat. Run admin/2_publication.sql.', outbox);
   ELSE
     code := 'rows_missed';
-    missed := outbox_home.outbox_missed_rows(outbox);
-    message := CASE WHEN missed > 0 THEN format(
-      '%s has %s unpublished rows that its slot may have missed. Resend them (docs/operations/slot-recovery.md).', outbox, missed) END;
+    SELECT * INTO examined FROM outbox_home.outbox_check_missed(outbox, false);
+    message := CASE WHEN examined.missed > 0 THEN format(
+      '%s has %s%s unpublished rows that its slot may have missed. Resend them (docs/operations/slot-recovery.md).',
+      outbox, CASE WHEN NOT examined.is_finished THEN 'at least ' END, examined.missed) END;
   END IF;
   code := CASE WHEN message IS NOT NULL THEN code END;
 END
@@ -9355,11 +10048,25 @@ BEGIN
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_missed_rows(regclass) IS 'Private: part of outbox_status.';
+COMMENT ON FUNCTION outbox_missed_rows(regclass) IS 'Private: the exact number, for recovery. It reads every unpublished row.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
-CREATE FUNCTION outbox_read_status() RETURNS TABLE(outbox_table text, relay text, slot_name text, publication_name text, shards integer, messages boolean, max_event_age interval, fallback_rows bigint, problem text, possible_gap text, possible_gap_at timestamptz, slots text[], relay_delay interval, heartbeat_age interval, fallback_age interval, parked_events bigint, parked_event_id uuid, parked_reason text, publish_errors bigint, last_publish_error text, last_publish_error_at timestamptz, quarantined_events bigint, problem_code text)
+CREATE FUNCTION outbox_oldest_held(outbox regclass, of_state text)
+RETURNS TABLE (committed_at timestamptz, event_id uuid, topic text, reason text)
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
+AS $function$
+  SELECT committed_at, event_id, topic, reason FROM outbox_home.outbox_held
+  WHERE outbox_table = outbox AND state = of_state AND committed_at >= (SELECT outbox_home.outbox_first_held(outbox, of_state))
+  ORDER BY committed_at LIMIT 1
+$function$;
+
+COMMENT ON FUNCTION outbox_oldest_held(regclass, text) IS 'Private: part of outbox_status.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_read_status() RETURNS TABLE(outbox_table text, relay text, slot_name text, publication_name text, shards integer, messages boolean, max_event_age interval, fallback_rows bigint, problem text, possible_gap text, possible_gap_at timestamptz, slots text[], relay_delay interval, heartbeat_age interval, fallback_age interval, parked_events bigint, parked_event_id uuid, parked_reason text, publish_errors bigint, last_publish_error text, last_publish_error_at timestamptz, quarantined_events bigint, problem_code text, fallback_rows_estimated boolean, parked_events_estimated boolean, unfinished_check text)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET jit = off
 AS $function$
@@ -9379,20 +10086,16 @@ BEGIN
   LOOP
     SELECT NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL
     INTO waiting_since, relayed_until, last_beat, oldest_fallback, skip, fallback_rows, parked_events, parked_event_id, parked_reason;
+    unfinished_check := NULL;
     IF NOT outbox_home.outbox_is_owned(entry.outbox_table) THEN
       problem_code := 'not_owned';
       problem := format('%s does not belong to %I. Run admin/1_roles.sql for it.', entry.outbox_table, current_user);
     ELSE
       SELECT * INTO problem_code, problem FROM outbox_home.outbox_find_problem(entry.outbox_table);
-      -- A flag can outlive its row. Looking up every row of a long outage would take seconds.
-      EXECUTE format(
-        'SELECT CASE WHEN count(*) < 10000 THEN count(*) ELSE (SELECT count(*) FROM %1$s WHERE outbox_table = $1) END, min(created_at)
-         FROM (
-           SELECT created_at FROM (SELECT position, id FROM %1$s WHERE outbox_table = $1 ORDER BY position OFFSET 0) AS flag,
-           LATERAL (SELECT position, created_at, published_at FROM %2$s WHERE id = flag.id OFFSET 0) AS event
-           WHERE event.position = flag.position AND published_at IS NULL LIMIT 10000) AS oldest',
-        $name$outbox_home.outbox_fallback$name$, entry.outbox_table)
-      INTO fallback_rows, oldest_fallback USING entry.outbox_table;
+      IF problem IS NULL AND entry.relay <> 'polling' AND NOT (outbox_home.outbox_check_missed(entry.outbox_table, false)).is_finished THEN
+        unfinished_check := 'rows_missed';
+      END IF;
+      SELECT * INTO fallback_rows, oldest_fallback FROM outbox_home.outbox_count_fallback(entry.outbox_table, entry.shards);
       parked := outbox_home.outbox_parked_table(entry.outbox_table);
       IF parked IS NOT NULL THEN
         -- One statement has one snapshot: an event that is being released counts as parked or as late, never as both.
@@ -9416,22 +10119,20 @@ BEGIN
       FROM outbox_home.outbox_shards AS shard,
       LATERAL (
         SELECT min(beat_at), max(beat_at), max(acknowledged)
-        FROM outbox_home.outbox_heartbeat AS beat WHERE beat.slot_name = shard.slot_name) AS beats (oldest, newest, acknowledged),
+        FROM outbox_home.outbox_heartbeat AS beat
+        WHERE beat.slot_name = shard.slot_name AND beat_at <= clock_timestamp()) AS beats (oldest, newest, acknowledged),
       LATERAL (SELECT coalesce(
         greatest(outbox_home.outbox_read_until(shard.slot_name), beats.acknowledged), beats.oldest,
-        CASE WHEN entry.relay <> 'unknown' THEN entry.relay_since END)) AS progress (read_until)
+        CASE WHEN entry.relay <> 'unknown' AND entry.relay_since <= clock_timestamp() THEN entry.relay_since END)) AS progress (read_until)
       WHERE shard.outbox_table = entry.outbox_table;
       waiting_since := relayed_until;
     END IF;
 
     SELECT min(oldest.committed_at) AS since, min(oldest.committed_at) FILTER (WHERE kind <> 'parked') AS sendable_since,
            max(oldest.event_id::text) FILTER (WHERE kind = 'parked') AS event_id, max(oldest.reason) FILTER (WHERE kind = 'parked') AS reason,
-           (SELECT count(*) FROM outbox_home.outbox_held WHERE outbox_table = entry.outbox_table AND state = 'parked') AS parked
+           outbox_home.outbox_count_held(entry.outbox_table, '{parked}'::text[]) AS parked
     INTO held
-    FROM unnest('{parked, queued, topic_denied, topic_missing, spilled}'::text[]) AS kind,
-    LATERAL (
-      SELECT committed_at, event_id, reason FROM outbox_home.outbox_held WHERE outbox_table = entry.outbox_table AND state = kind
-      ORDER BY committed_at LIMIT 1) AS oldest;
+    FROM unnest('{parked, queued, topic_denied, topic_missing, spilled}'::text[]) AS kind, outbox_home.outbox_oldest_held(entry.outbox_table, kind) AS oldest;
     IF held.since IS NOT NULL THEN
       waiting_since := least(waiting_since, held.since);
       relayed_until := least(relayed_until, held.sendable_since);
@@ -9456,10 +10157,13 @@ BEGIN
     max_event_age := outbox_home.outbox_age(least(waiting_since, oldest_fallback));
     possible_gap_at := CASE WHEN skip IS NULL THEN entry.possible_gap_at ELSE now() END;
     possible_gap := coalesce(skip, entry.possible_gap) || coalesce((
-      SELECT format(' (between %s and %s)', to_char(since AT TIME ZONE 'UTC', iso), to_char((ends + '1 s') AT TIME ZONE 'UTC', iso))
+      SELECT format('; this affects every transaction that was open in that period (between %s and %s)',
+                    to_char(since AT TIME ZONE 'UTC', iso), to_char((ends + '1 s') AT TIME ZONE 'UTC', iso))
       FROM outbox_home.outbox_gap_starts, (VALUES ('YYYY-MM-DD"T"HH24:MI:SS"Z"')) AS utc (iso),
       LATERAL (SELECT CASE WHEN noted_at = possible_gap_at THEN until ELSE possible_gap_at END) AS period (ends)
       WHERE outbox_table = entry.outbox_table), '');
+    fallback_rows_estimated := coalesce(fallback_rows > 10000, false);
+    parked_events_estimated := held.parked > 10000;
     publish_errors := entry.publish_errors;
     last_publish_error := entry.publish_error;
     last_publish_error_at := entry.publish_error_at;
@@ -9490,7 +10194,7 @@ AS $function$
   FROM outbox_home.outbox_heartbeat AS beat
   JOIN pg_control_system() AS server USING (system_identifier)
   JOIN pg_replication_slots AS s ON s.slot_name = slot AND s.database = current_database()
-  WHERE beat.slot_name = slot AND beat.lsn <= s.confirmed_flush_lsn - '0/0'
+  WHERE beat.slot_name = slot AND beat.lsn <= s.confirmed_flush_lsn - '0/0' AND beat.beat_at <= clock_timestamp()
 $function$;
 
 COMMENT ON FUNCTION outbox_read_until(text) IS 'Private: the time of the newest heartbeat that a slot has confirmed.';
@@ -9703,6 +10407,11 @@ COMMENT ON COLUMN outbox_status.quarantined_events IS
   'Events quarantined since outbox_clear_quarantine was last called. A redelivered event counts again.';
 COMMENT ON COLUMN outbox_status.problem_code IS
   'The kind of problem, for programs; NULL if there is none. Later versions may add codes. One of not_owned, adoption_unfinished, adoption_trigger_missing, adoption_table_replaced, adoption_table_changed, adoption_updates_held, adoption_nothing_waiting, relay_switching, polled_with_slot, slot_retired, slot_missing, slot_temporary, slot_plugin, slot_invalidated, slot_incomplete, slot_in_repair, slot_undecodable, slot_unproven, publication_missing, publication_name, publication_filter, publication_incomplete, publication_unread, heartbeat_unpublished, probe_lost, rows_missed, held_stranded, topic_held, topic_denied and topic_missing.';
+COMMENT ON COLUMN outbox_status.fallback_rows_estimated IS
+  'Whether fallback_rows is an estimate, which it is above 10,000. Zero always means none.';
+COMMENT ON COLUMN outbox_status.parked_events_estimated IS 'Whether parked_events is an estimate, which it is above 10,000 under CDC.';
+COMMENT ON COLUMN outbox_status.unfinished_check IS
+  'The problem code that a backlog has kept from being ruled out so far, or NULL. It is rows_missed while OutboxCdcSource examines 1,000 more rows with each heartbeat. It needs no action.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$

@@ -21,6 +21,7 @@ BEGIN
   WHERE slot_name = slot AND is_served <> (coalesce(current_setting('outbox.parks', true), '') <> '') AND (NOT is_served OR is_from_relay);
   UPDATE outbox_home.outbox_held_slots SET is_served = NOT is_served
   WHERE slot_name = slot AND is_served <> (current_setting('outbox.parks', true) IS NOT DISTINCT FROM 'true');
+  PERFORM outbox_home.outbox_forget_future_times(slot);
   IF declared_age IS NOT NULL THEN
     PERFORM outbox_home.outbox_track_copies(slot);
     UPDATE outbox_home.outbox_copying

@@ -14,17 +14,23 @@ BEGIN
       MESSAGE = format('%s is not a registered outbox of %I.', outbox, current_user),
       HINT = 'Run admin/1_roles.sql for it.';
   END IF;
+  -- Each row is looked up by its key. With a join, outdated statistics can make the planner read the whole backlog.
   EXECUTE format(
     'WITH unflagged AS (
-       DELETE FROM %1$s AS flag USING unnest($2, $3, $4) AS given (lsn, position, id)
-       WHERE flag.outbox_table = $1 AND (flag.lsn, flag.position, flag.id) = (given.lsn, given.position, given.id)
-       RETURNING flag.position, flag.id, flag.retained),
+       DELETE FROM %1$s WHERE ctid = ANY (ARRAY(
+         SELECT flag.ctid FROM unnest($2, $3, $4) AS given (lsn, position, id), LATERAL (
+           SELECT ctid FROM %1$s WHERE (outbox_table, lsn, position, id) = ($1, given.lsn, given.position, given.id) OFFSET 0) AS flag))
+       RETURNING position, id, retained),
      marked AS (
-       UPDATE %2$s AS event SET published_at = now() FROM unflagged
-       WHERE (event.id, event.position) = (unflagged.id, unflagged.position) AND unflagged.retained AND event.published_at IS NULL
-         AND NOT EXISTS (SELECT FROM %3$s AS held WHERE (held.event_id, held.outbox_table) = (event.id, $1) AND held.place + 0 > 0))
-     DELETE FROM %2$s AS event USING unflagged
-     WHERE (event.id, event.position) = (unflagged.id, unflagged.position) AND NOT unflagged.retained',
+       UPDATE %2$s AS event SET published_at = now()
+       WHERE id = ANY (ARRAY(SELECT id FROM unflagged WHERE retained)) AND num_nulls(published_at) = 1
+         AND ((id, position) IN (SELECT id, position FROM unflagged WHERE retained)) IS TRUE
+         AND NOT EXISTS (
+           SELECT FROM %3$s AS held
+           WHERE held.event_id = event.id AND held.outbox_table::oid::bigint = $1::oid::bigint AND held.place + 0 > 0 OFFSET 0))
+     DELETE FROM %2$s
+     WHERE id = ANY (ARRAY(SELECT id FROM unflagged WHERE NOT retained))
+       AND ((id, position) IN (SELECT id, position FROM unflagged WHERE NOT retained)) IS TRUE',
     $name$outbox_home.outbox_fallback$name$, outbox, $name$outbox_home.outbox_held$name$)
   USING outbox, lsns, positions, ids;
 END

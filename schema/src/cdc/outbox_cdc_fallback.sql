@@ -3,26 +3,46 @@ RETURNS TABLE (schema_name name, table_name name, flag_lsn pg_lsn, row_position 
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET plan_cache_mode = force_generic_plan
 SET jit = off
 AS $function$
+DECLARE
+  flags CONSTANT regclass := $name$outbox_home.outbox_fallback$name$;
 BEGIN
   -- The connector calls this before it hands over new changes, and there is almost never a flag.
-  IF EXISTS (SELECT FROM outbox_home.outbox_fallback) THEN
-    RETURN QUERY
-    SELECT home.nspname, class.relname, flag.lsn, flag.position, flag.id
-    FROM outbox_home.outbox_shards AS served
-    JOIN pg_class AS class ON class.oid = served.outbox_table
-    JOIN pg_namespace AS home ON home.oid = class.relnamespace,
-    LATERAL (
-      SELECT * FROM outbox_home.outbox_fallback
-      WHERE outbox_table = served.outbox_table AND mod(shard_hash, served.shards) = served.shard
-      ORDER BY outbox_table, lsn, position LIMIT max_rows) AS flag
-    WHERE served.slot_name = slot AND served.relay <> 'polling' AND pg_has_role(class.relowner, 'USAGE')
-      AND outbox_home.outbox_is_published(served.outbox_table, publication)
-    ORDER BY flag.lsn, flag.position LIMIT max_rows;
+  IF NOT outbox_home.outbox_needs_bookmarks(flags) THEN
+    PERFORM FROM outbox_home.outbox_fallback LIMIT 1;
+    IF NOT FOUND THEN
+      RETURN;
+    END IF;
   END IF;
+  RETURN QUERY
+  SELECT home.nspname, class.relname, flag.lsn, flag.position, flag.id
+  FROM outbox_home.outbox_shards AS served
+  JOIN pg_class AS class ON class.oid = served.outbox_table
+  JOIN pg_namespace AS home ON home.oid = class.relnamespace,
+  outbox_home.outbox_next_flags(served.outbox_table, served.shards, served.shard, max_rows) AS flag
+  WHERE served.slot_name = slot AND served.relay <> 'polling' AND pg_has_role(class.relowner, 'USAGE')
+    AND outbox_home.outbox_is_published(served.outbox_table, publication)
+  ORDER BY flag.lsn, flag.position LIMIT max_rows;
 END
 $function$;
 
 COMMENT ON FUNCTION outbox_cdc_fallback(text, text, integer) IS
   'Private: the oldest fallback rows that the connector of a slot has to publish.';
+
+-- Statistics from before an outage show an empty table, and the planner would then sort the whole backlog.
+CREATE FUNCTION outbox_next_flags(outbox regclass, shards integer, shard integer, max_rows integer) RETURNS SETOF outbox_fallback
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp SET enable_sort = off
+AS $function$
+BEGIN
+  RETURN QUERY
+  SELECT * FROM outbox_home.outbox_fallback
+  WHERE outbox_table = outbox AND lsn >= (SELECT outbox_home.outbox_first_flag(outbox, shards, shard)) AND mod(shard_hash, shards) = shard
+  ORDER BY outbox_table, lsn, position LIMIT max_rows;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_next_flags(regclass, integer, integer, integer) IS 'Private: part of outbox_cdc_fallback.';

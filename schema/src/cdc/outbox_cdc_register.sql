@@ -7,6 +7,10 @@ DECLARE
   this_system CONSTANT bigint := (SELECT system_identifier FROM pg_control_system());
   entry outbox_home.outbox_registry;
   published_by text;
+  -- A bookmark shows that this server has examined the flags before.
+  may_have_inherited_flags CONSTANT boolean :=
+    NOT outbox_home.outbox_needs_bookmarks($name$outbox_home.outbox_fallback$name$::regclass)
+    OR outbox_home.outbox_bookmark('inherited flags'::text, slot, cluster, false) IS NULL;
 BEGIN
   -- An outbox that was never given a slot takes the one that reads it.
   FOR entry IN
@@ -33,11 +37,19 @@ BEGIN
   WHERE (known.relay_publication, known.relay_cluster) IS DISTINCT FROM (publication, cluster) OR known.relay_lsn IS NULL;
 
   -- The rows of a restored dump or an upgraded cluster are older than everything in this WAL. They keep their order.
-  UPDATE outbox_home.outbox_fallback AS flag SET lsn = '0/0'::pg_lsn + inherited.rank, system_identifier = this_system
-  FROM (
-    SELECT outbox_table, position, id, dense_rank() OVER (ORDER BY lsn) AS rank FROM outbox_home.outbox_fallback
-    WHERE system_identifier <> this_system OR lsn > pg_current_wal_insert_lsn()) AS inherited
-  WHERE (flag.outbox_table, flag.position, flag.id) = (inherited.outbox_table, inherited.position, inherited.id);
+  IF may_have_inherited_flags THEN
+    UPDATE outbox_home.outbox_fallback AS flag SET lsn = '0/0'::pg_lsn + inherited.rank, system_identifier = this_system
+    FROM (
+      SELECT outbox_table, position, id, dense_rank() OVER (ORDER BY lsn) AS rank FROM outbox_home.outbox_fallback
+      WHERE system_identifier <> this_system OR lsn > (SELECT pg_current_wal_insert_lsn())) AS inherited
+    WHERE (flag.outbox_table, flag.position, flag.id) = (inherited.outbox_table, inherited.position, inherited.id);
+    IF FOUND THEN
+      PERFORM outbox_home.outbox_void_flag_bookmarks(outbox_table) FROM outbox_home.outbox_registry;
+    END IF;
+    IF outbox_home.outbox_needs_bookmarks($name$outbox_home.outbox_fallback$name$::regclass) THEN
+      PERFORM outbox_home.outbox_set_bookmark('inherited flags'::text, slot, cluster, 0::numeric, true);
+    END IF;
+  END IF;
 
   FOR entry IN
     SELECT registered.* FROM outbox_home.outbox_registry AS registered JOIN outbox_home.outbox_shards AS shard USING (outbox_table)
@@ -69,6 +81,7 @@ BEGIN
       PERFORM outbox_home.outbox_start_marks(entry.outbox_table, entry.slot_name::name, entry.publication_name::name, entry.shards);
     END IF;
   END LOOP;
+  PERFORM outbox_home.outbox_advance_bookmarks(slot);
 END
 $function$;
 

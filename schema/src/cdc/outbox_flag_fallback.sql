@@ -5,8 +5,10 @@ LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
-  after_insert CONSTANT pg_lsn := outbox_home.outbox_wal_end();
+  after_insert pg_lsn;
 BEGIN
+  LOCK TABLE outbox_home.outbox_fallback IN ROW EXCLUSIVE MODE; -- before the LSN, as outbox_advance_flag_bookmark explains
+  after_insert := outbox_home.outbox_wal_end();
   INSERT INTO outbox_home.outbox_fallback (outbox_table, lsn, position, id, shard_hash, system_identifier, retained)
   SELECT outbox, after_insert, event.position, event.id, hashtextextended(event.aggregate_id, 0) & 9223372036854775807,
          server.system_identifier, is_retained

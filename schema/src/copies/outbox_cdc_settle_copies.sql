@@ -5,6 +5,10 @@ AS $function$
 DECLARE
   position_now record;
   passed_from pg_lsn;
+  served outbox_home.outbox_shards;
+  scope text;
+  start pg_lsn;
+  batch record;
 BEGIN
   restored := outbox_home.outbox_restore_copies(slot, max_rows);
   -- A transaction that wrote before restart_lsn has committed before confirmed_flush_lsn. The slot is read first, so
@@ -14,14 +18,21 @@ BEGIN
   SELECT read_from INTO passed_from FROM outbox_home.outbox_copying JOIN outbox_home.outbox_slots USING (slot_name) JOIN pg_control_system() USING (system_identifier)
   WHERE slot_name = slot AND relay_lsn >= position_now.confirmed_flush_lsn;
 
-  DELETE FROM outbox_home.outbox_copies WHERE ctid = ANY (ARRAY(
-    SELECT passed.ctid FROM outbox_home.outbox_shards AS served, LATERAL (
-      SELECT ctid FROM outbox_home.outbox_copies AS copy
-      WHERE (copy.outbox_table, copy.shards, copy.shard) = (served.outbox_table, served.shards, served.shard)
-        AND lsn >= passed_from AND lsn < position_now.restart_lsn
-      ORDER BY lsn LIMIT max_rows) AS passed
-    WHERE slot_name = slot));
-  GET DIAGNOSTICS deleted = ROW_COUNT;
+  deleted := 0;
+  FOR served IN SELECT * FROM outbox_home.outbox_shards WHERE slot_name = slot AND passed_from IS NOT NULL LOOP
+    scope := concat_ws(' ', served.outbox_table::oid, served.shards, served.shard);
+    start := greatest(passed_from, '0/0'::pg_lsn + outbox_home.outbox_bookmark('passed copies'::text, scope, passed_from::text, true));
+    WITH passed AS (
+      DELETE FROM outbox_home.outbox_copies WHERE ctid = ANY (ARRAY(
+        SELECT row_id FROM outbox_home.outbox_next_copies(served.outbox_table, served.shards, served.shard, start, position_now.restart_lsn, max_rows)))
+      RETURNING lsn)
+    SELECT count(*) AS copies, max(lsn) AS last_lsn INTO batch FROM passed;
+    deleted := deleted + batch.copies;
+    IF restored = 0 AND outbox_home.outbox_needs_bookmarks($name$outbox_home.outbox_copies$name$::regclass) THEN
+      start := greatest(start, coalesce(batch.last_lsn, position_now.restart_lsn));
+      PERFORM outbox_home.outbox_set_bookmark('passed copies'::text, scope, passed_from::text, start - '0/0', false);
+    END IF;
+  END LOOP;
 END
 $function$;
 

@@ -2,9 +2,9 @@ CREATE FUNCTION outbox_copies_since(outbox regclass) RETURNS timestamptz
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
 AS $function$
-  SELECT min(written_at) FROM outbox_home.outbox_shards AS served, LATERAL (
-    SELECT written_at FROM outbox_home.outbox_copies AS copy
-    WHERE (copy.outbox_table, copy.shards, copy.shard) = (outbox, served.shards, served.shard) ORDER BY lsn LIMIT 1) AS oldest
+  SELECT min(written_at) FROM outbox_home.outbox_shards AS served LEFT JOIN outbox_home.outbox_copying USING (slot_name),
+    outbox_home.outbox_bookmark('passed copies'::text, concat_ws(' ', outbox::oid, shards, shard), read_from::text, false) AS start,
+    outbox_home.outbox_next_copies(outbox, shards, shard, '0/0'::pg_lsn + coalesce(start, 0), 'FFFFFFFF/FFFFFFFF'::pg_lsn, 1)
   WHERE served.outbox_table = outbox
 $function$;
 

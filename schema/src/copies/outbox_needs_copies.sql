@@ -6,8 +6,10 @@ DECLARE
   state outbox_home.outbox_copying;
 BEGIN
   FOR state IN SELECT * FROM outbox_home.outbox_copying WHERE slot_name = ANY (slots) LOOP
+    CONTINUE WHEN state.healthy_age IS NULL;
     -- A writer keeps the answer for a second.
-    CONTINUE WHEN (clock_timestamp() + interval '1 second' >= outbox_home.outbox_copying_starts(state, copy_after)) IS NOT TRUE;
+    CONTINUE WHEN NOT outbox_home.outbox_has_future_times(state)
+      AND (clock_timestamp() + interval '1 second' >= outbox_home.outbox_copying_starts(state, copy_after)) IS NOT TRUE;
     CONTINUE WHEN state.system_identifier <> (pg_control_system()).system_identifier;
     -- Debezium's own class has taken the slot. Without a heartbeat query, it would never end the copying.
     CONTINUE WHEN EXISTS (

@@ -31,7 +31,10 @@ BEGIN
   FOR served IN SELECT * FROM outbox_home.outbox_shards WHERE slot_name = slot AND outbox_home.outbox_is_owned(outbox_table) LOOP
     UPDATE outbox_home.outbox_copies
     SET shards = served.shards, shard = mod(hashtextextended(event ->> 'aggregate_id', 0) & 9223372036854775807, served.shards)
-    WHERE outbox_table = served.outbox_table AND (shards BETWEEN 1 AND served.shards - 1 OR shards > served.shards);
+    WHERE outbox_table = served.outbox_table AND shards = ANY (ARRAY(SELECT generate_series(1, 64) EXCEPT SELECT served.shards));
+    IF FOUND THEN
+      DELETE FROM outbox_home.outbox_bookmarks WHERE subject IN ('restored copies', 'passed copies');
+    END IF;
     -- The events of a restored dump or an upgraded cluster are older than everything in this WAL.
     restored := restored + outbox_home.outbox_restore_shard(
       slot, served.outbox_table, served.shards, served.shard, due_before, max_rows,
@@ -40,6 +43,10 @@ BEGIN
 
   IF state.system_identifier <> this_system AND (max_rows IS NULL OR restored = 0) THEN
     DELETE FROM outbox_home.outbox_copying WHERE slot_name = slot;
+  END IF;
+  IF restored > 0 THEN -- recovery reports the total of its session
+    PERFORM set_config(
+      'outbox.restored_copies', (coalesce(nullif(current_setting('outbox.restored_copies', true), '')::bigint, 0) + restored)::text, false);
   END IF;
   RETURN restored;
 END

@@ -3,8 +3,8 @@ LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
   SELECT greatest(
-    (SELECT max(acknowledged) FROM outbox_home.outbox_heartbeat WHERE slot_name = slot),
-    (SELECT spilled_at FROM outbox_home.outbox_copying WHERE slot_name = slot))
+    (SELECT max(acknowledged) FROM outbox_home.outbox_heartbeat WHERE slot_name = slot AND beat_at <= clock_timestamp()),
+    (SELECT spilled_at FROM outbox_home.outbox_copying WHERE slot_name = slot AND spilled_at <= clock_timestamp()))
 $function$;
 
 COMMENT ON FUNCTION outbox_secured_until(text) IS

@@ -25,6 +25,7 @@ BEGIN
   DELETE FROM outbox_home.outbox_copy_times WHERE outbox_table = outbox;
   INSERT INTO outbox_home.outbox_copy_times (outbox_table, copy_after) SELECT outbox, duration WHERE after <> 'default';
   IF outbox_home.outbox_template_copy_setting(outbox) IS DISTINCT FROM previous THEN
+    PERFORM outbox_home.outbox_forget_future_times(slot_name) FROM outbox_home.outbox_shards WHERE outbox_table = outbox;
     UPDATE outbox_home.outbox_copying SET enabled_at = clock_timestamp()
     WHERE slot_name IN (SELECT slot_name FROM outbox_home.outbox_shards WHERE outbox_table = outbox);
   END IF;

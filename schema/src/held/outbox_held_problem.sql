@@ -25,7 +25,7 @@ AS $function$
     ('topic_denied', 'Events of %s are held, because the connector may not write to topic "%s". Grant its producer Write on that topic; they then follow in order.'),
     ('topic_missing', 'Events of %s are held, because topic "%s" does not exist and nothing creates it. Create it; they then follow in order.')
   ) AS waiting (state, text),
-  LATERAL (SELECT topic, event_id FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = waiting.state ORDER BY committed_at LIMIT 1) AS held
+  outbox_home.outbox_oldest_held(outbox, waiting.state) AS held
   UNION ALL
   SELECT 'topic_held', format(
     'All events of %s for topic "%s" are held, because several have failed with %s. They follow when event %s is retried or discarded.',

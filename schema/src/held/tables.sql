@@ -33,6 +33,8 @@ CREATE INDEX outbox_held_event ON outbox_held (event_id);
 
 CREATE INDEX outbox_held_state ON outbox_held (outbox_table, state, committed_at);
 
+CREATE INDEX outbox_held_topic_holders ON outbox_held (outbox_table) WHERE holds_topic AND state = 'parked';
+
 COMMENT ON TABLE outbox_held IS
   'Private: the events that a slot has passed and Kafka has not acknowledged. OutboxCdcSource maintains the rows; operators call outbox_release, outbox_correct or outbox_discard.';
 COMMENT ON COLUMN outbox_held.place IS

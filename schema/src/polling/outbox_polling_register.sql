@@ -13,10 +13,46 @@ BEGIN
     PERFORM outbox_home.outbox_set_relay(CASE registered WHEN 'cdc' THEN 'switching' ELSE 'polling' END::text, false, outbox);
   END IF;
   PERFORM outbox_home.outbox_note_payloads(outbox, 'polling relay'::text, carries_bytes);
-  PERFORM outbox_home.outbox_prune_flags(outbox);
+  PERFORM outbox_home.outbox_prune_polled_flags(outbox);
   RETURN outbox_home.outbox_relay_problem(outbox);
 END
 $function$;
 
 COMMENT ON FUNCTION outbox_polling_register(regclass, boolean) IS
   'Private: registers the polling relay, and returns a warning for its log or NULL.';
+
+-- It stops after a page whose rows are all still waiting, and the next call continues behind that page.
+CREATE FUNCTION outbox_prune_polled_flags(outbox regclass) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
+AS $function$
+DECLARE
+  page CONSTANT integer := 1000;
+  max_pages CONSTANT integer := 300;
+  resumed CONSTANT bigint := outbox_home.outbox_bookmark('polled flags'::text, outbox::oid::text, ''::text, true);
+  after bigint := coalesce(resumed, -9223372036854775807);
+  examined bigint;
+  pruned bigint;
+BEGIN
+  IF NOT pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', outbox::oid::bigint)) THEN
+    RETURN; -- another task is doing it
+  END IF;
+  FOR number IN 1 .. max_pages LOOP
+    EXECUTE format(
+      'WITH page AS (SELECT ctid, position, id FROM %1$s WHERE outbox_table = $1 AND position > $2 ORDER BY position LIMIT $3),
+       pruned AS (
+         DELETE FROM %1$s WHERE ctid = ANY (ARRAY(
+           SELECT ctid FROM page
+           WHERE NOT EXISTS (SELECT FROM %2$s WHERE id = page.id AND position = page.position AND published_at IS NULL OFFSET 0)))
+         RETURNING 1)
+       SELECT count(*), max(position), (SELECT count(*) FROM pruned) FROM page', $name$outbox_home.outbox_fallback$name$, outbox)
+    INTO examined, after, pruned USING outbox, after, page;
+    EXIT WHEN examined < page OR pruned = 0;
+  END LOOP;
+  IF examined = page OR resumed IS NOT NULL THEN
+    PERFORM outbox_home.outbox_set_bookmark('polled flags'::text, outbox::oid::text, ''::text, CASE WHEN examined = page THEN after END::numeric, true);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_prune_polled_flags(regclass) IS 'Private: outbox_prune_flags for a caller that repeats.';

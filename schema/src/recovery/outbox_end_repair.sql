@@ -7,7 +7,7 @@ DECLARE
   is_gone CONSTANT boolean := NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot);
 BEGIN
   IF is_gone THEN
-    PERFORM outbox_home.outbox_slot_gone(slot::name, 1);
+    PERFORM outbox_home.outbox_note_slot_gone(slot::name, 1); -- admin/3_slot.sql restores the copies, in batches
   ELSE
     PERFORM outbox_home.outbox_note_slot_skip(slot);
     INSERT INTO outbox_home.outbox_slots (slot_name, decodable_with)

@@ -6,6 +6,7 @@ DECLARE
   noted CONSTANT timestamptz := clock_timestamp();
   entry outbox_home.outbox_registry;
   copied_since timestamptz;
+  direct_writers text;
 BEGIN
   FOR entry IN
     SELECT registered.* FROM outbox_home.outbox_registry AS registered JOIN outbox_home.outbox_shards AS shard USING (outbox_table)
@@ -20,18 +21,21 @@ BEGIN
     FROM outbox_home.outbox_copying AS state,
       outbox_home.outbox_copying_starts(state, (SELECT copy_after FROM outbox_home.outbox_copy_times WHERE outbox_table = entry.outbox_table)) AS starts
     WHERE is_slot_loss AND slot_name = slot AND starts IS NOT NULL AND relay_cluster = outbox_home.outbox_cluster()
+      AND NOT outbox_home.outbox_has_future_times(state)
       -- The migration may have been unable to regenerate the write functions.
       AND EXISTS (
         SELECT FROM pg_class JOIN pg_proc ON pronamespace = relnamespace AND proname = (relname || '_write')::name
-        WHERE pg_class.oid = entry.outbox_table AND strpos(prosrc, outbox_home.outbox_template_copy_setting(entry.outbox_table)) > 0)
-      -- Whoever may delete rows can write transient events without the functions, and so without copies.
-      AND NOT EXISTS (
-        SELECT FROM pg_class, aclexplode(relacl) AS granted
-        WHERE oid = entry.outbox_table AND privilege_type = 'DELETE' AND grantee <> relowner
-          AND pg_get_userbyid(grantee) !~ '^outbox_housekeeper(_|$)');
+        WHERE pg_class.oid = entry.outbox_table AND strpos(prosrc, outbox_home.outbox_template_copy_setting(entry.outbox_table)) > 0);
+    direct_writers := CASE WHEN copied_since IS NOT NULL THEN outbox_home.outbox_direct_writers(entry.outbox_table) END;
+    IF direct_writers IS NOT NULL THEN
+      copied_since := NULL;
+    END IF;
     CONTINUE WHEN copied_since <= outbox_home.outbox_secured_until(slot);
 
-    UPDATE outbox_home.outbox_registry SET possible_gap = reason, possible_gap_at = noted WHERE outbox_table = entry.outbox_table;
+    UPDATE outbox_home.outbox_registry
+    SET possible_gap = concat(reason, ', and events have no safety copies if they were written with INSERT and DELETE, as these roles can: ' || direct_writers),
+        possible_gap_at = noted
+    WHERE outbox_table = entry.outbox_table;
     INSERT INTO outbox_home.outbox_gap_starts (outbox_table, since)
     SELECT entry.outbox_table, min(secured) FROM outbox_home.outbox_shards, outbox_home.outbox_secured_until(slot_name) AS secured
     WHERE outbox_table = entry.outbox_table AND entry.possible_gap IS NULL AND outbox_home.outbox_is_plain_name(entry.publication_name)
@@ -49,3 +53,27 @@ $function$;
 
 COMMENT ON FUNCTION outbox_record_gap(text, text, boolean) IS
   'Private: records a possible gap for the outboxes of a slot. If the slot has lost its events, the gap omits the time with safety copies, and those become due.';
+
+-- Membership counts even without inheritance, because of SET ROLE. A superuser can bypass every check of ours, so one
+-- counts only through the roles that were granted to it.
+CREATE FUNCTION outbox_direct_writers(outbox regclass) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  WITH RECURSIVE acting (login, role) AS (
+    SELECT oid, oid FROM pg_roles WHERE rolcanlogin
+    UNION
+    SELECT login, roleid FROM acting JOIN pg_auth_members AS membership ON member = role
+    -- From PostgreSQL 16 on, the creator of a role is a member that can only administer it.
+    WHERE NOT to_jsonb(membership) @> '{"inherit_option": false, "set_option": false}'),
+  writers (name) AS (
+    SELECT login::regrole::text FROM acting JOIN pg_roles ON pg_roles.oid = role WHERE NOT rolsuper
+    GROUP BY login HAVING bool_or(has_any_column_privilege(role, outbox, 'INSERT')) AND bool_or(has_table_privilege(role, outbox, 'DELETE'))
+    UNION
+    SELECT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END FROM pg_class, aclexplode(relacl)
+    WHERE oid = outbox AND privilege_type = 'DELETE' AND grantee <> relowner AND pg_get_userbyid(grantee) !~ '^outbox_housekeeper(_|$)')
+  SELECT string_agg(name, ', ' ORDER BY name) FROM writers
+$function$;
+
+COMMENT ON FUNCTION outbox_direct_writers(regclass) IS
+  'Private: the roles that can write transient events without the write functions, and so without safety copies. NULL if there is none.';

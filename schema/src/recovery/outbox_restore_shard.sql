@@ -4,22 +4,39 @@ LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
 AS $function$
 DECLARE
+  scope CONSTANT text := concat_ws(' ', outbox::oid, of_shards, of_shard);
+  -- A transaction that commits late can add a copy before the bookmark. A call without max_rows finds that one too.
+  keeps_bookmark CONSTANT boolean :=
+    max_rows IS NOT NULL AND flag_lsn IS NULL AND outbox_home.outbox_needs_bookmarks($name$outbox_home.outbox_copies$name$::regclass);
   batch tid[];
   reached pg_lsn := '0/0';
   restored bigint := 0;
 BEGIN
-  WHILE (restored >= max_rows) IS NOT TRUE LOOP
-    SELECT array_agg(ctid), '0/0'::pg_lsn + max(lsn - '0/0') INTO batch, reached
+  IF keeps_bookmark THEN
+    reached := reached + coalesce(outbox_home.outbox_bookmark('restored copies'::text, scope, before::text, true), 0);
+  END IF;
+  LOOP
+    -- max_rows also limits the bytes, and so the WAL of one call.
+    SELECT array_agg(row_id), coalesce(max(lsn), reached) INTO batch, reached
     FROM (
-      SELECT ctid, lsn FROM outbox_home.outbox_copies
-      WHERE outbox_table = outbox AND shards = of_shards AND shard = of_shard AND lsn >= reached AND lsn < before
-      ORDER BY lsn, tiebreaker LIMIT least(max_rows, 10000)) AS due;
+      SELECT row_id, lsn, sum(bytes) OVER (ORDER BY ordinality) - bytes AS bytes_before
+      FROM outbox_home.outbox_next_copies(outbox, of_shards, of_shard, reached, before, least(max_rows, 10000)) WITH ORDINALITY) AS due
+    WHERE max_rows IS NULL OR bytes_before < max_rows * 2048::bigint;
     EXIT WHEN batch IS NULL;
     IF outbox_home.outbox_restore_batch(outbox_home.outbox_entry(outbox), batch, flag_lsn) > 0 THEN
       PERFORM outbox_home.outbox_note_gap(slot, format('recovery dropped events of %s that repeat the ID of another event with different content', outbox));
     END IF;
     restored := restored + cardinality(batch);
+    EXIT WHEN max_rows IS NOT NULL;
   END LOOP;
+
+  IF restored > 0 THEN
+    PERFORM outbox_home.outbox_void_flag_bookmarks(outbox);
+  END IF;
+  IF keeps_bookmark THEN
+    reached := CASE WHEN restored = 0 THEN least(before, outbox_home.outbox_wal_end()) ELSE reached END;
+    PERFORM outbox_home.outbox_set_bookmark('restored copies'::text, scope, before::text, reached - '0/0', false);
+  END IF;
   RETURN restored;
 END
 $function$;
@@ -66,8 +83,7 @@ BEGIN
       INSERT INTO %1$s (%4$s, payload, position) OVERRIDING SYSTEM VALUE
       SELECT %4$s, coalesce(payload, 'null'), outbox_position
       FROM (
-        SELECT (restored).*, number + (
-                 SELECT coalesce(max(position), -4611686018427387904) FROM %1$s WHERE published_at IS NULL AND position < 0) AS outbox_position
+        SELECT (restored).*, number + $5 AS outbox_position
         FROM (
           SELECT json_populate_record(ROW(%5$s)::%1$s, %7$s) AS restored, row_number() OVER (ORDER BY lsn, tiebreaker) AS number
           FROM numbered WHERE is_first AND id NOT IN (SELECT id FROM existing) OFFSET 0) AS parsed) AS restored
@@ -85,7 +101,7 @@ BEGIN
         IS DISTINCT FROM (aggregate_type, aggregate_id, event_type, payload, headers) END$restore$,
     entry.outbox_table, $name$outbox_home.outbox_copies$name$, $name$outbox_home.outbox_fallback$name$, columns, defaults, $name$outbox_home.outbox_held$name$,
     coalesce('(left(event::text, -1) ' || hstores || $sql$ || '}')::json$sql$, 'event'))
-  INTO repeats USING entry.outbox_table, copies, flag_lsn, entry.relay <> 'polling';
+  INTO repeats USING entry.outbox_table, copies, flag_lsn, entry.relay <> 'polling', outbox_home.outbox_last_restored_position(entry.outbox_table);
   RETURN repeats;
 EXCEPTION WHEN integrity_constraint_violation OR data_exception OR syntax_error OR undefined_object THEN -- their details contain the event
   RAISE EXCEPTION USING
@@ -98,3 +114,17 @@ $function$;
 
 COMMENT ON FUNCTION outbox_restore_batch(outbox_registry, tid[], pg_lsn) IS
   'Private: turns safety copies into fallback rows, unless their events are held. Returns how many it dropped, because the table has another event with their ID.';
+
+CREATE FUNCTION outbox_last_restored_position(outbox regclass) RETURNS bigint
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
+AS $function$
+DECLARE
+  last_position bigint;
+BEGIN
+  EXECUTE format('SELECT position FROM %s WHERE published_at IS NULL AND position < 0 ORDER BY position DESC LIMIT 1', outbox) INTO last_position;
+  RETURN coalesce(last_position, -4611686018427387904);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_last_restored_position(regclass) IS 'Private: part of outbox_restore_batch.';

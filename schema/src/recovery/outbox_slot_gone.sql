@@ -4,17 +4,8 @@ SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
   gone text;
-  was_known boolean := false;
+  was_known boolean := outbox_home.outbox_note_slot_gone(slot, shards);
 BEGIN
-  FOR gone IN
-    DELETE FROM outbox_home.outbox_slots AS known
-    WHERE known.slot_name IN (SELECT outbox_home.outbox_shard_name(slot::text, shards, shard) FROM generate_series(0, shards - 1) AS shard)
-      AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = known.slot_name AND s.wal_status <> 'lost')
-    RETURNING known.slot_name
-  LOOP
-    PERFORM outbox_home.outbox_record_gap(gone, format('slot "%s" was dropped or invalidated, with any events that it had not delivered', gone), true);
-    was_known := true;
-  END LOOP;
   -- Before a new slot exists, which would deliver the restored rows again and have to retain their WAL.
   FOR gone IN SELECT outbox_home.outbox_shard_name(slot::text, shards, shard) FROM generate_series(0, shards - 1) AS shard LOOP
     IF outbox_home.outbox_has_copies(gone) THEN
@@ -22,8 +13,7 @@ BEGIN
       was_known := true;
     END IF;
   END LOOP;
-  DELETE FROM outbox_home.outbox_marks AS mark WHERE mark.slot_name = slot AND mark.shards = outbox_slot_gone.shards;
-  RETURN FOUND OR was_known;
+  RETURN was_known;
 END
 $function$;
 

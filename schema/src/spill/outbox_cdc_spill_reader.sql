@@ -10,7 +10,7 @@ AS $function$
   WHERE session IS NOT NULL OR NOT EXISTS (SELECT FROM outbox_home.outbox_spills WHERE slot_name = slot AND obstacle IS NOT DISTINCT FROM refusal)
   ON CONFLICT (slot_name) DO UPDATE SET relay_session = coalesce(session, known.relay_session), is_served = true, obstacle = refusal;
   UPDATE outbox_home.outbox_spills AS known
-  SET offset_micros = CASE WHEN (SELECT min(place) FROM outbox_home.outbox_held WHERE slot_name = slot) < 0 THEN stored_micros ELSE offset_micros END,
+  SET offset_micros = CASE WHEN outbox_home.outbox_first_spilled(slot) IS NOT NULL THEN stored_micros ELSE offset_micros END,
       inherited_place = CASE WHEN known.system_identifier <> server.system_identifier THEN last_place ELSE inherited_place END,
       system_identifier = server.system_identifier
   FROM pg_control_system() AS server WHERE slot_name = slot AND session IS NOT NULL;

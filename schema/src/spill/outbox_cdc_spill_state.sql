@@ -7,7 +7,7 @@ SET jit = off
 AS $function$
   UPDATE outbox_home.outbox_spills SET checked_at = now()
   WHERE slot_name = (SELECT slot_name FROM outbox_home.outbox_spills WHERE slot_name = slot AND is_check FOR UPDATE SKIP LOCKED);
-  SELECT (SELECT min(place) FROM outbox_home.outbox_held WHERE slot_name = slot AND place < 0),
+  SELECT outbox_home.outbox_first_spilled(slot),
          CASE WHEN last_lsn <= pg_current_wal_insert_lsn() - '0/0' THEN last_lsn END, last_transaction, last_micros
   FROM outbox_home.outbox_spills WHERE slot_name = slot
 $function$;

@@ -6,7 +6,7 @@ DECLARE
   entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
   obstacle text;
   is_used boolean;
-  missed bigint;
+  examined record;
 BEGIN
   SELECT * INTO code, message FROM outbox_home.outbox_adoption_problem(outbox);
   IF code IS NOT NULL THEN
@@ -48,9 +48,10 @@ BEGIN
     message := format('The connector of %s cannot run, because its publication lacks outbox_heartbeat. Run admin/2_publication.sql.', outbox);
   ELSE
     code := 'rows_missed';
-    missed := outbox_home.outbox_missed_rows(outbox);
-    message := CASE WHEN missed > 0 THEN format(
-      '%s has %s unpublished rows that its slot may have missed. Resend them (docs/operations/slot-recovery.md).', outbox, missed) END;
+    SELECT * INTO examined FROM outbox_home.outbox_check_missed(outbox, false);
+    message := CASE WHEN examined.missed > 0 THEN format(
+      '%s has %s%s unpublished rows that its slot may have missed. Resend them (docs/operations/slot-recovery.md).',
+      outbox, CASE WHEN NOT examined.is_finished THEN 'at least ' END, examined.missed) END;
   END IF;
   code := CASE WHEN message IS NOT NULL THEN code END;
 END

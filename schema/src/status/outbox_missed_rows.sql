@@ -22,4 +22,4 @@ BEGIN
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_missed_rows(regclass) IS 'Private: part of outbox_status.';
+COMMENT ON FUNCTION outbox_missed_rows(regclass) IS 'Private: the exact number, for recovery. It reads every unpublished row.';

@@ -1,4 +1,4 @@
-CREATE FUNCTION outbox_read_status() RETURNS TABLE(outbox_table text, relay text, slot_name text, publication_name text, shards integer, messages boolean, max_event_age interval, fallback_rows bigint, problem text, possible_gap text, possible_gap_at timestamptz, slots text[], relay_delay interval, heartbeat_age interval, fallback_age interval, parked_events bigint, parked_event_id uuid, parked_reason text, publish_errors bigint, last_publish_error text, last_publish_error_at timestamptz, quarantined_events bigint, problem_code text)
+CREATE FUNCTION outbox_read_status() RETURNS TABLE(outbox_table text, relay text, slot_name text, publication_name text, shards integer, messages boolean, max_event_age interval, fallback_rows bigint, problem text, possible_gap text, possible_gap_at timestamptz, slots text[], relay_delay interval, heartbeat_age interval, fallback_age interval, parked_events bigint, parked_event_id uuid, parked_reason text, publish_errors bigint, last_publish_error text, last_publish_error_at timestamptz, quarantined_events bigint, problem_code text, fallback_rows_estimated boolean, parked_events_estimated boolean, unfinished_check text)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET jit = off
 AS $function$
@@ -18,20 +18,16 @@ BEGIN
   LOOP
     SELECT NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL
     INTO waiting_since, relayed_until, last_beat, oldest_fallback, skip, fallback_rows, parked_events, parked_event_id, parked_reason;
+    unfinished_check := NULL;
     IF NOT outbox_home.outbox_is_owned(entry.outbox_table) THEN
       problem_code := 'not_owned';
       problem := format('%s does not belong to %I. Run admin/1_roles.sql for it.', entry.outbox_table, current_user);
     ELSE
       SELECT * INTO problem_code, problem FROM outbox_home.outbox_find_problem(entry.outbox_table);
-      -- A flag can outlive its row. Looking up every row of a long outage would take seconds.
-      EXECUTE format(
-        'SELECT CASE WHEN count(*) < 10000 THEN count(*) ELSE (SELECT count(*) FROM %1$s WHERE outbox_table = $1) END, min(created_at)
-         FROM (
-           SELECT created_at FROM (SELECT position, id FROM %1$s WHERE outbox_table = $1 ORDER BY position OFFSET 0) AS flag,
-           LATERAL (SELECT position, created_at, published_at FROM %2$s WHERE id = flag.id OFFSET 0) AS event
-           WHERE event.position = flag.position AND published_at IS NULL LIMIT 10000) AS oldest',
-        $name$outbox_home.outbox_fallback$name$, entry.outbox_table)
-      INTO fallback_rows, oldest_fallback USING entry.outbox_table;
+      IF problem IS NULL AND entry.relay <> 'polling' AND NOT (outbox_home.outbox_check_missed(entry.outbox_table, false)).is_finished THEN
+        unfinished_check := 'rows_missed';
+      END IF;
+      SELECT * INTO fallback_rows, oldest_fallback FROM outbox_home.outbox_count_fallback(entry.outbox_table, entry.shards);
       parked := outbox_home.outbox_parked_table(entry.outbox_table);
       IF parked IS NOT NULL THEN
         -- One statement has one snapshot: an event that is being released counts as parked or as late, never as both.
@@ -55,22 +51,20 @@ BEGIN
       FROM outbox_home.outbox_shards AS shard,
       LATERAL (
         SELECT min(beat_at), max(beat_at), max(acknowledged)
-        FROM outbox_home.outbox_heartbeat AS beat WHERE beat.slot_name = shard.slot_name) AS beats (oldest, newest, acknowledged),
+        FROM outbox_home.outbox_heartbeat AS beat
+        WHERE beat.slot_name = shard.slot_name AND beat_at <= clock_timestamp()) AS beats (oldest, newest, acknowledged),
       LATERAL (SELECT coalesce(
         greatest(outbox_home.outbox_read_until(shard.slot_name), beats.acknowledged), beats.oldest,
-        CASE WHEN entry.relay <> 'unknown' THEN entry.relay_since END)) AS progress (read_until)
+        CASE WHEN entry.relay <> 'unknown' AND entry.relay_since <= clock_timestamp() THEN entry.relay_since END)) AS progress (read_until)
       WHERE shard.outbox_table = entry.outbox_table;
       waiting_since := relayed_until;
     END IF;
 
     SELECT min(oldest.committed_at) AS since, min(oldest.committed_at) FILTER (WHERE kind <> 'parked') AS sendable_since,
            max(oldest.event_id::text) FILTER (WHERE kind = 'parked') AS event_id, max(oldest.reason) FILTER (WHERE kind = 'parked') AS reason,
-           (SELECT count(*) FROM outbox_home.outbox_held WHERE outbox_table = entry.outbox_table AND state = 'parked') AS parked
+           outbox_home.outbox_count_held(entry.outbox_table, '{parked}'::text[]) AS parked
     INTO held
-    FROM unnest('{parked, queued, topic_denied, topic_missing, spilled}'::text[]) AS kind,
-    LATERAL (
-      SELECT committed_at, event_id, reason FROM outbox_home.outbox_held WHERE outbox_table = entry.outbox_table AND state = kind
-      ORDER BY committed_at LIMIT 1) AS oldest;
+    FROM unnest('{parked, queued, topic_denied, topic_missing, spilled}'::text[]) AS kind, outbox_home.outbox_oldest_held(entry.outbox_table, kind) AS oldest;
     IF held.since IS NOT NULL THEN
       waiting_since := least(waiting_since, held.since);
       relayed_until := least(relayed_until, held.sendable_since);
@@ -95,10 +89,13 @@ BEGIN
     max_event_age := outbox_home.outbox_age(least(waiting_since, oldest_fallback));
     possible_gap_at := CASE WHEN skip IS NULL THEN entry.possible_gap_at ELSE now() END;
     possible_gap := coalesce(skip, entry.possible_gap) || coalesce((
-      SELECT format(' (between %s and %s)', to_char(since AT TIME ZONE 'UTC', iso), to_char((ends + '1 s') AT TIME ZONE 'UTC', iso))
+      SELECT format('; this affects every transaction that was open in that period (between %s and %s)',
+                    to_char(since AT TIME ZONE 'UTC', iso), to_char((ends + '1 s') AT TIME ZONE 'UTC', iso))
       FROM outbox_home.outbox_gap_starts, (VALUES ('YYYY-MM-DD"T"HH24:MI:SS"Z"')) AS utc (iso),
       LATERAL (SELECT CASE WHEN noted_at = possible_gap_at THEN until ELSE possible_gap_at END) AS period (ends)
       WHERE outbox_table = entry.outbox_table), '');
+    fallback_rows_estimated := coalesce(fallback_rows > 10000, false);
+    parked_events_estimated := held.parked > 10000;
     publish_errors := entry.publish_errors;
     last_publish_error := entry.publish_error;
     last_publish_error_at := entry.publish_error_at;

@@ -6,7 +6,7 @@ AS $function$
   FROM outbox_home.outbox_heartbeat AS beat
   JOIN pg_control_system() AS server USING (system_identifier)
   JOIN pg_replication_slots AS s ON s.slot_name = slot AND s.database = current_database()
-  WHERE beat.slot_name = slot AND beat.lsn <= s.confirmed_flush_lsn - '0/0'
+  WHERE beat.slot_name = slot AND beat.lsn <= s.confirmed_flush_lsn - '0/0' AND beat.beat_at <= clock_timestamp()
 $function$;
 
 COMMENT ON FUNCTION outbox_read_until(text) IS 'Private: the time of the newest heartbeat that a slot has confirmed.';

@@ -26,3 +26,8 @@ COMMENT ON COLUMN outbox_status.quarantined_events IS
   'Events quarantined since outbox_clear_quarantine was last called. A redelivered event counts again.';
 COMMENT ON COLUMN outbox_status.problem_code IS
   'The kind of problem, for programs; NULL if there is none. Later versions may add codes. One of not_owned, adoption_unfinished, adoption_trigger_missing, adoption_table_replaced, adoption_table_changed, adoption_updates_held, adoption_nothing_waiting, relay_switching, polled_with_slot, slot_retired, slot_missing, slot_temporary, slot_plugin, slot_invalidated, slot_incomplete, slot_in_repair, slot_undecodable, slot_unproven, publication_missing, publication_name, publication_filter, publication_incomplete, publication_unread, heartbeat_unpublished, probe_lost, rows_missed, held_stranded, topic_held, topic_denied and topic_missing.';
+COMMENT ON COLUMN outbox_status.fallback_rows_estimated IS
+  'Whether fallback_rows is an estimate, which it is above 10,000. Zero always means none.';
+COMMENT ON COLUMN outbox_status.parked_events_estimated IS 'Whether parked_events is an estimate, which it is above 10,000 under CDC.';
+COMMENT ON COLUMN outbox_status.unfinished_check IS
+  'The problem code that a backlog has kept from being ruled out so far, or NULL. It is rows_missed while OutboxCdcSource examines 1,000 more rows with each heartbeat. It needs no action.';

@@ -15,6 +15,16 @@ final class CdcRelay {
     Sql.run(connection, "SELECT outbox_cdc_register('outbox', 'outbox', true)");
   }
 
+  /** Reports that Kafka has acknowledged everything, as a connector that deletes copies. */
+  static final String BEAT =
+      "SELECT outbox_beat('outbox', now()) FROM set_config('outbox.healthy_age', '25 s', true) AS age, set_config('outbox.parks', 'true', true)";
+
+  /** Registers, and makes writers store a safety copy of every transient event. */
+  static void copyEverything(Connection connection) throws SQLException {
+    register(connection);
+    Sql.run(connection, "SELECT outbox_set_copy_after('0s')", BEAT, BEAT);
+  }
+
   /** Reads and confirms the whole slot. */
   static void catchUp(Connection connection) throws SQLException {
     Sql.run(

@@ -25,9 +25,13 @@ class SafetyCopiesIT {
   private static final String ID = "00000000-0000-0000-0000-000000000001";
 
   private TestDatabase database;
+  private List<String> otherLogins = List.of();
 
   @AfterEach
   void drop() throws SQLException {
+    for (String role : otherLogins) {
+      database.run("ALTER ROLE " + role + " LOGIN");
+    }
     database.close();
   }
 
@@ -213,6 +217,50 @@ class SafetyCopiesIT {
     assertThat(database.texts(GAP).get(0)).contains("was dropped");
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"outbox_owner", "outbox_inserter, outbox_housekeeper", "pg_write_all_data"})
+  void should_report_a_gap_and_name_a_login_that_can_write_directly(String roles) throws Exception {
+    copyEverything(18);
+    database.run("CREATE ROLE direct LOGIN IN ROLE " + roles);
+    try (Connection direct = database.connectAs("direct")) {
+      Sql.run(
+          direct,
+          "INSERT INTO outbox VALUES ('%s', 'o', 'a', 'E', '1'); DELETE FROM outbox".formatted(ID));
+      database.dropSlot();
+      SchemaScripts.ADMIN.apply(database.admin());
+    } finally {
+      database.run("DROP ROLE direct");
+    }
+
+    assertThat(CdcRelay.publishFallbackRows(database.admin())).isEmpty();
+    assertThat(database.texts(GAP).get(0))
+        .contains("INSERT and DELETE", "direct", "every transaction that was open in that period");
+  }
+
+  @ParameterizedTest(name = "the connector still runs: {0}")
+  @ValueSource(booleans = {true, false})
+  void should_keep_copying_when_the_clock_was_set_back(boolean isRunning) throws Exception {
+    copyEverything(18);
+    database.run(
+        "UPDATE outbox_copying SET enabled_at = enabled_at + '1 h', acknowledged_at = acknowledged_at + '1 h'",
+        "UPDATE outbox_heartbeat SET beat_at = beat_at + '1 h', acknowledged = acknowledged + '1 h'");
+    write(1);
+    if (isRunning) {
+      beat("25 s", "-1 hour");
+      beat("25 s", "0 s");
+    }
+    write(2);
+    assertThat(database.texts("SELECT relay_delay > '0 s' FROM outbox_status"))
+        .containsExactly("t");
+
+    database.dropSlot();
+    SchemaScripts.ADMIN.apply(database.admin());
+
+    assertThat(CdcRelay.publishFallbackRows(database.admin())).containsExactly("1", "2");
+    assertThat(database.texts(GAP).get(0).contains("was dropped")).isEqualTo(!isRunning);
+  }
+
   @Test
   void should_delete_a_copy_only_when_the_slot_has_passed_its_commit() throws Exception {
     copyEverything(18);
@@ -306,6 +354,11 @@ class SafetyCopiesIT {
   private void start(int major) throws SQLException {
     database = TestDatabase.withOutboxAndSlot(major);
     CdcRelay.register(database.admin());
+    // Other tests leave logins in the shared roles, and those could write without copies.
+    otherLogins = database.texts("SELECT string_to_table(outbox_direct_writers('outbox'), ', ')");
+    for (String role : otherLogins) {
+      database.run("ALTER ROLE " + role + " NOLOGIN");
+    }
   }
 
   private void copyEverything(int major) throws SQLException {

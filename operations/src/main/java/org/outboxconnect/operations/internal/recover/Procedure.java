@@ -198,7 +198,7 @@ final class Procedure {
     for (Diagnosis diagnosis : diagnoses) {
       String table = diagnosis.outbox.table();
       plan.step(
-          "Create what is missing of the publications and slots of %s, which waits for open transactions"
+          "Create what is missing of the publications and slots of %s, which first restores any safety copies and waits for open transactions"
               .formatted(table),
           () -> run(table, PUBLICATION, "admin/3_slot.sql"));
     }

@@ -53,6 +53,10 @@ public final class RecoverCommand extends Subcommand {
       WHERE outbox_table = ?::regclass HAVING count(until) = count(*)
       """;
 
+  /** From V25 on, the session counts them. */
+  private static final String RESTORED_COPIES =
+      "SELECT coalesce(nullif(current_setting('outbox.restored_copies', true), '')::bigint, 0)";
+
   @Mixin private OutboxOption outboxOption = new OutboxOption();
   @Mixin private ChangeOptions change = new ChangeOptions();
 
@@ -251,6 +255,7 @@ public final class RecoverCommand extends Subcommand {
               problem == null ? null : problem.code()));
     }
     output.field("outboxes", results);
+    output.field("restored_copies", context.database().number(RESTORED_COPIES));
     for (Result result : results) {
       if (result.possibleGap() != null) {
         output.warning(

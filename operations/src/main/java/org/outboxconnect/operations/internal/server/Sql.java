@@ -7,21 +7,15 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.sql.SQLException;
-import java.sql.SQLWarning;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.schema.SchemaScripts;
 import org.postgresql.core.BaseConnection;
 import org.postgresql.core.TransactionState;
-import org.postgresql.util.PSQLWarning;
-import org.postgresql.util.ServerErrorMessage;
 
 /** Quotes names and values, and runs the SQL files of the schema. */
 public final class Sql {
@@ -100,29 +94,8 @@ public final class Sql {
     for (String sql : statements) {
       try (Statement statement = database.connection().createStatement()) {
         statement.setEscapeProcessing(false);
-        statement.execute(sql);
-        for (SQLWarning each = statement.getWarnings();
-            each != null;
-            each = each.getNextWarning()) {
-          if (each instanceof PSQLWarning warning && warning.getServerErrorMessage() != null) {
-            report(warning.getServerErrorMessage(), notices, warnings);
-          }
-        }
+        new Notices(statement, notices, warnings).execute(sql);
       }
-    }
-  }
-
-  /** Only what our own code raises: PostgreSQL's notices say that something exists already. */
-  private static void report(
-      ServerErrorMessage message, Consumer<String> notices, Consumer<String> warnings) {
-    String text =
-        Stream.of(message.getMessage(), message.getDetail(), message.getHint())
-            .filter(Objects::nonNull)
-            .collect(Collectors.joining(" "));
-    if (!"00000".equals(message.getSQLState()) && "exec_stmt_raise".equals(message.getRoutine())) {
-      warnings.accept(text);
-    } else if ("exec_stmt_raise".equals(message.getRoutine())) {
-      notices.accept(text);
     }
   }
 }

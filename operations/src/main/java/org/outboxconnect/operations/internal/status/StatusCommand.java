@@ -47,6 +47,16 @@ public final class StatusCommand extends Subcommand {
   private static final String COPIES_SINCE =
       "SELECT date_trunc('second', since) FROM outbox_copies_since(?::regclass) AS since WHERE since IS NOT NULL";
 
+  private static final String HAS_ESTIMATES =
+      "SELECT true FROM pg_attribute WHERE attrelid = to_regclass('outbox_status') AND attname = 'unfinished_check'";
+
+  private static final String BACKLOG =
+      """
+      SELECT array_remove(ARRAY[CASE WHEN fallback_rows_estimated THEN 'fallback' END, CASE WHEN parked_events_estimated THEN 'parked' END], NULL),
+        unfinished_check
+      FROM outbox_read_status() WHERE outbox_table = ?
+      """;
+
   @Mixin private OutboxOption selected = new OutboxOption();
 
   @Option(
@@ -131,6 +141,17 @@ public final class StatusCommand extends Subcommand {
               .query(COPIES_SINCE, row -> row.getObject(1, OffsetDateTime.class), table)) {
         report.addCopies(table, since.toInstant());
       }
+    }
+    if (context.database().holds(HAS_ESTIMATES)) {
+      context
+          .database()
+          .query(
+              BACKLOG,
+              row ->
+                  new StatusReport.BacklogRow(
+                      table, List.of((String[]) row.getArray(1).getArray()), row.getString(2)),
+              table)
+          .forEach(report::addBacklog);
     }
     return context.hasConnect() ? connectors(context, outbox) : List.of();
   }

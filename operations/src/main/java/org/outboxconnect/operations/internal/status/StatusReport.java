@@ -27,6 +27,7 @@ final class StatusReport {
   private final List<String> findings = new ArrayList<>();
   private final List<OutboxRow> outboxes = new ArrayList<>();
   private final List<CopiesRow> copies = new ArrayList<>();
+  private final List<BacklogRow> backlogs = new ArrayList<>();
   private final List<ConsumerRow> consumers = new ArrayList<>();
 
   record OutboxRow(
@@ -47,6 +48,20 @@ final class StatusReport {
 
   void addCopies(String outbox, Instant since) {
     copies.add(new CopiesRow(outbox, since));
+  }
+
+  /**
+   * What a large backlog keeps from being exact. It is not a finding.
+   *
+   * @param estimated columns of {@link OutboxRow}
+   * @param unfinishedCheck a problem code that has not been ruled out yet
+   */
+  record BacklogRow(String outbox, List<String> estimated, @Nullable String unfinishedCheck) {}
+
+  void addBacklog(BacklogRow backlog) {
+    if (!backlog.estimated.isEmpty() || backlog.unfinishedCheck != null) {
+      backlogs.add(backlog);
+    }
   }
 
   void note(String subject, String problem, String hint) {
@@ -148,6 +163,7 @@ final class StatusReport {
     findings.replaceAll(output::advice);
     output.table("outboxes", outboxes);
     output.table("safety_copies", copies);
+    output.table("backlogs", backlogs);
     output.table("consumers", consumers);
     output.field("findings", findings);
     if (!output.isJson()) {

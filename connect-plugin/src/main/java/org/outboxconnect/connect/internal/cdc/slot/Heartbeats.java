@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.delivery.Receipt;
 import org.outboxconnect.relay.internal.engine.Ticker;
@@ -21,7 +22,7 @@ public final class Heartbeats {
   private final Ticker ticker;
   private final Deque<Sent> inFlight = new ArrayDeque<>();
   private long acknowledgedMicros;
-  private volatile long storedMicros;
+  private final AtomicLong storedMicros = new AtomicLong();
   private long reportedMicros;
   private long nextNanos;
 
@@ -38,7 +39,7 @@ public final class Heartbeats {
 
   /** Notes an offset that Connect has stored, for a worker that reports no acknowledgments. */
   public void stored(Position offset) {
-    storedMicros = offset.commitMicros() - 1; // its own transaction may be incomplete
+    storedMicros.set(offset.commitMicros() - 1); // its own transaction may be incomplete
   }
 
   /** One is due early when the relay has caught up, so that a restart adds less to the age. */
@@ -46,7 +47,9 @@ public final class Heartbeats {
     while (!inFlight.isEmpty() && inFlight.getFirst().receipt.isAcknowledged()) {
       acknowledgedMicros = inFlight.removeFirst().commitMicros;
     }
-    acknowledgedMicros = Math.max(acknowledgedMicros, storedMicros);
+    // The latest report counts instead of the greatest time, because a clock can be set back.
+    long stored = storedMicros.getAndSet(0);
+    acknowledgedMicros = stored > 0 ? stored : acknowledgedMicros;
     return ticker.nanos() - nextNanos >= 0
         || acknowledgedMicros - reportedMicros > 3 * TimeUnit.MICROSECONDS.convert(interval);
   }

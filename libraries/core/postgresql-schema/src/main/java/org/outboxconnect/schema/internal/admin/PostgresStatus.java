@@ -114,7 +114,16 @@ public record PostgresStatus(PostgresClient database, String table) {
   }
 
   private long heldEvents(String home) throws SQLException {
-    return mayRead(home + ".outbox_held", "outbox_table")
+    String function = home + ".outbox_count_held";
+    if (database.holds(
+        "SELECT has_function_privilege(to_regprocedure(?), 'EXECUTE')",
+        function + "(regclass, text[])")) {
+      return database.number(
+          "SELECT %s(?::regclass, '{parked, queued, topic_denied, topic_missing, spilled}'::text[])"
+              .formatted(function),
+          table);
+    }
+    return mayRead(home + ".outbox_held", "outbox_table") // before V25
         ? database.number(
             "SELECT count(*) FROM (SELECT FROM %s.outbox_held WHERE outbox_table = ?::regclass LIMIT 100000) AS held"
                 .formatted(home),
@@ -135,7 +144,8 @@ public record PostgresStatus(PostgresClient database, String table) {
                 row.getInt(1),
                 row.getTimestamp(2).toInstant(),
                 row.getTimestamp(3).toInstant());
-    String sql = "SELECT attempts, first_at, last_at FROM %s WHERE state = 'parked' %s LIMIT 1";
+    String sql =
+        "SELECT attempts, first_at, last_at FROM %s WHERE (state = 'parked') IS TRUE %s LIMIT 1";
     String parked = status.getString("outbox_table").replaceFirst("(\"?)$", "_parked$1");
     String held = home + ".outbox_held";
     List<ParkedEvents.Parked> found =

@@ -1,0 +1,153 @@
+package org.outboxconnect.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.outboxconnect.schema.internal.admin.PostgresAdmin;
+import org.outboxconnect.schema.internal.admin.PostgresClient;
+
+/**
+ * Counts what each repeated statement reads beside a backlog, and beside one of five times that.
+ */
+@Tag("extended")
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class BacklogCostIT {
+
+  /** Above every limit, so that the larger backlog has no reason to cost more. */
+  private static final int SMALL = 12_000;
+
+  /** What {@code status} and the health check read, through their own code. */
+  private static final String ADMIN_STATUS = "OutboxAdmin.status()";
+
+  private static final List<String> OF_OBSERVERS =
+      List.of(
+          "TABLE outbox_status",
+          "SELECT outbox_copies_since('outbox')",
+          "SELECT outbox_is_replaying('outbox')");
+
+  private static final List<String> OF_CDC =
+      List.of(
+          "SELECT outbox_cdc_check('outbox', 'outbox')",
+          "SELECT outbox_cdc_register('outbox', 'outbox', true)",
+          "SELECT outbox_cdc_watch('outbox')",
+          "SELECT outbox_cdc_spill_reader('outbox', " + Backlog.SESSION + ", NULL, 0)",
+          CdcRelay.BEAT,
+          "SELECT outbox_cdc_settle_copies('outbox', 2000)",
+          "SELECT outbox_cdc_confirm_reads('outbox', '0/1', '{}', '{}')",
+          "SELECT outbox_cdc_fallback('outbox', 'outbox', 1)",
+          "SELECT outbox_cdc_delivered('outbox', array_agg(flag_lsn), array_agg(row_position), array_agg(row_id)) FROM outbox_cdc_fallback('outbox', 'outbox', 50)",
+          "SELECT outbox_cdc_held_changes('outbox', 0)",
+          "SELECT outbox_cdc_held_among('outbox', '{1, -1}')",
+          "SELECT outbox_spill_obstacle('outbox')",
+          "SELECT outbox_cdc_spill_state('outbox', true)",
+          "SELECT outbox_cdc_secured('outbox', NULL, NULL, false)",
+          ADMIN_STATUS);
+
+  private static final String COUNTERS =
+      """
+      SELECT sum(pg_stat_get_xact_tuples_returned(oid)), sum(pg_stat_get_xact_blocks_fetched(oid))
+      FROM pg_class WHERE relnamespace = 'public'::regnamespace
+      """;
+
+  private record Cost(long rows, long buffers) {}
+
+  @ParameterizedTest
+  @EnumSource
+  void should_read_no_more_beside_a_larger_backlog(Backlog backlog) throws Exception {
+    Map<String, Cost> small = costs(backlog, SMALL);
+    Map<String, Cost> large = costs(backlog, 5 * SMALL);
+
+    assertThat(small.values()).anyMatch(cost -> cost.rows > 0 && cost.buffers > 0);
+    SoftAssertions.assertSoftly(
+        softly ->
+            small.forEach(
+                (statement, cost) -> {
+                  // An index of the larger one can have one more level.
+                  softly
+                      .assertThat(large.get(statement).rows)
+                      .as("Rows: " + statement)
+                      .isLessThan(cost.rows * 3 / 2 + 100);
+                  softly
+                      .assertThat(large.get(statement).buffers)
+                      .as("Buffers: " + statement)
+                      .isLessThan(cost.buffers * 8 / 5 + 50);
+                }));
+  }
+
+  private static Map<String, Cost> costs(Backlog backlog, int events) throws Exception {
+    Map<String, Cost> costs = new LinkedHashMap<>();
+    try (TestDatabase database = TestDatabase.withOutboxAndSlot(18);
+        Connection backup = database.connect()) {
+      CdcRelay.copyEverything(database.admin());
+      database.run(
+          "SELECT outbox_cdc_held_begin('outbox', %1$s), outbox_cdc_spill_reader('outbox', %1$s, NULL, 0)"
+              .formatted(Backlog.SESSION),
+          "VACUUM ANALYZE");
+      for (String table : List.of("outbox", "outbox_fallback", "outbox_copies", "outbox_held")) {
+        database.run("ALTER TABLE " + table + " SET (autovacuum_enabled = off)");
+      }
+      Sql.run(backup, "BEGIN ISOLATION LEVEL REPEATABLE READ", "SELECT 1");
+
+      backlog.create(database, events);
+      measure(database, backlog, "with the statistics of empty tables", costs);
+      database.run("ANALYZE outbox, outbox_fallback, outbox_copies, outbox_held");
+      measure(database, backlog, "with current statistics", costs);
+      if (backlog != Backlog.POLLED) { // a limit that docs/development/architecture.md states
+        backlog.drain(database);
+        assertThat(database.texts("SELECT 1 FROM outbox_copies LIMIT 1")).isEmpty();
+        measure(database, backlog, "drained under a snapshot", costs);
+      }
+    }
+    return costs;
+  }
+
+  /** The first rounds of a relay move its bookmarks past what has changed. */
+  private static void measure(
+      TestDatabase database, Backlog backlog, String phase, Map<String, Cost> costs)
+      throws SQLException {
+    List<String> statements =
+        new ArrayList<>(
+            backlog == Backlog.POLLED
+                ? List.of("SELECT outbox_polling_register('outbox')")
+                : OF_CDC);
+    statements.addAll(OF_OBSERVERS);
+    try (PostgresClient client =
+        new PostgresClient(
+            database.server().dataSource(database.name()), null, Duration.ofMinutes(1))) {
+      for (int round = 0; round < 3; round++) {
+        for (String statement : statements) {
+          costs.put(statement + ", " + phase, cost(client, statement));
+        }
+      }
+    }
+  }
+
+  private static Cost cost(PostgresClient client, String statement) throws SQLException {
+    Sql.run(client.connection(), "BEGIN");
+    Cost before = counters(client);
+    if (statement.equals(ADMIN_STATUS)) {
+      new PostgresAdmin(client).outbox("outbox").status();
+    } else {
+      Sql.run(client.connection(), statement);
+    }
+    Cost after = counters(client);
+    Sql.run(client.connection(), "COMMIT");
+    return new Cost(after.rows - before.rows, after.buffers - before.buffers);
+  }
+
+  private static Cost counters(PostgresClient client) throws SQLException {
+    return client.query(COUNTERS, row -> new Cost(row.getLong(1), row.getLong(2))).get(0);
+  }
+}

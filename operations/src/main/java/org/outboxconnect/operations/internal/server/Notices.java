@@ -1,0 +1,73 @@
+package org.outboxconnect.operations.internal.server;
+
+import java.sql.SQLException;
+import java.sql.SQLWarning;
+import java.sql.Statement;
+import java.util.Objects;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.postgresql.util.PSQLWarning;
+import org.postgresql.util.ServerErrorMessage;
+
+/** Reports the notices and warnings of one statement while it runs, which can take minutes. */
+final class Notices {
+
+  private final Statement statement;
+  private final Consumer<String> notices;
+  private final Consumer<String> warnings;
+  private @Nullable SQLWarning reported;
+
+  Notices(Statement statement, Consumer<String> notices, Consumer<String> warnings) {
+    this.statement = statement;
+    this.notices = notices;
+    this.warnings = warnings;
+  }
+
+  /** The driver lets another thread read the warnings that have arrived so far. */
+  void execute(String sql) throws SQLException {
+    ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
+    try {
+      var unused = thread.scheduleWithFixedDelay(this::reportProgress, 1, 1, TimeUnit.SECONDS);
+      statement.execute(sql);
+    } finally {
+      thread.shutdown();
+    }
+    reportNew();
+  }
+
+  private void reportProgress() {
+    try {
+      reportNew();
+    } catch (SQLException closed) {
+      // The statement has ended, and its own thread reports the result.
+    }
+  }
+
+  private synchronized void reportNew() throws SQLException {
+    SQLWarning next = reported == null ? statement.getWarnings() : reported.getNextWarning();
+    for (; next != null; next = next.getNextWarning()) {
+      reported = next;
+      if (next instanceof PSQLWarning warning && warning.getServerErrorMessage() != null) {
+        report(warning.getServerErrorMessage());
+      }
+    }
+  }
+
+  /** Only what our own code raises: PostgreSQL's notices say that something exists already. */
+  private void report(ServerErrorMessage message) {
+    String text =
+        Stream.of(message.getMessage(), message.getDetail(), message.getHint())
+            .filter(Objects::nonNull)
+            .collect(Collectors.joining(" "));
+    if (!"00000".equals(message.getSQLState()) && "exec_stmt_raise".equals(message.getRoutine())) {
+      warnings.accept(text);
+    } else if ("exec_stmt_raise".equals(message.getRoutine())) {
+      notices.accept(text);
+    }
+  }
+}

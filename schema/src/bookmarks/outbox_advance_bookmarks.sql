@@ -1,0 +1,51 @@
+CREATE FUNCTION outbox_advance_bookmarks(slot text) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  has_held_many CONSTANT boolean := outbox_home.outbox_needs_bookmarks($name$outbox_home.outbox_held$name$::regclass);
+  served outbox_home.outbox_shards;
+BEGIN
+  FOR served IN SELECT * FROM outbox_home.outbox_shards WHERE slot_name = slot AND outbox_home.outbox_is_owned(outbox_table) LOOP
+    PERFORM outbox_home.outbox_advance_flag_bookmark(served.outbox_table, served.shards, served.shard);
+    -- The connectors of all shards share the others.
+    CONTINUE WHEN NOT pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', served.outbox_table::oid::bigint));
+    PERFORM outbox_home.outbox_check_missed(served.outbox_table, true);
+    IF has_held_many THEN
+      PERFORM outbox_home.outbox_advance_held_bookmark(served.outbox_table, 'held'::text, '{parked, queued, topic_denied, topic_missing}'::text[]);
+      PERFORM outbox_home.outbox_advance_held_bookmark(served.outbox_table, 'spilled'::text, '{spilled}'::text[]);
+    END IF;
+  END LOOP;
+  IF has_held_many THEN
+    PERFORM outbox_home.outbox_set_bookmark(
+      'spilled places'::text, slot, outbox_home.outbox_held_basis(true), coalesce(outbox_home.outbox_first_spilled(slot), 0)::numeric, false);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_advance_bookmarks(text) IS
+  'Private: moves the bookmarks of a slot. OutboxCdcSource does that with each heartbeat.';
+
+CREATE FUNCTION outbox_advance_held_bookmark(outbox regclass, of_subject text, states text[]) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
+AS $function$
+DECLARE
+  basis CONSTANT text := outbox_home.outbox_held_basis(of_subject = 'spilled');
+  start numeric := outbox_home.outbox_bookmark(of_subject, outbox::oid::text, basis, false);
+BEGIN
+  IF start IS NULL THEN
+    start := '-infinity'; -- while events are still being added, a scan would be wasted
+  ELSE
+    -- The margin covers the rounding of to_timestamp.
+    SELECT coalesce(extract(epoch FROM min(committed_at)) - 0.001, 'infinity') INTO start
+    FROM unnest(states) AS kind, LATERAL (
+      SELECT committed_at FROM outbox_home.outbox_held
+      WHERE outbox_table = outbox AND state = kind AND committed_at >= to_timestamp(start) ORDER BY committed_at LIMIT 1) AS oldest;
+  END IF;
+  PERFORM outbox_home.outbox_set_bookmark(of_subject, outbox::oid::text, basis, start, false);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_advance_held_bookmark(regclass, text, text[]) IS
+  'Private: part of outbox_advance_bookmarks.';

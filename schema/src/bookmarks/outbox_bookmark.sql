@@ -1,0 +1,20 @@
+-- A bookmark expires first for the relay that maintains it, so that readers never have to scan from the beginning.
+CREATE FUNCTION outbox_bookmark(of_subject text, of_scope text, current_basis text, to_maintain boolean) RETURNS numeric
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
+AS $function$
+DECLARE
+  lifetime CONSTANT interval := CASE WHEN to_maintain THEN interval '10 minutes' ELSE interval '15 minutes' END;
+BEGIN
+  IF pg_is_in_recovery() THEN
+    RETURN NULL; -- a standby cannot read an unlogged table
+  END IF;
+  RETURN (
+    SELECT start FROM outbox_home.outbox_bookmarks
+    WHERE subject = of_subject AND scope = of_scope AND basis = current_basis AND server_started = pg_postmaster_start_time()
+      AND noted_at BETWEEN now() - lifetime AND clock_timestamp());
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_bookmark(text, text, text, boolean) IS
+  'Private: where a scan can start, or NULL if it has to start at the beginning.';

@@ -1,0 +1,13 @@
+-- Call it in the statement that reads the flags, so that both have one snapshot.
+CREATE FUNCTION outbox_first_flag(outbox regclass, shards integer, shard integer) RETURNS pg_lsn
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  RETURN '0/0'::pg_lsn + coalesce(outbox_home.outbox_bookmark(
+    'flags'::text, concat_ws(' ', outbox::oid, shards, shard), outbox_home.outbox_flag_basis(outbox), false), 0);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_first_flag(regclass, integer, integer) IS
+  'Private: an LSN below which a shard has no fallback row.';

@@ -1,0 +1,11 @@
+CREATE FUNCTION outbox_first_spilled(slot text) RETURNS bigint
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
+AS $function$
+  SELECT place FROM outbox_home.outbox_held
+  WHERE slot_name = slot AND place < 0 AND place >= (
+    SELECT coalesce(outbox_home.outbox_bookmark('spilled places'::text, slot, outbox_home.outbox_held_basis(true), false), -9223372036854775807)::bigint)
+  ORDER BY place LIMIT 1
+$function$;
+
+COMMENT ON FUNCTION outbox_first_spilled(text) IS 'Private: the place of the first spilled event of a slot, or NULL.';

@@ -1,0 +1,9 @@
+CREATE FUNCTION outbox_void_flag_bookmarks(outbox regclass) RETURNS void
+LANGUAGE sql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT outbox_home.outbox_set_bookmark('old flags'::text, outbox::oid::text, gen_random_uuid()::text, NULL::numeric, true)
+$function$;
+
+COMMENT ON FUNCTION outbox_void_flag_bookmarks(regclass) IS
+  'Private: makes the next search for fallback rows start at the beginning.';

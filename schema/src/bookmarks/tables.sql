@@ -1,0 +1,19 @@
+-- A deleted row stays in its index until VACUUM removes it, which a long snapshot prevents. A statement that looks for
+-- the first row would pass all that a drained backlog has left. So the relay notes where each such scan can start.
+--
+-- Losing a bookmark costs only time. An unlogged table writes no WAL, and joins no publication of all tables.
+CREATE UNLOGGED TABLE outbox_bookmarks (
+  subject        text        NOT NULL,
+  scope          text        NOT NULL,
+  basis          text        NOT NULL,
+  start          numeric,
+  noted_at       timestamptz NOT NULL,
+  server_started timestamptz NOT NULL,
+  PRIMARY KEY (subject, scope)
+);
+
+COMMENT ON TABLE outbox_bookmarks IS 'Private: where repeated scans start, so that their cost does not depend on a backlog.';
+COMMENT ON COLUMN outbox_bookmarks.scope IS 'The outbox, shard or slot.';
+COMMENT ON COLUMN outbox_bookmarks.basis IS 'A value that changes when rows may have been added before start, which voids the bookmark.';
+COMMENT ON COLUMN outbox_bookmarks.noted_at IS 'Ten minutes later, the relay scans from the beginning again.';
+COMMENT ON COLUMN outbox_bookmarks.server_started IS 'Voids the bookmark in a dump that is restored on another server.';

@@ -1,0 +1,24 @@
+CREATE FUNCTION outbox_note_slot_gone(slot name, shards integer) RETURNS boolean
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  gone text;
+  was_known boolean := false;
+BEGIN
+  FOR gone IN
+    DELETE FROM outbox_home.outbox_slots AS known
+    WHERE known.slot_name IN (SELECT outbox_home.outbox_shard_name(slot::text, shards, shard) FROM generate_series(0, shards - 1) AS shard)
+      AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = known.slot_name AND s.wal_status <> 'lost')
+    RETURNING known.slot_name
+  LOOP
+    PERFORM outbox_home.outbox_record_gap(gone, format('slot "%s" was dropped or invalidated, with any events that it had not delivered', gone), true);
+    was_known := true;
+  END LOOP;
+  DELETE FROM outbox_home.outbox_marks AS mark WHERE mark.slot_name = slot AND mark.shards = outbox_note_slot_gone.shards;
+  RETURN FOUND OR was_known;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_note_slot_gone(name, integer) IS
+  'Private: outbox_slot_gone without restoring, so that the gap can be committed first.';

@@ -1,0 +1,37 @@
+-- Examines the next 1,000 of the rows that outbox_missed_rows counts from. Behind a backlog, the relay moves a bookmark
+-- past those that are flagged or held, so that a missed row is found even if the backlog does not shrink.
+CREATE FUNCTION outbox_check_missed(outbox regclass, advances boolean, OUT missed bigint, OUT is_finished boolean)
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
+AS $function$
+DECLARE
+  page CONSTANT integer := 1000;
+  flags CONSTANT regclass := $name$outbox_home.outbox_fallback$name$;
+  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
+  baseline CONSTANT bigint := outbox_home.outbox_baseline(outbox, entry.slot_name::name, entry.publication_name::name, entry.shards);
+  basis CONSTANT text := concat_ws(' ', baseline, pg_relation_filenode(outbox), pg_relation_filenode(flags));
+  start CONSTANT bigint := outbox_home.outbox_bookmark('missed'::text, outbox::oid::text, basis, advances);
+  first_missed bigint;
+  last_examined bigint;
+BEGIN
+  EXECUTE format(
+    'SELECT count(*) FILTER (WHERE is_missed), count(*) < $4, min(position) FILTER (WHERE is_missed), max(position)
+     FROM (
+       SELECT position,
+         NOT EXISTS (SELECT FROM %2$s AS flag WHERE (flag.outbox_table, flag.position, flag.id) = ($1, event.position, event.id) OFFSET 0)
+         AND NOT EXISTS (SELECT FROM %3$s AS held WHERE held.event_id = event.id AND held.outbox_table::oid::bigint = $1::oid::bigint OFFSET 0)
+       FROM %1$s AS event WHERE published_at IS NULL AND position BETWEEN $2 AND $3 ORDER BY position LIMIT $4
+     ) AS examined (position, is_missed)', outbox, flags, $name$outbox_home.outbox_held$name$)
+  INTO missed, is_finished, first_missed, last_examined
+  USING outbox, coalesce(start, -9223372036854775807), baseline, page;
+
+  IF advances AND baseline IS NOT NULL AND (start IS NOT NULL OR NOT is_finished OR outbox_home.outbox_needs_bookmarks(flags)) THEN
+    PERFORM outbox_home.outbox_set_bookmark(
+      'missed'::text, outbox::oid::text, basis,
+      coalesce(first_missed, CASE WHEN is_finished THEN baseline ELSE last_examined END + 1)::numeric, missed > 0 OR NOT is_finished);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_check_missed(regclass, boolean) IS
+  'Private: outbox_missed_rows for callers that repeat. Unless it is finished, the number is a lower bound.';

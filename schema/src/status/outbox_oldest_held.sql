@@ -1,0 +1,11 @@
+CREATE FUNCTION outbox_oldest_held(outbox regclass, of_state text)
+RETURNS TABLE (committed_at timestamptz, event_id uuid, topic text, reason text)
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
+AS $function$
+  SELECT committed_at, event_id, topic, reason FROM outbox_home.outbox_held
+  WHERE outbox_table = outbox AND state = of_state AND committed_at >= (SELECT outbox_home.outbox_first_held(outbox, of_state))
+  ORDER BY committed_at LIMIT 1
+$function$;
+
+COMMENT ON FUNCTION outbox_oldest_held(regclass, text) IS 'Private: part of outbox_status.';
