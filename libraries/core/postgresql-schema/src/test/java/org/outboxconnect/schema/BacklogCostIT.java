@@ -50,6 +50,8 @@ class BacklogCostIT {
           "SELECT outbox_cdc_delivered('outbox', array_agg(flag_lsn), array_agg(row_position), array_agg(row_id)) FROM outbox_cdc_fallback('outbox', 'outbox', 50)",
           "SELECT outbox_cdc_held_changes('outbox', 0)",
           "SELECT outbox_cdc_held_among('outbox', '{1, -1}')",
+          "SELECT outbox_cdc_held_page('outbox', last_place - 6000, 100, 1000000) FROM outbox_held_slots",
+          "SELECT outbox_cdc_spilled_page('outbox', relay_session, last_place - 6000, 100, 1000000) FROM outbox_spills",
           "SELECT outbox_spill_obstacle('outbox')",
           "SELECT outbox_cdc_spill_state('outbox', true)",
           "SELECT outbox_cdc_secured('outbox', NULL, NULL, false)",
@@ -104,7 +106,7 @@ class BacklogCostIT {
       measure(database, backlog, "with the statistics of empty tables", costs);
       database.run("ANALYZE outbox, outbox_fallback, outbox_copies, outbox_held");
       measure(database, backlog, "with current statistics", costs);
-      if (backlog != Backlog.POLLED) { // a limit that docs/development/architecture.md states
+      if (backlog != Backlog.POLLED) { // a limit that docs/development/backlogs.md states
         backlog.drain(database);
         assertThat(database.texts("SELECT 1 FROM outbox_copies LIMIT 1")).isEmpty();
         measure(database, backlog, "drained under a snapshot", costs);

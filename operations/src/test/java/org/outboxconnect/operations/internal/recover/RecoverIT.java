@@ -77,6 +77,26 @@ class RecoverIT {
     assertThat(delivered(5)).endsWith("4", "5");
   }
 
+  @Test
+  void should_report_the_restored_copies_and_mark_their_number_as_an_estimate() throws Exception {
+    String beat =
+        "SELECT outbox_beat('outbox', now()) FROM set_config('outbox.healthy_age', '25 s', true)";
+    shop.run(
+        "SELECT outbox_cdc_register('outbox', 'outbox', true)",
+        "SELECT outbox_set_copy_after('0s')",
+        beat);
+    shop.run(
+        "SELECT count(outbox_write('order', 'a', 'Placed', '1')) FROM generate_series(1, 10500)",
+        "SELECT pg_drop_replication_slot('outbox')");
+    Ctl ctl = shop.ctl().withoutConnect();
+
+    JsonNode recovered = ctl.run("recover", "--yes", "--output=json").exits(0).json();
+
+    assertThat(recovered.path("restored_copies").asLong()).isEqualTo(10_500);
+    assertThat(ctl.run("status").out())
+        .containsPattern("UNFINISHED.CHECK\\s+public.outbox +fallback +rows_missed");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
