@@ -5,7 +5,9 @@
 set -u
 
 root=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")" && pwd -P) || exit 3
-readonly root script=bench.sh module=testing/benchmarks jar=operations/target/outboxctl.jar
+readonly root script=bench.sh module=testing/benchmarks
+readonly monitor=replication-slot-monitor/target/replication-slot-monitor.jar
+jar=operations/target/outboxctl.jar
 # shellcheck source=scripts/launch.sh
 . "$root/scripts/launch.sh"
 
@@ -16,6 +18,11 @@ for argument in "$@"; do
   esac
 done
 
+# launch.sh checks one jar at a time, and builds the modules that are named before /target.
+find_java
+if ! is_built || ! jar=$monitor is_built; then
+  jar=operations,$monitor build
+fi
 prepare
 # Figures of two states of the code must not meet in one results file.
 state=$(git -C "$root" describe --always --dirty 2>/dev/null || echo unknown)

@@ -24,6 +24,8 @@ import org.outboxconnect.bench.pipeline.PipelineBenchmark;
 import org.outboxconnect.bench.polling.MongoBenchmark;
 import org.outboxconnect.bench.polling.MySqlBenchmark;
 import org.outboxconnect.bench.polling.PollingBenchmark;
+import org.outboxconnect.bench.recovery.Kind;
+import org.outboxconnect.bench.recovery.RecoveryBenchmark;
 import org.outboxconnect.bench.smt.SmtBenchmark;
 import org.outboxconnect.bench.writer.WriterBenchmark;
 import picocli.CommandLine;
@@ -58,7 +60,16 @@ import picocli.CommandLine.Spec;
 final class BenchCommand implements Callable<Integer> {
 
   private static final List<String> BUILT =
-      List.of("pipeline", "writer", "smt", "inbox", "polling", "embedded", "outboxctl", "spill");
+      List.of(
+          "pipeline",
+          "writer",
+          "smt",
+          "inbox",
+          "polling",
+          "embedded",
+          "outboxctl",
+          "spill",
+          "recovery");
   private static final int BACKLOG = 150_000;
   private static final Map<String, Integer> EVENTS =
       Map.ofEntries(
@@ -68,7 +79,11 @@ final class BenchCommand implements Callable<Integer> {
           Map.entry("smt", 50_000),
           Map.entry("inbox", 100_000),
           Map.entry("outboxctl", 2_000_000),
-          Map.entry("spill", 200_000));
+          Map.entry("spill", 200_000),
+          Map.entry("recovery", 300_000));
+
+  private static final Map<String, Integer> PAIRS =
+      Map.of("outboxctl", 3, "spill", 3, "recovery", 1);
 
   /** Of JMH, with 20,000 records each. */
   private static final int ITERATIONS = 50;
@@ -101,7 +116,8 @@ final class BenchCommand implements Callable<Integer> {
             + " at 200 events/s against the same libraries: the lower, the better. Also ten times the backlog with a heap of 128 MB.",
         "outboxctl: seconds for an audit with a heap of 256 MB, and events per second of a replay"
             + " through each relay, by the packaged jar. Then it runs spill.",
-        "spill: seconds for outboxctl spill with a heap of 128 MB, against writing the events in calls of 100, and ten times as many: the lower, the better. Their drain against streaming: the higher, the better."
+        "spill: seconds for outboxctl spill with a heap of 128 MB, against writing the events in calls of 100, and ten times as many: the lower, the better. Their drain against streaming: the higher, the better.",
+        "recovery: the drain of restored safety copies, spilled events and held events, once each, and of ten times as many: the higher, the better. Also the drain from the slot, and the longest time of outboxctl status."
       })
   private String name = "";
 
@@ -122,7 +138,7 @@ final class BenchCommand implements Callable<Integer> {
       paramLabel = "N",
       description =
           "Events of a backlog, default 150000 (smt: 50000, inbox and polling: 100000, embedded: 20000, outboxctl:"
-              + " 2000000, of which up to 100000 are replayed, and a tenth spilled; spill: 200000); writer: of a series with"
+              + " 2000000, of which up to 100000 are replayed, and a tenth spilled; spill: 200000; recovery: 300000); writer: of a series with"
               + " ten in a call, default 20000, the other series make as many calls. JMH has its own"
               + " number.")
   private @Nullable Integer eventsOption;
@@ -130,7 +146,7 @@ final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--pairs",
       paramLabel = "N",
-      description = "Counted pairs; default 5 (outboxctl and spill: 3).")
+      description = "Counted pairs; default 5 (outboxctl and spill: 3; recovery: only 1).")
   private @Nullable Integer pairsOption;
 
   @Option(
@@ -155,6 +171,14 @@ final class BenchCommand implements Callable<Integer> {
 
   @Option(names = "--live", description = "pipeline: only the two live ratios against Debezium.")
   private boolean live;
+
+  @Option(
+      names = "--kinds",
+      split = ",",
+      paramLabel = "KIND",
+      description =
+          "recovery: only these backlogs, of slot, copies, large_copies, spilled, large_spilled, held and large_held. Such a run resumes only with --update-docs.")
+  private List<Kind> kinds = new ArrayList<>();
 
   @Option(
       names = "--drain",
@@ -199,8 +223,7 @@ final class BenchCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
-    pairs =
-        pairsOption != null ? pairsOption : List.of("outboxctl", "spill").contains(name) ? 3 : 5;
+    pairs = pairsOption != null ? pairsOption : PAIRS.getOrDefault(name, 5);
     requireValidOptions();
     requireValidCombination();
     events = eventsOption == null ? EVENTS.getOrDefault(name, BACKLOG) : eventsOption;
@@ -262,6 +285,10 @@ final class BenchCommand implements Callable<Integer> {
       throw new ParameterException(
           spec.commandLine(), "--update-docs needs a complete run: leave out --quick and --events");
     }
+    if (name.equals("recovery") ? pairs != 1 : !kinds.isEmpty()) {
+      throw new ParameterException(
+          spec.commandLine(), "--kinds needs recovery, which allows only --pairs 1");
+    }
     if (live && (!name.equals("pipeline") || updateDocs || held)) {
       throw new ParameterException(
           spec.commandLine(), "--live needs pipeline without --update-docs and --held");
@@ -284,19 +311,25 @@ final class BenchCommand implements Callable<Integer> {
     String setup =
         "%s events=%d state=%s"
             .formatted(name, events, System.getProperty("outbox.state", "unknown"));
+    boolean isSelection = !kinds.isEmpty() && !updateDocs;
     Path file =
         root.resolve("testing/benchmarks/target/results")
             .resolve(
                 name
                     + (held ? "-held" : "")
                     + (live ? "-live" : "")
+                    + (isSelection ? "-kinds" : "")
                     + (quick ? "-quick" : "")
                     + ".txt");
-    if (quick) {
-      Files.deleteIfExists(file); // a quick run always runs
+    if (quick || isSelection) {
+      Files.deleteIfExists(file); // such a run always measures
     }
     ResultsFile results = ResultsFile.open(file, setup);
     progress.printf("results: %s (remove it to start over)%n", file);
+    if (name.equals("recovery")) {
+      return new RecoveryBenchmark(root, events, results, progress)
+          .run(kinds.isEmpty() ? List.of(Kind.values()) : kinds);
+    }
     try (Benchmark benchmark = benchmark(progress)) {
       new PairedRuns(benchmark, results, progress).run(pairs);
       return new Report(benchmark.report(), results.read());

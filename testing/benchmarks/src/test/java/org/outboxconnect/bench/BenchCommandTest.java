@@ -23,7 +23,8 @@ class BenchCommandTest {
     assertThat(run("everything")).isEqualTo(2);
     assertThat(err.toString())
         .contains(
-            "[everything]", "[pipeline, writer, smt, inbox, polling, embedded, outboxctl, spill]");
+            "[everything]",
+            "[pipeline, writer, smt, inbox, polling, embedded, outboxctl, spill, recovery]");
   }
 
   @Test
@@ -39,6 +40,13 @@ class BenchCommandTest {
     assertThat(run("pipeline", "--update-docs", "--drain", "ours,bare")).isEqualTo(2);
     assertThat(run("pipeline", "--set", "max.batch.size=1")).isEqualTo(2);
     assertThat(err.toString()).contains("needs a complete run", "--set needs --drain");
+  }
+
+  @Test
+  void should_refuse_kinds_outside_recovery_and_pairs_within_it() {
+    assertThat(run("spill", "--kinds", "copies")).isEqualTo(2);
+    assertThat(run("recovery", "--pairs", "2")).isEqualTo(2);
+    assertThat(err.toString()).contains("--kinds needs recovery");
   }
 
   @Test

@@ -12,16 +12,27 @@ import org.outboxconnect.stack.EmbeddedStack;
 import org.outboxconnect.stack.postgres.PostgresServer;
 
 /** Runs {@code outboxctl.jar} against one database. */
-record PackagedJar(Path root, EmbeddedStack stack, String database, int heapMegabytes) {
+public record PackagedJar(Path root, EmbeddedStack stack, String database, int heapMegabytes) {
 
   private static final Pattern PEAK = Pattern.compile("VmHWM:\\s*(\\d+) kB");
 
   /** From the start of the JVM to its end. */
-  record Cost(double seconds, double peakMegabytes) {}
+  public record Cost(double seconds, double peakMegabytes) {}
 
   /** Requires success and an expected output. */
-  Cost run(String expected, String... arguments) throws IOException, InterruptedException {
-    Path log = root.resolve("testing/benchmarks/target/outboxctl.log");
+  public Cost run(String expected, String... arguments) throws IOException, InterruptedException {
+    return execute(0, expected, arguments);
+  }
+
+  /** Also accepts the exit code for findings. */
+  public Cost runWithFindings(String expected, String... arguments)
+      throws IOException, InterruptedException {
+    return execute(1, expected, arguments);
+  }
+
+  private Cost execute(int highestExitCode, String expected, String... arguments)
+      throws IOException, InterruptedException {
+    Path log = root.resolve("testing/benchmarks/target/outboxctl-%s.log".formatted(arguments[0]));
     long start = System.nanoTime();
     Process process = command(arguments).redirectOutput(log.toFile()).start();
     double peak = 0;
@@ -29,7 +40,7 @@ record PackagedJar(Path root, EmbeddedStack stack, String database, int heapMega
       peak = Math.max(peak, peakMegabytes(process));
     } while (!process.waitFor(50, TimeUnit.MILLISECONDS));
     double seconds = (System.nanoTime() - start) / 1e9;
-    if (process.exitValue() != 0 || !Files.readString(log).contains(expected)) {
+    if (process.exitValue() > highestExitCode || !Files.readString(log).contains(expected)) {
       throw new IOException("outboxctl did not report [%s]; see %s".formatted(expected, log));
     }
     return new Cost(seconds, peak);

@@ -43,7 +43,8 @@ public final class ResultsFile {
     return new ResultsFile(path);
   }
 
-  void append(Run run) throws IOException {
+  /** Stores a finished run. */
+  public void append(Run run) throws IOException {
     Files.writeString(path, run.toLine() + "\n", StandardOpenOption.APPEND);
   }
 

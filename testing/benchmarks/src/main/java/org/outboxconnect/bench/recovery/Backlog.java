@@ -1,0 +1,110 @@
+package org.outboxconnect.bench.recovery;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.outboxconnect.bench.event.TracedEvent;
+import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.client.OutboxMode;
+import org.outboxconnect.client.OutboxWriter;
+
+/** Leaves a backlog behind a stopped connector. The product stores its first rows itself. */
+final class Backlog {
+
+  /** All sequences have eight digits, so that SQL can replace one inside a binary message. */
+  static final int FIRST_SEQUENCE = 10_000_000;
+
+  private static final int AGGREGATES = 1_000;
+  private static final int TRANSACTION = 100;
+  private static final String SIZE_LIMIT = "max.message.bytes";
+
+  /** Makes a payload of 200 bytes. */
+  private static final String NOTE = "x".repeat(173);
+
+  private final OutboxWriter writer = OutboxWriter.builder().mode(OutboxMode.TRANSIENT).build();
+  private final Outage outage;
+  private final int size;
+  private final int originals;
+
+  Backlog(Outage outage, int size) {
+    this.outage = outage;
+    this.size = size;
+    originals = Math.min(AGGREGATES, (size + 1) / 2);
+  }
+
+  void prepare(Kind kind) throws Exception {
+    outage.start(kind.small() == Kind.HELD ? Map.of(SIZE_LIMIT, "200") : Map.of());
+    outage.execute(
+        "SELECT outbox_set_copy_after('%s')"
+            .formatted(kind.small() == Kind.COPIES ? "0s" : "never"));
+    switch (kind) {
+      case SLOT -> leaveInSlot();
+      case COPIES, LARGE_COPIES -> copyAndLoseSlot();
+      case SPILLED, LARGE_SPILLED -> spill();
+      case HELD, LARGE_HELD -> holdAndRelease();
+    }
+    outage.execute("CHECKPOINT");
+  }
+
+  private void leaveInSlot() throws SQLException {
+    outage.stop();
+    write(0, size);
+    outage.execute("VACUUM ANALYZE outbox");
+  }
+
+  private void copyAndLoseSlot() throws SQLException {
+    outage.stop();
+    write(0, originals);
+    outage.dropSlot();
+    Multiplication.COPIES.run(outage, originals, size);
+  }
+
+  /** The second spill moves the slot past the LSNs of the multiplied rows. */
+  private void spill() throws Exception {
+    outage.stop();
+    spill(0, originals);
+    if (size > originals) {
+      Multiplication.SPILLED.run(outage, originals, size - 1);
+      spill(size - 1, size);
+    }
+  }
+
+  private void spill(int from, int to) throws Exception {
+    write(from, to);
+    outage.outboxctl().run("\"spilled\"", "spill", "--yes", "--output=json");
+  }
+
+  /** The relay parks the first event of each aggregate, which is too large for the topic. */
+  private void holdAndRelease() throws Exception {
+    write(0, originals);
+    outage.await(
+        "SELECT count(*) = %d AND max(lsn) < (SELECT confirmed_flush_lsn FROM pg_replication_slots) FROM outbox_held"
+            .formatted(originals));
+    outage.stop();
+    outage.resetTopicSetting(SIZE_LIMIT);
+    Multiplication.HELD.run(outage, originals, size);
+    outage.execute("SELECT outbox_release()");
+  }
+
+  private void write(int from, int to) throws SQLException {
+    try (Connection service = outage.connect()) {
+      for (int next = from; next < to; next += TRANSACTION) {
+        IntStream numbers = IntStream.range(next, Math.min(to, next + TRANSACTION));
+        writer.appendAll(service, numbers.mapToObj(this::event).toList());
+        service.commit();
+      }
+    }
+  }
+
+  private OutboxEvent event(int number) {
+    TracedEvent event = new TracedEvent(outage.name(), (long) FIRST_SEQUENCE + number);
+    return OutboxEvent.builder()
+        .aggregateType(event.aggregateType())
+        .aggregateId(event.aggregateId())
+        .eventType(TracedEvent.EVENT_TYPE)
+        .payloadJson("{\"n\": %d, \"note\": \"%s\"}".formatted(event.sequence(), NOTE))
+        .header("traceparent", event.traceparent())
+        .build();
+  }
+}
