@@ -162,13 +162,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Delivery has stopped: slot {{ $labels.slot }} on {{ $labels.server }} is invalidated'
-          description: 'Transient events that the slot had not delivered are lost. PostgreSQL removed WAL that the slot needed, or invalidated it for another reason.'
+          description: 'PostgreSQL removed WAL that the slot needed, or invalidated it for another reason. Run outboxctl recover, which reports how many safety copies it restores. Write events again only if it reports a possible gap.'
           runbook_url: docs/runbooks/OutboxSlotLost.md
       - alert: OutboxSlotUnreserved
         expr: max without (metric) (subject:outbox_gauges:held{metric="outbox_slot_wal_status", outbox_slot_wal_status="unreserved"}) == 1
         labels: {severity: critical}
         annotations:
-          summary: 'Undelivered events in slot {{ $labels.slot }} on {{ $labels.server }} are about to be lost'
+          summary: 'Slot {{ $labels.slot }} on {{ $labels.server }} is about to be invalidated'
           description: 'The next checkpoint invalidates the slot, because it retains more WAL than max_slot_wal_keep_size allows.'
           runbook_url: docs/runbooks/OutboxSlotUnreserved.md
       - alert: OutboxSlotMissing
@@ -177,7 +177,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Delivery has stopped: slot {{ $labels.slot }} on {{ $labels.server }} does not exist'
-          description: 'Transient events that the slot had not delivered are lost. It was dropped, or did not survive a failover, restore or upgrade.'
+          description: 'The slot was dropped, or did not survive a failover, restore or upgrade. Run outboxctl recover, which reports how many safety copies it restores. Write events again only if it reports a possible gap.'
           runbook_url: docs/runbooks/OutboxSlotMissing.md
       - alert: OutboxSlotGap
         expr: subject:outbox_finding_severity:held{finding="gap"} == 3

@@ -139,8 +139,9 @@ public record Assessor(
                           .recover(
                               sample.outboxesOf(name).isEmpty()
                                   ? null
-                                  : sample.outboxesOf(name).get(0).status()),
-                  ConnectorRules.WRITE_AGAIN,
+                                  : sample.outboxesOf(name).get(0).status())
+                      + SlotRules.RESTORES_COPIES,
+                  SlotRules.WRITE_ONLY_THE_GAP,
                   "After a failover, prepare the standby for the next one (docs/operations/failover.md)");
     }
     return new SlotAssessment(

@@ -104,7 +104,8 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
         POSSIBLE_GAP,
         Severity.CRITICAL,
         "Events may have been lost: " + status.possibleGap(),
-        "Find out which events are missing, and write them again (docs/operations/slot-recovery.md#what-can-still-be-lost)",
+        "If you have not yet done so, run " + commands.recover(status) + SlotRules.RESTORES_COPIES,
+        "If the gap remains, find out which events are missing, and write them again (docs/operations/slot-recovery.md#what-can-still-be-lost)",
         "Then acknowledge the gap as " + housekeeper() + ": " + call("outbox_clear_gap", ""));
   }
 

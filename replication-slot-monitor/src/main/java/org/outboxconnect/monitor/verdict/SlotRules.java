@@ -18,6 +18,12 @@ final class SlotRules {
   static final String DROP_WARNING =
       "Dropping a slot loses every transient and WAL-message event that it has not delivered; schema/recovery/retire_slot.sql copies them to the table first";
 
+  static final String RESTORES_COPIES = ", which reports how many safety copies it restores";
+
+  /** An event that is both restored and written again arrives twice. */
+  static final String WRITE_ONLY_THE_GAP =
+      "Write events again only if recover reports a possible gap, and only those missing from that gap (docs/operations/slot-recovery.md#what-can-still-be-lost)";
+
   private SlotRules() {}
 
   /** A lost slot has no positions, so a lag computed from them would look healthy. */
@@ -28,14 +34,14 @@ final class SlotRules {
     String reason = now.slot().wal().invalidationReason();
     return now.draft(FindingKind.SLOT_LOST, Severity.CRITICAL)
         .because(
-            "The slot can never be read again, and its undelivered changes are lost: PostgreSQL %s"
+            "Delivery has stopped, and the slot can never be read again: PostgreSQL %s"
                 .formatted(
                     reason == null
                         ? "removed WAL that it needed"
                         : "invalidated it (%s)".formatted(reason)))
         .doing(
-            "Replace the slot with " + now.recover(),
-            ConnectorRules.WRITE_AGAIN,
+            "Replace the slot with " + now.recover() + RESTORES_COPIES,
+            WRITE_ONLY_THE_GAP,
             "Find out why the slot was not read, and schedule outboxctl spill or raise max_slot_wal_keep_size");
   }
 

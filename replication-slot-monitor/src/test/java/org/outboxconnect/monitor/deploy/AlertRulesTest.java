@@ -2,6 +2,8 @@ package org.outboxconnect.monitor.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -38,6 +40,25 @@ class AlertRulesTest {
   void should_link_to_a_runbook_that_exists(Alert alert) {
     assertThat(alert.runbook()).isEqualTo("docs/runbooks/%s.md".formatted(alert.name()));
     assertThat(Yaml.ROOT.resolve(alert.runbook())).isNotEmptyFile();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SLOT_LOST", "SLOT_MISSING"})
+  void should_advise_recovery_and_claim_no_loss_when_a_slot_is_gone(FindingKind kind)
+      throws IOException {
+    String rules = Files.readString(Yaml.ROOT.resolve("deploy/prometheus/outbox-alerts.rules.yml"));
+    String rule =
+        rules.substring(rules.indexOf("alert: " + kind.alertName()), rules.indexOf(kind.runbook()));
+
+    assertThat(List.of(rule, Files.readString(Yaml.ROOT.resolve(kind.runbook()))))
+        .allSatisfy(
+            text ->
+                assertThat(text)
+                    .contains(
+                        "outboxctl recover",
+                        "how many safety copies",
+                        "if it reports a possible gap")
+                    .doesNotContain("are lost"));
   }
 
   @Test

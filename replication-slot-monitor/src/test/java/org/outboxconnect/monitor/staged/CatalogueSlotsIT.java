@@ -43,7 +43,7 @@ class CatalogueSlotsIT extends CatalogueServer {
     assertThat(lost.lag()).isNull();
     assertThat(lost.headroom().room()).isNull();
     assertThat(lost.judgement().evidence()).isEmpty();
-    assertThat(lost.judgement().actions()).anyMatch(action -> action.contains("Write the lost"));
+    assertThat(lost.judgement().actions()).anyMatch(action -> action.contains("possible gap"));
   }
 
   @Test

@@ -36,6 +36,22 @@ class FaultVerdictsTest {
   private final Scene scene = Scene.healthy();
 
   @Test
+  void should_advise_recovery_and_claim_no_loss_when_the_slot_is_lost_or_missing() {
+    assertThat(
+            List.of(
+                scene.next(Look::lose).judgement(),
+                scene.next(look -> look.present = false).judgement()))
+        .allSatisfy(
+            judgement -> {
+              assertThat(judgement.cause()).doesNotContain("lost");
+              assertThat(judgement.actions().get(0))
+                  .contains("outboxctl recover", "how many safety copies");
+              assertThat(judgement.actions().get(1))
+                  .contains("only if recover reports a possible gap");
+            });
+  }
+
+  @Test
   void should_be_healthy_when_the_consumer_confirms() {
     assertThat(scene.next(look -> look.write(MB).consume())).matches(says(Verdict.HEALTHY, OK));
   }
