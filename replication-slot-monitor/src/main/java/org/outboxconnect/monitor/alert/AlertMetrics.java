@@ -23,7 +23,7 @@ final class AlertMetrics {
           .labelNames(LABEL)
           .build();
 
-  void register(PrometheusRegistry registry, List<Webhook> webhooks) {
+  void register(PrometheusRegistry registry, List<Webhook> webhooks, Runnable onScrape) {
     registry.register(deliveries);
     registry.register(failures);
     registry.register(
@@ -32,8 +32,10 @@ final class AlertMetrics {
             .help("Alerts that were sent to the webhook and are not resolved.")
             .labelNames(LABEL)
             .callback(
-                callback ->
-                    webhooks.forEach(webhook -> callback.call(webhook.firing(), webhook.name())))
+                callback -> {
+                  onScrape.run();
+                  webhooks.forEach(webhook -> callback.call(webhook.firing(), webhook.name()));
+                })
             .build());
   }
 }

@@ -3,12 +3,14 @@ package org.outboxconnect.monitor.alert;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.net.URI;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Backoff;
 import org.outboxconnect.monitor.config.WebhookConfig;
 import org.outboxconnect.monitor.status.MonitorStatus;
+import org.outboxconnect.monitor.verdict.Thresholds;
 
 /**
  * Logs findings and posts them to webhooks; docs/operations/monitoring.md says when.
@@ -20,23 +22,37 @@ public final class Alerts implements AutoCloseable {
 
   private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(5));
 
+  /** Longer than the usual scrape intervals. */
+  private static final Duration RECENT_SCRAPE = Duration.ofMinutes(3);
+
   private final AlertMetrics metrics = new AlertMetrics();
   private final PollTracker tracker = new PollTracker();
   private final AlertLog log = new AlertLog();
   private final List<Webhook> webhooks;
+  private final HeadroomAlerts headroom;
+  private final InstantSource clock;
+  private volatile Instant scrapedAt = Instant.MIN;
 
   /** Starts no thread until there is a message to send. */
   public Alerts(List<WebhookConfig> webhooks, InstantSource clock) {
-    this(webhooks, clock, BACKOFF, null);
+    this(webhooks, clock, BACKOFF, null, Thresholds.DEFAULTS);
   }
 
-  /** The same, with links to the runbooks that the monitor serves at this URL. */
-  public Alerts(List<WebhookConfig> webhooks, InstantSource clock, URI monitor) {
-    this(webhooks, clock, BACKOFF, monitor);
+  /**
+   * The same, with these thresholds, and links to the runbooks that the monitor serves at this URL.
+   */
+  public Alerts(List<WebhookConfig> webhooks, InstantSource clock, URI monitor, Thresholds limits) {
+    this(webhooks, clock, BACKOFF, monitor, limits);
   }
 
   Alerts(
-      List<WebhookConfig> webhooks, InstantSource clock, Backoff backoff, @Nullable URI monitor) {
+      List<WebhookConfig> webhooks,
+      InstantSource clock,
+      Backoff backoff,
+      @Nullable URI monitor,
+      Thresholds limits) {
+    this.clock = clock;
+    this.headroom = new HeadroomAlerts(limits);
     this.webhooks =
         webhooks.stream()
             .map(config -> new Webhook(config, clock, metrics, backoff, monitor))
@@ -45,14 +61,16 @@ public final class Alerts implements AutoCloseable {
 
   /** Adds the counters of deliveries and failures and the number of alerts; once per registry. */
   public void registerIn(PrometheusRegistry registry) {
-    metrics.register(registry, webhooks);
+    metrics.register(registry, webhooks, () -> scrapedAt = clock.instant());
   }
 
   /** Processes the status after a poll; never waits for a webhook. */
   public synchronized void accept(MonitorStatus status) {
-    for (PollResult pollResult : tracker.of(status)) {
+    boolean isScraped = clock.instant().isBefore(scrapedAt.plus(RECENT_SCRAPE));
+    for (PollResult poll : tracker.of(status)) {
+      PollResult pollResult = headroom.addTo(poll, status.slots());
       log.see(pollResult);
-      webhooks.forEach(webhook -> webhook.see(pollResult));
+      webhooks.forEach(webhook -> webhook.see(pollResult, isScraped));
     }
   }
 

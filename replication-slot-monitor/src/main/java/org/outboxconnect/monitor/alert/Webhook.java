@@ -6,11 +6,13 @@ import java.lang.System.Logger.Level;
 import java.net.URI;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Backoff;
 import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.monitor.alert.Post.Outcome;
 import org.outboxconnect.monitor.config.WebhookConfig;
+import org.outboxconnect.monitor.status.Finding;
 
 /**
  * One webhook, with its pending messages and a delivery thread that starts with the first message.
@@ -58,8 +60,25 @@ final class Webhook implements AutoCloseable {
   }
 
   /** Never waits for the network. */
-  synchronized void see(PollResult pollResult) {
-    tracker.see(pollResult).forEach(this::enqueue);
+  synchronized void see(PollResult pollResult, boolean isScraped) {
+    boolean startsHeadroomAlerts =
+        switch (config.headroomAlerts()) {
+          case AUTO -> !isScraped;
+          case ALWAYS -> true;
+          case NEVER -> false;
+        };
+    // An alert that has fired continues, or a scrape would report it as resolved.
+    List<Finding> findings =
+        pollResult.findings().stream()
+            .filter(
+                each ->
+                    !each.kind().isAboutHeadroom()
+                        || startsHeadroomAlerts
+                        || tracker.isFiring(each))
+            .toList();
+    tracker
+        .see(new PollResult(pollResult.at(), pollResult.server(), pollResult.polled(), findings))
+        .forEach(this::enqueue);
     firing = tracker.firing();
   }
 

@@ -69,7 +69,8 @@ class Program {
     PrometheusRegistry registry = new PrometheusRegistry();
     // Bind first, so that a second instance fails before it polls, alerts or writes.
     try (MonitorServer server = MonitorServer.bind(config.listen());
-        Alerts alerts = new Alerts(config.webhooks(), clock, config.externalUrl());
+        Alerts alerts =
+            new Alerts(config.webhooks(), clock, config.externalUrl(), config.thresholds());
         Monitor monitor = Monitor.start(config, clock)) {
       alerts.registerIn(registry);
       server.serve(monitor.board(), monitor::isAlive, registry, clock);

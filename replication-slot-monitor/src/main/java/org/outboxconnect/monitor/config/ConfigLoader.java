@@ -188,6 +188,11 @@ public final class ConfigLoader {
             "repeat-interval",
             ValueSyntax.duration("1m", "365d"),
             "4h",
-            "How often an alert is resent while it fires."));
+            "How often an alert is resent while it fires."),
+        section.value(
+            "headroom-alerts",
+            ValueSyntax.oneOf(List.of(WebhookConfig.HeadroomMode.values())),
+            "auto",
+            "Whether to send the three alerts about the headroom of a slot. `auto` leaves them to Prometheus while `/metrics` is being scraped."));
   }
 }

@@ -13,9 +13,29 @@ import org.outboxconnect.monitor.verdict.Severity;
  * @param format of the body
  * @param minimum the lowest severity that is sent
  * @param repeatInterval after how long an alert that persists is sent again
+ * @param headroomAlerts when it receives the alerts about the headroom of a slot
  */
 public record WebhookConfig(
-    String name, Supplier<URI> url, Format format, Severity minimum, Duration repeatInterval) {
+    String name,
+    Supplier<URI> url,
+    Format format,
+    Severity minimum,
+    Duration repeatInterval,
+    HeadroomMode headroomAlerts) {
+
+  /** With the default for headroom alerts. */
+  public WebhookConfig(
+      String name, Supplier<URI> url, Format format, Severity minimum, Duration repeatInterval) {
+    this(name, url, format, minimum, repeatInterval, HeadroomMode.AUTO);
+  }
+
+  /** When a webhook receives the headroom alerts, which the Prometheus rules also raise. */
+  public enum HeadroomMode {
+    /** Only while nothing scrapes the metrics. */
+    AUTO,
+    ALWAYS,
+    NEVER
+  }
 
   /** Format of the body. */
   public enum Format {

@@ -25,9 +25,9 @@ public record Finding(
     return diagnosis.kind();
   }
 
-  /** The verdict for a slot, otherwise the kind's label. */
+  /** The verdict for a slot, except in a headroom alert; otherwise the kind's label. */
   public String name() {
-    return slot == null ? kind().label() : kind().verdict().label();
+    return slot == null || kind().isAboutHeadroom() ? kind().label() : kind().verdict().label();
   }
 
   /** How much it matters; never {@code OK}. */

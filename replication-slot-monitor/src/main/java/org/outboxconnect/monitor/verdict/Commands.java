@@ -86,7 +86,8 @@ public record Commands(String database, @Nullable ConnectSample connector) {
                     shellWord(worker)));
   }
 
-  String spill(RelayStatus outbox) {
+  /** The action that offers {@code outboxctl spill}. */
+  public String spill(RelayStatus outbox) {
     return SPILL + of(null).outboxctl("spill", outbox);
   }
 

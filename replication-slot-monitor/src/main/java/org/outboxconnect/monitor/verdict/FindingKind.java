@@ -40,7 +40,10 @@ public enum FindingKind {
   SLOT_UNEXPECTED("OutboxSlotUnexpected"),
   SYNCHRONOUS_STANDBY("OutboxSynchronousStandby"),
   ARCHIVER_FAILING("OutboxArchiverFailing"),
-  WAL_UNEXPLAINED("OutboxWalUnexplained");
+  WAL_UNEXPLAINED("OutboxWalUnexplained"),
+  SLOT_UNRESERVED("OutboxSlotUnreserved"),
+  SLOT_EXHAUSTION("OutboxSlotExhaustion"),
+  SLOT_TOO_SMALL("OutboxSlotTooSmall");
 
   /** What stops the delivery of an outbox. Each kind can be the cause of those after it. */
   private static final List<FindingKind> CAUSES_FIRST =
@@ -113,5 +116,10 @@ public enum FindingKind {
   /** Whether it reports missing information instead of a fault. */
   public boolean isUnknown() {
     return this == STATUS_UNKNOWN || this == CONNECT_UNREACHABLE;
+  }
+
+  /** Whether it is a headroom alert, which only the log and webhooks receive. */
+  public boolean isAboutHeadroom() {
+    return this == SLOT_UNRESERVED || this == SLOT_EXHAUSTION || this == SLOT_TOO_SMALL;
   }
 }

@@ -34,6 +34,7 @@ import org.outboxconnect.monitor.config.WebhookConfig;
 import org.outboxconnect.monitor.config.WebhookConfig.Format;
 import org.outboxconnect.monitor.status.MonitorStatus;
 import org.outboxconnect.monitor.verdict.Severity;
+import org.outboxconnect.monitor.verdict.Thresholds;
 import org.outboxconnect.monitor.verdict.Verdict;
 import org.outboxconnect.stack.process.Wait;
 
@@ -163,7 +164,12 @@ class AlertsTest {
           return Instant.EPOCH;
         };
     try (Alerts alerts =
-        new Alerts(List.of(webhook("a", receiver, Format.JSON)), brokenOnce, SHORT, null)) {
+        new Alerts(
+            List.of(webhook("a", receiver, Format.JSON)),
+            brokenOnce,
+            SHORT,
+            null,
+            Thresholds.DEFAULTS)) {
       alerts.accept(lost());
       receiver.await(1);
       assertThat(failures).hasValueGreaterThan(1);
@@ -293,7 +299,8 @@ class AlertsTest {
   }
 
   private Alerts alerts(WebhookConfig... webhooks) {
-    Alerts alerts = new Alerts(List.of(webhooks), InstantSource.system(), SHORT, null);
+    Alerts alerts =
+        new Alerts(List.of(webhooks), InstantSource.system(), SHORT, null, Thresholds.DEFAULTS);
     alerts.registerIn(registry);
     return alerts;
   }

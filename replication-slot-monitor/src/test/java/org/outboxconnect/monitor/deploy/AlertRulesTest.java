@@ -75,10 +75,13 @@ class AlertRulesTest {
   @ParameterizedTest
   @EnumSource(FindingKind.class)
   void should_have_a_rule_for_every_finding(FindingKind kind) {
-    // Two rules match a gauge, which is exported whenever their finding is.
+    // These rules match a gauge, which is exported whenever their condition holds.
     String selector =
         switch (kind) {
           case SLOT_LOST -> "outbox_slot_wal_status=\"lost\"";
+          case SLOT_UNRESERVED -> "outbox_slot_wal_status=\"unreserved\"";
+          case SLOT_EXHAUSTION -> "outbox_slot_time_to_exhaustion_seconds";
+          case SLOT_TOO_SMALL -> "outbox_slot_headroom_bytes";
           case ARCHIVER_FAILING -> "outbox_server_archiver_failing";
           default -> "finding=~?\"(\\w+\\|)*" + kind.label() + "[|\"]";
         };

@@ -1,0 +1,132 @@
+package org.outboxconnect.monitor.alert;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.outboxconnect.monitor.config.WebhookConfig;
+import org.outboxconnect.monitor.config.WebhookConfig.HeadroomMode;
+import org.outboxconnect.monitor.sample.WalStatus;
+import org.outboxconnect.monitor.status.MonitorStatus;
+import org.outboxconnect.monitor.status.ServerBuilder;
+import org.outboxconnect.monitor.status.ServerStatus;
+import org.outboxconnect.monitor.status.SlotBuilder;
+import org.outboxconnect.monitor.verdict.Severity;
+
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class HeadroomAlertsTest {
+
+  private final PrometheusRegistry registry = new PrometheusRegistry();
+  private final SlotBuilder slot = SlotBuilder.aSlot("outbox");
+  private Instant now = ServerBuilder.NOW;
+  private int polls;
+
+  @ParameterizedTest
+  @CsvSource({
+    "slot_unreserved, critical, 1",
+    "slot_exhaustion, critical, 6",
+    "slot_exhaustion, warning, 16",
+    "slot_too_small, warning, 31"
+  })
+  void should_alert_a_webhook_and_add_no_finding_when_the_condition_lasts(
+      String alert, String severity, int minute) throws IOException {
+    switch (alert) {
+      case "slot_unreserved" -> slot.walStatus(WalStatus.UNRESERVED);
+      case "slot_exhaustion" -> slot.room(1, 1, severity.equals("critical") ? 3_600 : 36_000);
+      default -> slot.room(1, 1, Double.POSITIVE_INFINITY).roughly();
+    }
+    try (Receiver receiver = new Receiver();
+        Alerts alerts = alerts(receiver, HeadroomMode.AUTO)) {
+      poll(alerts, 40, false);
+      receiver.await(1);
+
+      assertThat(receiver.bodies().get(0))
+          .contains(
+              "\"alert\":\"%1$s\",\"finding\":\"%1$s\",\"severity\":\"%2$s\""
+                  .formatted(alert, severity),
+              at(minute));
+      assertThat(status().findings()).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"AUTO, true, slot_lost", "NEVER, false, slot_lost", "ALWAYS, true, slot_unreserved"})
+  void should_follow_the_setting_when_prometheus_may_alert_too(
+      HeadroomMode mode, boolean isScraped, String first) throws IOException {
+    try (Receiver receiver = new Receiver();
+        Alerts alerts = alerts(receiver, mode)) {
+      slot.walStatus(WalStatus.UNRESERVED);
+      poll(alerts, 10, isScraped);
+      slot.lost("wal_removed");
+      poll(alerts, 1, isScraped);
+      receiver.await(1);
+
+      assertThat(receiver.bodies().get(0)).contains("\"alert\":\"%s\"".formatted(first));
+    }
+  }
+
+  @Test
+  void should_alert_when_scrapes_stop_and_resolve_only_when_the_slot_recovers() throws IOException {
+    try (Receiver receiver = new Receiver();
+        Alerts alerts = alerts(receiver, HeadroomMode.AUTO)) {
+      slot.walStatus(WalStatus.UNRESERVED);
+      poll(alerts, 1, true);
+      poll(alerts, 9, false);
+      receiver.await(1);
+      poll(alerts, 10, true);
+      slot.walStatus(WalStatus.RESERVED);
+      poll(alerts, 3, true);
+      receiver.await(2);
+
+      assertThat(receiver.bodies().get(0)).contains("firing", at(4));
+      assertThat(receiver.bodies().get(1)).contains("resolved", at(22));
+    }
+  }
+
+  private Alerts alerts(Receiver receiver, HeadroomMode mode) {
+    WebhookConfig webhook =
+        new WebhookConfig(
+            "on-call",
+            receiver::address,
+            WebhookConfig.Format.JSON,
+            Severity.WARNING,
+            Duration.ofHours(4),
+            mode);
+    Alerts alerts = new Alerts(List.of(webhook), () -> now);
+    alerts.registerIn(registry);
+    return alerts;
+  }
+
+  private void poll(Alerts alerts, int minutes, boolean isScraped) {
+    for (int minute = 0; minute < minutes; minute++) {
+      if (isScraped) {
+        registry.scrape();
+      }
+      alerts.accept(status());
+      now = now.plusSeconds(60);
+    }
+  }
+
+  private MonitorStatus status() {
+    ServerStatus seen =
+        ServerBuilder.aServer("main")
+            .with(slot)
+            .polled("events", Duration.ZERO)
+            .seenAgo(Duration.between(now, ServerBuilder.NOW))
+            .build();
+    ServerStatus server = new ServerStatus("main", seen.look(), null, now, ++polls, 0, List.of());
+    return new MonitorStatus(now, Duration.ofMinutes(1), List.of(server), List.of(), List.of());
+  }
+
+  private static String at(int minute) {
+    return "\"at\":\"%s\",\"sent_at\"".formatted(ServerBuilder.NOW.plusSeconds(60L * minute));
+  }
+}
