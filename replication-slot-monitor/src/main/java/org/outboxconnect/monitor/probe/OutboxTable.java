@@ -55,11 +55,15 @@ record OutboxTable(OutboxWatch outbox) {
   private static final String PUBLICATION =
       "SELECT p.pubinsert, %s FROM pg_catalog.pg_publication AS p WHERE p.pubname = ?";
 
+  /**
+   * The subquery hides the limit from the planner, which then prefers the index's order. With a
+   * constant, and statistics from before the backlog, it would read and sort every row.
+   */
   private static final String WAITING =
       """
       SELECT count(*) AS waiting, max(age) AS oldest
       FROM (SELECT extract(epoch FROM clock_timestamp() - created_at)::float8 AS age
-            FROM %s WHERE published_at IS NULL ORDER BY "position" %s LIMIT %s) AS unmarked
+            FROM %s WHERE published_at IS NULL ORDER BY "position" %s LIMIT (SELECT %s)) AS unmarked
       WHERE age <= ?
       """;
 

@@ -23,6 +23,7 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
 import org.outboxconnect.monitor.watch.ServerAccess;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PostgresServer;
+import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 
 /**
@@ -92,6 +93,65 @@ class KeptRowsIT {
         assertThat(locked.waiting().whyUnknown()).contains(Reason.TIMED_OUT);
         assertThat(locked.kept()).isEmpty();
       }
+    }
+  }
+
+  @Test
+  void should_read_a_bounded_number_of_rows_when_the_statistics_are_missing_stale_or_fresh()
+      throws Exception {
+    try (WorkFolder work = WorkFolder.create();
+        PostgresServer server = PostgresServer.builder().setting("autovacuum", "off").start(work)) {
+      String insert =
+          "INSERT INTO outbox (published_at) SELECT %s FROM generate_series(1, 50000) AS n";
+      Sql.run(server, Sql.OUTBOX, insert.formatted("NULL"));
+      assertBounded(server, "missing");
+      Sql.run(
+          server,
+          "TRUNCATE outbox",
+          insert.formatted("CASE WHEN n % 50 > 0 THEN now() END"),
+          "ANALYZE outbox",
+          insert.formatted("NULL"));
+      assertBounded(server, "stale");
+      Sql.run(server, "ANALYZE outbox");
+      assertBounded(server, "fresh");
+    }
+  }
+
+  private static void assertBounded(PostgresServer server, String statistics) throws Exception {
+    OutboxTable table =
+        new OutboxTable(new OutboxWatch("public", "outbox", OutboxMode.POLLING, null, null));
+    for (String order : List.of("ASC", "DESC")) {
+      try (Connection connection = server.connect()) {
+        connection.setAutoCommit(false);
+        assertThat(Sql.ask(connection, table.waitingQuery(order).replace("?", "3600")))
+            .isEqualTo("10001");
+        assertThat(
+                Sql.ask(
+                    connection,
+                    "SELECT seq_tup_read + idx_tup_fetch FROM pg_stat_xact_user_tables WHERE relname = 'outbox'"))
+            .as("rows read with %s statistics", statistics)
+            .isEqualTo("10001");
+      }
+    }
+  }
+
+  @Test
+  void should_read_a_bounded_number_of_dead_letters() throws Exception {
+    try (WorkFolder work = WorkFolder.create();
+        PostgresServer server = PostgresServer.builder().start(work)) {
+      Sql.run(
+          server,
+          "CREATE ROLE watcher LOGIN PASSWORD 'watcher' IN ROLE pg_read_all_data",
+          "CREATE TABLE inbox_parked AS SELECT 'shipping' AS consumer, record_offset, 'failed' AS reason, now() AS parked_at FROM generate_series(1, 150000) AS record_offset");
+
+      look(server, OutboxMode.TRANSIENT);
+
+      String read = "SELECT seq_tup_read FROM pg_stat_user_tables WHERE relname = 'inbox_parked'";
+      Wait.require(
+          "the poll's statistics",
+          Duration.ofSeconds(30),
+          () -> !Sql.ask(server, read).equals("0"));
+      assertThat(Sql.ask(server, read)).isEqualTo("100000");
     }
   }
 

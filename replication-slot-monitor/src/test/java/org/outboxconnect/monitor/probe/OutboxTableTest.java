@@ -16,6 +16,6 @@ class OutboxTableTest {
   void should_ask_in_sql_when_the_machine_has_other_digits() {
     OutboxWatch outbox = new OutboxWatch("public", "outbox", OutboxMode.POLLING, null, null);
     OtherDigits.during(
-        () -> assertThat(new OutboxTable(outbox).waitingQuery("ASC")).contains("LIMIT 10001)"));
+        () -> assertThat(new OutboxTable(outbox).waitingQuery("ASC")).contains("SELECT 10001)"));
   }
 }
