@@ -22,8 +22,9 @@
       @template.figure("Instances", value = relay.instances().isEmpty() ? "none" : String.join(", ", relay.instances()))
     @endif
     @if(relay != null)
-      @template.figure("Parked", value = Human.count(relay.parked().count()))
+      @template.figure("Parked", value = (relay.parked().estimated() ? "about " : "") + Human.count(relay.parked().count()))
       @template.figure("Quarantined", value = Human.count(relay.quarantined()))
+      @template.figure("Unfinished check", value = relay.unfinishedCheck())
       @template.figure("Publish errors", value = Human.count(relay.errors().count()) + (relay.errors().age() == null ? "" : ", last " + Human.time(relay.errors().age()) + " ago"))
     @endif
     @template.figure("Live / dead tuples", value = sample.statistics().value().map(table -> Human.count(table.rows()) + " / " + Human.count(table.deadRows())).orElse(null))

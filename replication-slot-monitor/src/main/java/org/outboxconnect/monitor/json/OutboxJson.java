@@ -24,6 +24,7 @@ record OutboxJson(Fields fields) {
         .seconds("oldest_unpublished_age_seconds", outbox.oldestUnpublished())
         .count("unpublished_rows", sample.waiting().value().map(WaitingRows::count).orElse(null))
         .count("kept_rows", sample.kept().map(WaitingRows::count).orElse(null))
+        .flag("kept_rows_estimated", sample.kept().map(WaitingRows::estimated).orElse(null))
         .seconds("oldest_kept_age_seconds", sample.kept().map(WaitingRows::oldest).orElse(null));
     fields.object("status", sample.status(), this::status);
     fields.object("statistics", sample.statistics().value().orElse(null), this::statistics);
@@ -36,11 +37,13 @@ record OutboxJson(Fields fields) {
         .texts("slots", status.slots())
         .seconds("relay_delay_seconds", status.relayDelay())
         .count("parked_events", status.parked().count())
+        .flag("parked_events_estimated", status.parked().estimated())
         .count("quarantined_events", status.quarantined())
         .count("publish_errors", status.errors().count())
         .text("problem", status.problem())
         .text("problem_code", status.problemCode())
-        .text("possible_gap", status.possibleGap());
+        .text("possible_gap", status.possibleGap())
+        .text("unfinished_check", status.unfinishedCheck());
   }
 
   private void statistics(OutboxStatistics statistics) throws IOException {

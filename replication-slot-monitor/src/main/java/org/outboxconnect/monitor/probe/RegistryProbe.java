@@ -143,11 +143,15 @@ final class RegistryProbe {
             row.ageOrNull("max_event_seconds"),
             row.ageOrNull("delay_seconds"),
             row.ageOrNull("heartbeat_seconds"),
-            new WaitingRows(row.number("fallback_rows"), row.age("fallback_seconds")),
+            new WaitingRows(
+                row.number("fallback_rows"),
+                row.age("fallback_seconds"),
+                row.has("fallback_rows_estimated") && row.flag("fallback_rows_estimated")),
             new RelayStatus.Parked(
                 row.number("parked_events"),
                 row.text("parked_event_id"),
-                row.text("parked_reason")),
+                row.text("parked_reason"),
+                row.has("parked_events_estimated") && row.flag("parked_events_estimated")),
             new RelayStatus.Errors(
                 row.number("publish_errors"),
                 row.text("last_publish_error"),
@@ -157,7 +161,8 @@ final class RegistryProbe {
             row.textOrNull("possible_gap"),
             problem == null ? null : problem.code(),
             row.instances("instances"),
-            home.roleSuffix());
+            home.roleSuffix(),
+            row.has("unfinished_check") ? row.textOrNull("unfinished_check") : null);
     // Where no relay has registered, rows wait in the table unless a slot was set up for them.
     boolean cdc =
         status.isCdc()

@@ -2,6 +2,7 @@ package org.outboxconnect.monitor.probe;
 
 import java.math.BigDecimal;
 import java.sql.ResultSet;
+import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,6 +22,17 @@ final class Row {
 
   Row(ResultSet result) {
     this.result = result;
+  }
+
+  /** Whether the result has a column, which an older schema can lack. */
+  boolean has(String column) throws SQLException {
+    ResultSetMetaData columns = result.getMetaData();
+    for (int index = 1; index <= columns.getColumnCount(); index++) {
+      if (columns.getColumnLabel(index).equals(column)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   boolean flag(String column) throws SQLException {

@@ -123,8 +123,7 @@ final class StoreProbe implements AutoCloseable {
             null,
             null,
             null,
-            status.instances().stream().map(Object::toString).toList(),
-            ""));
+            status.instances().stream().map(Object::toString).toList()));
   }
 
   private Reading<List<DeadLetters>> deadLetters(InboxAdmin inbox) {

@@ -26,6 +26,8 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  * @param problemCode the kind of problem; null if there is none, or if the kind is unknown
  * @param instances the polling relays that hold its buckets, each with their number
  * @param roleSuffix what follows {@code outbox_monitor} and so on in the names of its roles
+ * @param unfinishedCheck the check that is deferred behind a backlog, which is not a problem; null
+ *     if there is none
  */
 public record RelayStatus(
     String home,
@@ -44,7 +46,8 @@ public record RelayStatus(
     @Nullable String possibleGap,
     @Nullable String problemCode,
     List<String> instances,
-    String roleSuffix) {
+    String roleSuffix,
+    @Nullable String unfinishedCheck) {
 
   /** Copies the lists. */
   public RelayStatus {
@@ -87,7 +90,8 @@ public record RelayStatus(
         possibleGap,
         problemCode,
         instances,
-        "");
+        "",
+        null);
   }
 
   /** Without a problem code and instances. */
@@ -123,7 +127,8 @@ public record RelayStatus(
         possibleGap,
         null,
         List.of(),
-        "");
+        "",
+        null);
   }
 
   /**
@@ -132,8 +137,15 @@ public record RelayStatus(
    * @param count how many
    * @param oldestId the ID of the oldest; empty if there is none
    * @param reason why that one is parked
+   * @param estimated whether the count is an estimate
    */
-  public record Parked(long count, String oldestId, String reason) {}
+  public record Parked(long count, String oldestId, String reason, boolean estimated) {
+
+    /** Events that were counted. */
+    public Parked(long count, String oldestId, String reason) {
+      this(count, oldestId, reason, false);
+    }
+  }
 
   /**
    * Publish errors.

@@ -7,12 +7,18 @@ import java.time.Duration;
  *
  * @param count how many; more than {@link #LIMIT} are not counted
  * @param oldest age of the oldest; zero if there are none
+ * @param estimated whether the count is an estimate of {@code outbox_status}, which has no limit
  */
-public record WaitingRows(long count, Duration oldest) {
+public record WaitingRows(long count, Duration oldest, boolean estimated) {
 
   /** Counting stops here, so that the monitor stays cheap when the backlog is large. */
   public static final int LIMIT = 10_001;
 
   /** No row waits. */
   public static final WaitingRows NONE = new WaitingRows(0, Duration.ZERO);
+
+  /** Rows that were counted. */
+  public WaitingRows(long count, Duration oldest) {
+    this(count, oldest, false);
+  }
 }

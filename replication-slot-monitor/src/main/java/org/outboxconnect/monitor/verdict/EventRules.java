@@ -37,7 +37,8 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
         EVENTS_PARKED,
         new Delay(age, false).severity(limits).atLeast(Severity.WARNING),
         "Event %s is not being published, and later events of its aggregate may wait behind it: the relay parked it (%s; %s parked in all)"
-            .formatted(parked.oldestId(), parked.reason(), events(parked.count())),
+            .formatted(
+                parked.oldestId(), parked.reason(), events(parked.count(), parked.estimated())),
         status.home().isEmpty()
             ? "Fix the cause, then retry it: "
                 + commands.outboxctl("parked retry " + shellWord(parked.oldestId()), status)

@@ -255,7 +255,7 @@ public record OutboxRules(
         FALLBACK_ROWS,
         severity,
         "Not published for up to %s: %s stayed in the table because no working slot existed"
-            .formatted(text(rows.oldest()), events(rows.count())),
+            .formatted(text(rows.oldest()), events(rows.count(), rows.estimated())),
         "To deliver them, " + withAddresses(remedy));
   }
 
@@ -298,6 +298,10 @@ public record OutboxRules(
         "To repair it, " + withAddresses(problem.remedy()),
         "Then check: `SELECT outbox_table, problem FROM %s.outbox_status`"
             .formatted(status.home()));
+  }
+
+  static String events(long count, boolean estimated) {
+    return (estimated ? "about " : "") + events(count);
   }
 
   static String events(long count) {

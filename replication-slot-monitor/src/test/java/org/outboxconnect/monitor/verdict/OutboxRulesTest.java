@@ -156,8 +156,7 @@ class OutboxRulesTest {
             code == null ? null : "Events are held.",
             null,
             code,
-            List.of(),
-            "");
+            List.of());
     OutboxSample outbox = outbox(OutboxMode.TRANSIENT, new WaitingRows(1, age), status);
 
     List<Diagnosis> found =
@@ -182,6 +181,38 @@ class OutboxRulesTest {
         .filteredOn(found -> found.kind() == FindingKind.FALLBACK_ROWS)
         .flatMap(Diagnosis::actions)
         .anyMatch(action -> action.startsWith("To deliver them, " + advice));
+  }
+
+  @Test
+  void should_say_about_when_counts_are_estimates_and_accept_an_unfinished_check() {
+    Duration age = Duration.ofMinutes(10);
+    RelayStatus status =
+        new RelayStatus(
+            "public",
+            "public.outbox",
+            "cdc",
+            List.of("outbox"),
+            true,
+            age,
+            Duration.ZERO,
+            Duration.ZERO,
+            new WaitingRows(30_000, age, true),
+            new RelayStatus.Parked(20_000, "id", "topic-key", true),
+            new RelayStatus.Errors(0, "", null),
+            0,
+            null,
+            null,
+            null,
+            List.of(),
+            "",
+            "rows_missed");
+    OutboxSample outbox = outbox(OutboxMode.CDC, WaitingRows.NONE, status);
+
+    assertThat(new OutboxRules(outbox, age, List.of(), Thresholds.DEFAULTS).diagnoses())
+        .extracting(Diagnosis::cause)
+        .satisfiesExactlyInAnyOrder(
+            cause -> assertThat(cause).contains("about 30000 events stayed"),
+            cause -> assertThat(cause).contains("about 20000 events parked"));
   }
 
   private static List<FindingKind> kinds(
