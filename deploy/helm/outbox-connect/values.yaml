@@ -54,7 +54,8 @@ install:
   # Existing roles that may write events.
   writers: []
   # Further options, such as --inbox or --platform=neon. Do not pass --connect: Strimzi deletes connectors that
-  # have no KafkaConnector resource.
+  # have no KafkaConnector resource. Under CDC, add --copy-after=0s, so that every event survives a lost slot.
+  # That doubles an event's WAL.
   extraArgs: []
   # Creating a slot waits for open transactions. Keep this below Helm's --timeout, which defaults to 5 minutes.
   activeDeadlineSeconds: 280

@@ -8,6 +8,7 @@ import java.util.Set;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.internal.standby.StandbyCopy;
+import org.outboxconnect.operations.internal.install.CopyAdvice;
 import org.outboxconnect.operations.internal.install.Registration;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
@@ -107,6 +108,9 @@ final class DatabaseChecks {
     if (database.qualify("outbox_spills") != null) {
       report.ifPermitted("The schedule of outboxctl spill", () -> spills(outboxes));
     }
+    if (database.qualify("outbox_copy_times") != null) {
+      report.ifPermitted("The setting of --copy-after", () -> adviseCopies(outboxes));
+    }
     new GrantChecks(database, report).run(outboxes);
     new AdoptionChecks(database, report).run();
     return outboxes;
@@ -182,7 +186,8 @@ final class DatabaseChecks {
     String risk =
         limit == null
             ? "nothing bounds its WAL, which can fill the disk, because max_slot_wal_keep_size is unlimited"
-            : "more than %s of WAL invalidates it, which loses events".formatted(limit);
+            : "more than %s of WAL invalidates it, which stops delivery and loses the transient events that have no safety copy"
+                .formatted(limit);
     String unscheduled =
         "No spill has checked slot %s in the last hour. If its connector stalls, %s. [Hint: %s (docs/operations/spilling.md)]";
     String schedule =
@@ -213,6 +218,22 @@ final class DatabaseChecks {
           parts.hint());
     } else {
       report.advise("spill-schedule", text);
+    }
+  }
+
+  /** Only advice, even with --production, so that a setup that passed before still passes. */
+  private void adviseCopies(List<Outbox> outboxes) throws SQLException {
+    for (Outbox outbox : outboxes) {
+      CopyAdvice advice =
+          outbox.relay().equals("cdc")
+              ? CopyAdvice.of(database, outbox.table(), outbox.slots())
+              : null;
+      if (advice != null
+          && !database.holds(
+              "SELECT copy_after = interval '0' FROM outbox_copy_times WHERE outbox_table = to_regclass(?)",
+              outbox.table())) {
+        report.advise("copy-after", advice.recommendation(outbox.table()));
+      }
     }
   }
 

@@ -72,7 +72,7 @@ public final class InstallCommand extends Subcommand {
       paramLabel = "DURATION",
       order = 41,
       description =
-          "Under CDC, how long Kafka may acknowledge nothing before writers also store a safety copy of each transient event. 0s copies every event, and never none. A new outbox has default, which is 30s unless the connector reports less often.")
+          "Under CDC, how long Kafka may acknowledge nothing before writers also store a safety copy of each transient event. 0s copies every event, and never none. The value default is 30s unless the connector reports less often. A new outbox gets 0s if the server can invalidate its slot and has no other logical slot, and otherwise default.")
   private @Nullable String copyAfter;
 
   @Mixin private InboxSetup inbox = new InboxSetup();
@@ -247,6 +247,8 @@ public final class InstallCommand extends Subcommand {
     }
     if (copyAfter != null) {
       setup.planCopies(copyAfter);
+    } else if (isNewForCdcSource(target)) {
+      setup.planCopiesOfNewOutbox(adoption);
     }
     planGrants(plan, writers, "write", roles.name("writer"));
     planGrants(plan, housekeepers, "clean up", roles.name("housekeeper"));
@@ -294,6 +296,12 @@ public final class InstallCommand extends Subcommand {
                   : ""));
     }
     return true;
+  }
+
+  private boolean isNewForCdcSource(Target target) {
+    return !target.inUse()
+        && target.relay() == Relay.CDC
+        && render(target, Map.of()).stream().noneMatch(each -> each.model().isDebezium());
   }
 
   private static void planGrants(Plan plan, List<String> grantees, String verb, String role) {

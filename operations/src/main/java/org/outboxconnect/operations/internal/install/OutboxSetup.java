@@ -43,6 +43,7 @@ final class OutboxSetup {
       FROM (VALUES (?)) AS given (name), parse_ident(name) AS parts
       """;
 
+  private static final int COPIES_VERSION = 21;
   private static final String COPY_AFTER =
       """
       SELECT coalesce(min(coalesce(extract(epoch FROM copy_after)::float8 || 's', 'never')), 'default')
@@ -247,9 +248,43 @@ final class OutboxSetup {
                 .formatted(table, word)
             : "Let the writers of %s store safety copies when the relay is %s behind"
                 .formatted(table, Times.format(after)),
-        List.of(
-            "SELECT outbox_set_copy_after(%s::text, %s::regclass);"
-                .formatted(Sql.literal(value), Sql.literal(table))));
+        setCopyAfter(value));
+  }
+
+  /**
+   * Lets a new outbox copy every event if its slot can be lost, unless other slots would retain
+   * that WAL.
+   */
+  void planCopiesOfNewOutbox(Adoption adoption) throws SQLException {
+    String table = target.planned().table();
+    // Unless it is adopted, an existing slot of the same name also serves another outbox.
+    CopyAdvice advice =
+        CopyAdvice.of(database, table, adoption.hasSlot() ? target.planned().slots() : List.of());
+    if (advice == null || mayHaveCopySetting(table)) {
+      return;
+    }
+    if (advice.otherSlots().isEmpty()) {
+      prepare(
+          "Let the writers of %s store a safety copy of every transient event (--copy-after 0s), because %s, so PostgreSQL can invalidate the slot. This doubles an event's WAL; with --copy-after default, writers store copies only during an outage"
+              .formatted(table, advice.limits()),
+          setCopyAfter("0s"));
+    } else {
+      plan.context().output().warning(advice.recommendation(table)); // also with --print-sql
+    }
+  }
+
+  /** The role that only prints the script may be unable to read the setting. */
+  private boolean mayHaveCopySetting(String table) throws SQLException {
+    return migrations.installed() >= COPIES_VERSION
+        && outboxes.contains(target.current())
+        && !(database.holds("SELECT has_table_privilege('outbox_copy_times', 'SELECT')")
+            && "default".equals(database.text(COPY_AFTER, table)));
+  }
+
+  private List<String> setCopyAfter(String value) {
+    return List.of(
+        "SELECT outbox_set_copy_after(%s::text, %s::regclass);"
+            .formatted(Sql.literal(value), Sql.literal(target.planned().table())));
   }
 
   private void prepare(String description, List<String> statements) {
@@ -299,7 +334,7 @@ final class OutboxSetup {
     }
     return CommandException.refused(
         "The outbox had a slot, but that slot or its publication no longer works, and install does not replace them",
-        "run `outboxctl recover`, which reports what is lost, and then install again");
+        "run `outboxctl recover`, which restores the safety copies and reports any possible gap, and then install again");
   }
 
   /** A schema before V5 has no record of its slot, and a second run must not take it for new. */

@@ -53,7 +53,7 @@ public final class ServerRisks {
               "slot-idle-timeout",
               database.url().database(),
               "idle_replication_slot_timeout is " + timeout,
-              "If the connector is down for that long, PostgreSQL invalidates the slot, and its undelivered transient events are lost",
+              "If the connector is down for that long, PostgreSQL invalidates the slot, and recovery restores only the transient events that have a safety copy",
               "set idle_replication_slot_timeout to 0, or write RETAINED events"));
     }
     return risks;
