@@ -59,6 +59,23 @@ class KeptRowsIT {
     }
   }
 
+  @Test
+  void should_mark_the_count_as_an_estimate_when_the_backlog_is_large() throws Exception {
+    try (WorkFolder work = WorkFolder.create();
+        PostgresServer server = PostgresServer.builder().start(work)) {
+      install(server);
+      assertThat(look(server, OutboxMode.CDC).kept()).contains(WaitingRows.NONE);
+
+      Sql.run(
+          server,
+          "SELECT outbox_set_relay('cdc', true)",
+          "SELECT pg_drop_replication_slot('outbox')",
+          "SELECT outbox_write('order', 'o-1', 'OrderPlaced', '{}') FROM generate_series(1, 10100)");
+
+      assertThat(look(server, OutboxMode.CDC).kept().orElseThrow().estimated()).isTrue();
+    }
+  }
+
   private static void install(PostgresServer server) throws Exception {
     try (Connection admin = server.connect()) {
       SchemaScripts.OUTBOX.apply(admin);
