@@ -33,7 +33,7 @@ DECLARE
   slot record;
   creation refcursor;
   own_slots text[] := '{}';
-  ignored_slots text[];
+  reserves jsonb := '{}';
   has_copies boolean;
   waiting jsonb;
   batch bigint;
@@ -131,7 +131,7 @@ BEGIN
       IF name = ANY (missing) THEN
         EXECUTE format('SELECT %s.outbox_note_slot_gone($1, $2)', home) USING slot_name::name, shards;
       END IF;
-      ignored_slots := ignored_slots || name; -- its connector reads it only after the restore
+      reserves := reserves || jsonb_build_object(name, NULL); -- its connector reads it only after the restore
       batch := NULL;
       LOOP
         COMMIT;
@@ -143,7 +143,7 @@ BEGIN
         END IF;
         EXECUTE format('SET LOCAL ROLE %s', owner);
         EXIT WHEN batch = 0;
-        EXECUTE format('SELECT * FROM %s.outbox_await_headroom($1, $2)', home) INTO ignored_slots, waiting USING ignored_slots, waiting;
+        EXECUTE format('SELECT * FROM %s.outbox_await_headroom($1, $2)', home) INTO reserves, waiting USING reserves, waiting;
         CONTINUE WHEN waiting IS NOT NULL;
         EXECUTE format('SELECT %s.outbox_restore_copies($1, 1000)', home) INTO batch USING name;
         restored := restored + batch;

@@ -167,7 +167,7 @@ COMMENT ON FUNCTION inbox_create_partitioned(integer) IS
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- A new table that is attached, and not CREATE TABLE … PARTITION OF: that would lock out all consumers.
+-- A new table that is attached, and not CREATE TABLE ... PARTITION OF: that would lock out all consumers.
 CREATE FUNCTION inbox_create_partitions(
   days_ahead integer DEFAULT 7, first_day date DEFAULT (now() AT TIME ZONE 'UTC')::date
 ) RETURNS integer

@@ -4096,7 +4096,7 @@ AS $function$
 DECLARE
   flags CONSTANT regclass := $name$outbox_home.outbox_fallback$name$;
   scope CONSTANT text := concat_ws(' ', outbox::oid, shards, shard);
-  basis CONSTANT text := outbox_home.outbox_flag_basis(outbox);
+  basis CONSTANT text := outbox_home.outbox_flag_basis(outbox, shards, shard);
   start CONSTANT pg_lsn := '0/0'::pg_lsn + coalesce(outbox_home.outbox_bookmark('flags'::text, scope, basis, true), 0);
   wal_end CONSTANT numeric := outbox_home.outbox_wal_end() - '0/0';
   was_settled CONSTANT numeric := outbox_home.outbox_bookmark('settled flags'::text, scope, basis, true);
@@ -4116,8 +4116,12 @@ BEGIN
   SELECT lsn - '0/0' INTO first_flag FROM outbox_home.outbox_fallback
   WHERE outbox_table = outbox AND lsn >= start AND mod(shard_hash, shards) = shard ORDER BY lsn LIMIT 1;
   IF first_flag IS NULL AND start - '0/0' = was_settled THEN
-    RETURN; -- the previous call has found none either
-  ELSIF settled IS NOT NULL THEN
+    PERFORM FROM outbox_home.outbox_fallback WHERE outbox_table = outbox AND lsn >= start ORDER BY lsn LIMIT 1;
+    IF NOT FOUND THEN
+      RETURN; -- no shard has got a flag since the previous call
+    END IF;
+  END IF;
+  IF settled IS NOT NULL THEN
     PERFORM outbox_home.outbox_set_bookmark('settled flags'::text, scope, basis, settled, true);
   END IF;
   PERFORM outbox_home.outbox_set_bookmark('flags'::text, scope, basis, least(first_flag, coalesce(settled, start - '0/0')), false);
@@ -4159,7 +4163,7 @@ SET search_path = pg_catalog, pg_temp
 AS $function$
 BEGIN
   RETURN '0/0'::pg_lsn + coalesce(outbox_home.outbox_bookmark(
-    'flags'::text, concat_ws(' ', outbox::oid, shards, shard), outbox_home.outbox_flag_basis(outbox), false), 0);
+    'flags'::text, concat_ws(' ', outbox::oid, shards, shard), outbox_home.outbox_flag_basis(outbox, shards, shard), false), 0);
 END
 $function$;
 
@@ -4198,7 +4202,7 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Only recovery adds flags with old LSNs, and it calls outbox_void_flag_bookmarks in the same transaction.
-CREATE FUNCTION outbox_flag_basis(outbox regclass) RETURNS text
+CREATE FUNCTION outbox_flag_basis(outbox regclass, shards integer, shard integer) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
 AS $function$
@@ -4206,11 +4210,15 @@ BEGIN
   IF pg_is_in_recovery() THEN
     RETURN NULL;
   END IF;
-  RETURN coalesce((SELECT basis FROM outbox_home.outbox_bookmarks WHERE subject = 'old flags' AND scope = outbox::oid::text), '');
+  RETURN (
+    SELECT coalesce(string_agg(basis, ' ' ORDER BY scope), '') FROM outbox_home.outbox_bookmarks
+    WHERE subject = 'old flags' AND starts_with(scope, outbox::oid || ' ')
+      -- Only another shard of the same division cannot have added flags for this one.
+      AND (scope = concat_ws(' ', outbox::oid, shards, shard) OR split_part(scope, ' ', 2) <> shards::text));
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_flag_basis(regclass) IS 'Private: the basis of the bookmarks in outbox_fallback.';
+COMMENT ON FUNCTION outbox_flag_basis(regclass, integer, integer) IS 'Private: the basis of the bookmarks in outbox_fallback.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -4266,15 +4274,16 @@ COMMENT ON FUNCTION outbox_set_bookmark(text, text, text, numeric, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
-CREATE FUNCTION outbox_void_flag_bookmarks(outbox regclass) RETURNS void
+CREATE FUNCTION outbox_void_flag_bookmarks(outbox regclass, shards integer, shard integer) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT outbox_home.outbox_set_bookmark('old flags'::text, outbox::oid::text, gen_random_uuid()::text, NULL::numeric, true)
+  SELECT outbox_home.outbox_set_bookmark(
+    'old flags'::text, concat_ws(' ', outbox::oid, shards, shard), gen_random_uuid()::text, NULL::numeric, true)
 $function$;
 
-COMMENT ON FUNCTION outbox_void_flag_bookmarks(regclass) IS
-  'Private: makes the next search for fallback rows start at the beginning.';
+COMMENT ON FUNCTION outbox_void_flag_bookmarks(regclass, integer, integer) IS
+  'Private: makes the next search for fallback rows start at the beginning. With 0 shards, that goes for all.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -4343,6 +4352,12 @@ BEGIN
   UPDATE outbox_home.outbox_held_slots SET is_served = NOT is_served
   WHERE slot_name = slot AND is_served <> (current_setting('outbox.parks', true) IS NOT DISTINCT FROM 'true');
   PERFORM outbox_home.outbox_forget_future_times(slot);
+  -- After the clock was set back, the slot first has to confirm a heartbeat with the new time.
+  IF EXISTS (
+    SELECT FROM outbox_home.outbox_copying WHERE slot_name = slot AND acknowledged_at = '-infinity' AND (read_until >= enabled_at) IS NOT TRUE)
+  THEN
+    acknowledged := NULL;
+  END IF;
   IF declared_age IS NOT NULL THEN
     PERFORM outbox_home.outbox_track_copies(slot);
     UPDATE outbox_home.outbox_copying
@@ -4685,7 +4700,7 @@ BEGIN
       WHERE system_identifier <> this_system OR lsn > (SELECT pg_current_wal_insert_lsn())) AS inherited
     WHERE (flag.outbox_table, flag.position, flag.id) = (inherited.outbox_table, inherited.position, inherited.id);
     IF FOUND THEN
-      PERFORM outbox_home.outbox_void_flag_bookmarks(outbox_table) FROM outbox_home.outbox_registry;
+      PERFORM outbox_home.outbox_void_flag_bookmarks(outbox_table, 0, 0) FROM outbox_home.outbox_registry;
     END IF;
     IF outbox_home.outbox_needs_bookmarks($name$outbox_home.outbox_fallback$name$::regclass) THEN
       PERFORM outbox_home.outbox_set_bookmark('inherited flags'::text, slot, cluster, 0::numeric, true);
@@ -5333,16 +5348,16 @@ COMMENT ON FUNCTION outbox_end_copying(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Otherwise they would look like progress once the clock has reached them.
+-- Otherwise they would look like progress once the clock has reached them. With acknowledged_at at -infinity, writers
+-- copy every event, and outbox_beat distrusts the connector, which can still report times of the former clock.
 CREATE FUNCTION outbox_forget_future_times(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  DELETE FROM outbox_home.outbox_heartbeat WHERE slot_name = slot AND beat_at > (SELECT clock_timestamp());
-  -- Writers keep copying until Kafka has acknowledged something newer.
+  WITH future AS (DELETE FROM outbox_home.outbox_heartbeat WHERE slot_name = slot AND beat_at > (SELECT clock_timestamp()) RETURNING 1)
   UPDATE outbox_home.outbox_copying AS state
-  SET enabled_at = clock_timestamp(), forced_at = clock_timestamp(), acknowledged_at = NULL, spilled_at = NULL
-  WHERE slot_name = slot AND outbox_home.outbox_has_future_times(state);
+  SET enabled_at = clock_timestamp(), acknowledged_at = '-infinity', forced_at = NULL, spilled_at = NULL
+  WHERE slot_name = slot AND (outbox_home.outbox_has_future_times(state) OR EXISTS (TABLE future))
 $function$;
 
 COMMENT ON FUNCTION outbox_forget_future_times(text) IS
@@ -6545,7 +6560,7 @@ AS $function$
     ('function', 'outbox_allow_topics', 'text[], regclass'),
     ('function', 'outbox_allow_untyped', 'regclass'),
     ('function', 'outbox_alter_each', 'regprocedure'),
-    ('function', 'outbox_await_headroom', 'text[], jsonb'),
+    ('function', 'outbox_await_headroom', 'jsonb, jsonb'),
     ('function', 'outbox_await_slot', 'text'),
     ('function', 'outbox_await_transactions', 'text'),
     ('function', 'outbox_await_writers', 'regclass[]'),
@@ -6645,7 +6660,7 @@ AS $function$
     ('function', 'outbox_first_flag', 'regclass, integer, integer'),
     ('function', 'outbox_first_held', 'regclass, text'),
     ('function', 'outbox_first_spilled', 'text'),
-    ('function', 'outbox_flag_basis', 'regclass'),
+    ('function', 'outbox_flag_basis', 'regclass, integer, integer'),
     ('function', 'outbox_flag_fallback', 'regclass, bigint[], uuid[], text[], boolean'),
     ('function', 'outbox_forget_future_times', 'text'),
     ('function', 'outbox_forget_slots', 'text[]'),
@@ -6766,6 +6781,7 @@ AS $function$
     ('function', 'outbox_resend', 'boolean, integer, regclass, name, name, integer'),
     ('function', 'outbox_resend_rows', 'boolean, integer, regclass, name, name, integer'),
     ('function', 'outbox_resolve_held', 'regclass, uuid[], boolean'),
+    ('function', 'outbox_restore_basis', 'text, pg_lsn'),
     ('function', 'outbox_restore_batch', 'outbox_registry, tid[], pg_lsn'),
     ('function', 'outbox_restore_copies', 'text, integer'),
     ('function', 'outbox_restore_events', 'text, text, pg_lsn, name'),
@@ -6822,7 +6838,7 @@ AS $function$
     ('function', 'outbox_unadopted_tables', 'text'),
     ('table', 'outbox_unmarked', 'outbox_table, position, id, created_at'),
     ('function', 'outbox_uuidv7', ''),
-    ('function', 'outbox_void_flag_bookmarks', 'regclass'),
+    ('function', 'outbox_void_flag_bookmarks', 'regclass, integer, integer'),
     ('function', 'outbox_wal_end', '')
   ), home AS (SELECT to_regnamespace($name$outbox_home$name$) AS schema)
   SELECT kind, name::name, CASE WHEN kind IN ('function', 'procedure') THEN signature END,
@@ -7088,7 +7104,7 @@ COMMENT ON FUNCTION outbox_create_partitioned(text, text, integer, text, text, i
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- A new table that is attached, and not CREATE TABLE … PARTITION OF: that would lock out all writers.
+-- A new table that is attached, and not CREATE TABLE ... PARTITION OF: that would lock out all writers.
 -- It is empty, so there is nothing to scan and no CHECK is needed to spare the scan.
 CREATE FUNCTION outbox_create_partitions(
   outbox regclass, days_ahead integer DEFAULT 7, first_day date DEFAULT (now() AT TIME ZONE 'UTC')::date
@@ -7815,8 +7831,9 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Restoring writes WAL, which every slot of the server has to retain. A slot whose reader runs releases it after a while.
--- One that has not moved by the deadline is not waited for again.
-CREATE FUNCTION outbox_await_headroom(INOUT ignored text[], INOUT waiting jsonb)
+-- One that has not moved by the deadline is not waited for again, and a slow one gives up half of what it has left.
+-- "reserves" has the bytes to leave to each such slot, or null for one that is ignored.
+CREATE FUNCTION outbox_await_headroom(INOUT reserves jsonb, INOUT waiting jsonb)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
 AS $function$
@@ -7824,8 +7841,10 @@ DECLARE
   reserve CONSTANT bigint := pg_size_bytes(current_setting('max_slot_wal_keep_size')) / 2;
   patience CONSTANT interval := coalesce(nullif(current_setting('outbox.recovery_timeout', true), ''), '2 minutes');
   endangered CONSTANT jsonb := (
-    SELECT jsonb_object_agg(slot_name, restart_lsn) FROM pg_replication_slots WHERE safe_wal_size < reserve AND slot_name <> ALL (ignored));
-  slot text;
+    SELECT jsonb_object_agg(slot_name, restart_lsn) FROM pg_replication_slots
+    WHERE safe_wal_size < CASE WHEN reserves ? slot_name THEN (reserves ->> slot_name)::bigint ELSE reserve END);
+  least_reserve CONSTANT bigint := pg_size_bytes('4MB'); -- about one batch
+  slot record;
 BEGIN
   IF endangered IS NULL THEN
     waiting := NULL;
@@ -7836,17 +7855,21 @@ BEGIN
   ELSIF clock_timestamp() < (waiting ->> 'until')::timestamptz THEN
     PERFORM pg_sleep(0.25);
   ELSE
-    FOR slot IN SELECT key FROM jsonb_each(endangered) WHERE value = waiting -> 'slots' -> key LOOP
-      ignored := ignored || slot;
-      RAISE WARNING 'Slot "%" has released no WAL for %, so the restore continues, and may invalidate it.', slot, patience
-        USING HINT = 'To keep that slot, interrupt this, start its reader or raise max_slot_wal_keep_size, and repeat the recovery.';
+    FOR slot IN SELECT * FROM pg_replication_slots WHERE endangered ? slot_name LOOP
+      IF to_jsonb(slot.restart_lsn) IS DISTINCT FROM waiting -> 'slots' -> slot.slot_name AND slot.safe_wal_size / 2 >= least_reserve THEN
+        reserves := reserves || jsonb_build_object(slot.slot_name, slot.safe_wal_size / 2);
+      ELSE
+        reserves := reserves || jsonb_build_object(slot.slot_name, NULL);
+        RAISE WARNING 'Slot "%" has released too little WAL within %, so the restore continues, and may invalidate it.', slot.slot_name, patience
+          USING HINT = 'To keep that slot, interrupt this, start its reader or raise max_slot_wal_keep_size, and repeat the recovery.';
+      END IF;
     END LOOP;
     waiting := NULL;
   END IF;
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_await_headroom(text[], jsonb) IS
+COMMENT ON FUNCTION outbox_await_headroom(jsonb, jsonb) IS
   'Private: one step of waiting until the other slots have half of their WAL limit left. Repeat it with its results until waiting is NULL.';
 $source$, 'outbox_home', home);
 
@@ -8628,15 +8651,16 @@ SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
 AS $function$
 DECLARE
   scope CONSTANT text := concat_ws(' ', outbox::oid, of_shards, of_shard);
-  -- A transaction that commits late can add a copy before the bookmark. A call without max_rows finds that one too.
   keeps_bookmark CONSTANT boolean :=
     max_rows IS NOT NULL AND flag_lsn IS NULL AND outbox_home.outbox_needs_bookmarks($name$outbox_home.outbox_copies$name$::regclass);
+  basis text;
   batch tid[];
   reached pg_lsn := '0/0';
   restored bigint := 0;
 BEGIN
   IF keeps_bookmark THEN
-    reached := reached + coalesce(outbox_home.outbox_bookmark('restored copies'::text, scope, before::text, true), 0);
+    basis := outbox_home.outbox_restore_basis(scope, before);
+    reached := reached + coalesce(outbox_home.outbox_bookmark('restored copies'::text, scope, basis, true), 0);
   END IF;
   LOOP
     -- max_rows also limits the bytes, and so the WAL of one call.
@@ -8654,11 +8678,11 @@ BEGIN
   END LOOP;
 
   IF restored > 0 THEN
-    PERFORM outbox_home.outbox_void_flag_bookmarks(outbox);
+    PERFORM outbox_home.outbox_void_flag_bookmarks(outbox, of_shards, of_shard);
   END IF;
   IF keeps_bookmark THEN
     reached := CASE WHEN restored = 0 THEN least(before, outbox_home.outbox_wal_end()) ELSE reached END;
-    PERFORM outbox_home.outbox_set_bookmark('restored copies'::text, scope, before::text, reached - '0/0', false);
+    PERFORM outbox_home.outbox_set_bookmark('restored copies'::text, scope, basis, reached - '0/0', false);
   END IF;
   RETURN restored;
 END
@@ -8751,6 +8775,22 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_last_restored_position(regclass) IS 'Private: part of outbox_restore_batch.';
+
+-- A transaction that was open at the first pass can add a copy before the bookmark, so their end causes a second pass.
+CREATE FUNCTION outbox_restore_basis(scope text, before pg_lsn) RETURNS text
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  first_pass CONSTANT numeric := coalesce(
+    outbox_home.outbox_bookmark('first restore'::text, scope, before::text, true), pg_current_xact_id()::text::numeric);
+BEGIN
+  PERFORM outbox_home.outbox_set_bookmark('first restore'::text, scope, before::text, first_pass, false);
+  RETURN concat_ws(' ', before, pg_snapshot_xmin(pg_current_snapshot())::text::numeric >= first_pass);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_restore_basis(text, pg_lsn) IS 'Private: part of outbox_restore_shard.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -10497,6 +10537,17 @@ $block$;
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+DO $block$
+BEGIN
+  IF pg_catalog.getdatabaseencoding() <> 'UTF8' THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'feature_not_supported',
+      MESSAGE = pg_catalog.format('Database %I has encoding %s, expected UTF8.', pg_catalog.current_database(), pg_catalog.getdatabaseencoding()),
+      HINT = 'Kafka''s records are UTF-8, and sizes are counted in bytes of it.';
+  END IF;
+END
+$block$;
+
 -- Registers the first outbox, and generates its write functions for this server.
 INSERT INTO outbox_registry (outbox_table, slot_name, publication_name, shards) VALUES ('outbox', 'outbox', 'outbox', 1);
 SELECT outbox_regenerate('outbox'::regclass);

@@ -8,7 +8,7 @@ AS $function$
 DECLARE
   flags CONSTANT regclass := $name$outbox_home.outbox_fallback$name$;
   scope CONSTANT text := concat_ws(' ', outbox::oid, shards, shard);
-  basis CONSTANT text := outbox_home.outbox_flag_basis(outbox);
+  basis CONSTANT text := outbox_home.outbox_flag_basis(outbox, shards, shard);
   start CONSTANT pg_lsn := '0/0'::pg_lsn + coalesce(outbox_home.outbox_bookmark('flags'::text, scope, basis, true), 0);
   wal_end CONSTANT numeric := outbox_home.outbox_wal_end() - '0/0';
   was_settled CONSTANT numeric := outbox_home.outbox_bookmark('settled flags'::text, scope, basis, true);
@@ -28,8 +28,12 @@ BEGIN
   SELECT lsn - '0/0' INTO first_flag FROM outbox_home.outbox_fallback
   WHERE outbox_table = outbox AND lsn >= start AND mod(shard_hash, shards) = shard ORDER BY lsn LIMIT 1;
   IF first_flag IS NULL AND start - '0/0' = was_settled THEN
-    RETURN; -- the previous call has found none either
-  ELSIF settled IS NOT NULL THEN
+    PERFORM FROM outbox_home.outbox_fallback WHERE outbox_table = outbox AND lsn >= start ORDER BY lsn LIMIT 1;
+    IF NOT FOUND THEN
+      RETURN; -- no shard has got a flag since the previous call
+    END IF;
+  END IF;
+  IF settled IS NOT NULL THEN
     PERFORM outbox_home.outbox_set_bookmark('settled flags'::text, scope, basis, settled, true);
   END IF;
   PERFORM outbox_home.outbox_set_bookmark('flags'::text, scope, basis, least(first_flag, coalesce(settled, start - '0/0')), false);

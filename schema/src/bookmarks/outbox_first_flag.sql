@@ -5,7 +5,7 @@ SET search_path = pg_catalog, pg_temp
 AS $function$
 BEGIN
   RETURN '0/0'::pg_lsn + coalesce(outbox_home.outbox_bookmark(
-    'flags'::text, concat_ws(' ', outbox::oid, shards, shard), outbox_home.outbox_flag_basis(outbox), false), 0);
+    'flags'::text, concat_ws(' ', outbox::oid, shards, shard), outbox_home.outbox_flag_basis(outbox, shards, shard), false), 0);
 END
 $function$;
 

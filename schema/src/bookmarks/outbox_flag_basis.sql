@@ -1,5 +1,5 @@
 -- Only recovery adds flags with old LSNs, and it calls outbox_void_flag_bookmarks in the same transaction.
-CREATE FUNCTION outbox_flag_basis(outbox regclass) RETURNS text
+CREATE FUNCTION outbox_flag_basis(outbox regclass, shards integer, shard integer) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
 AS $function$
@@ -7,8 +7,12 @@ BEGIN
   IF pg_is_in_recovery() THEN
     RETURN NULL;
   END IF;
-  RETURN coalesce((SELECT basis FROM outbox_home.outbox_bookmarks WHERE subject = 'old flags' AND scope = outbox::oid::text), '');
+  RETURN (
+    SELECT coalesce(string_agg(basis, ' ' ORDER BY scope), '') FROM outbox_home.outbox_bookmarks
+    WHERE subject = 'old flags' AND starts_with(scope, outbox::oid || ' ')
+      -- Only another shard of the same division cannot have added flags for this one.
+      AND (scope = concat_ws(' ', outbox::oid, shards, shard) OR split_part(scope, ' ', 2) <> shards::text));
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_flag_basis(regclass) IS 'Private: the basis of the bookmarks in outbox_fallback.';
+COMMENT ON FUNCTION outbox_flag_basis(regclass, integer, integer) IS 'Private: the basis of the bookmarks in outbox_fallback.';

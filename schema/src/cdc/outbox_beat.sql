@@ -22,6 +22,12 @@ BEGIN
   UPDATE outbox_home.outbox_held_slots SET is_served = NOT is_served
   WHERE slot_name = slot AND is_served <> (current_setting('outbox.parks', true) IS NOT DISTINCT FROM 'true');
   PERFORM outbox_home.outbox_forget_future_times(slot);
+  -- After the clock was set back, the slot first has to confirm a heartbeat with the new time.
+  IF EXISTS (
+    SELECT FROM outbox_home.outbox_copying WHERE slot_name = slot AND acknowledged_at = '-infinity' AND (read_until >= enabled_at) IS NOT TRUE)
+  THEN
+    acknowledged := NULL;
+  END IF;
   IF declared_age IS NOT NULL THEN
     PERFORM outbox_home.outbox_track_copies(slot);
     UPDATE outbox_home.outbox_copying

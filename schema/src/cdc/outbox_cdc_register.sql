@@ -44,7 +44,7 @@ BEGIN
       WHERE system_identifier <> this_system OR lsn > (SELECT pg_current_wal_insert_lsn())) AS inherited
     WHERE (flag.outbox_table, flag.position, flag.id) = (inherited.outbox_table, inherited.position, inherited.id);
     IF FOUND THEN
-      PERFORM outbox_home.outbox_void_flag_bookmarks(outbox_table) FROM outbox_home.outbox_registry;
+      PERFORM outbox_home.outbox_void_flag_bookmarks(outbox_table, 0, 0) FROM outbox_home.outbox_registry;
     END IF;
     IF outbox_home.outbox_needs_bookmarks($name$outbox_home.outbox_fallback$name$::regclass) THEN
       PERFORM outbox_home.outbox_set_bookmark('inherited flags'::text, slot, cluster, 0::numeric, true);

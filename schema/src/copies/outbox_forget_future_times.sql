@@ -1,13 +1,13 @@
--- Otherwise they would look like progress once the clock has reached them.
+-- Otherwise they would look like progress once the clock has reached them. With acknowledged_at at -infinity, writers
+-- copy every event, and outbox_beat distrusts the connector, which can still report times of the former clock.
 CREATE FUNCTION outbox_forget_future_times(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  DELETE FROM outbox_home.outbox_heartbeat WHERE slot_name = slot AND beat_at > (SELECT clock_timestamp());
-  -- Writers keep copying until Kafka has acknowledged something newer.
+  WITH future AS (DELETE FROM outbox_home.outbox_heartbeat WHERE slot_name = slot AND beat_at > (SELECT clock_timestamp()) RETURNING 1)
   UPDATE outbox_home.outbox_copying AS state
-  SET enabled_at = clock_timestamp(), forced_at = clock_timestamp(), acknowledged_at = NULL, spilled_at = NULL
-  WHERE slot_name = slot AND outbox_home.outbox_has_future_times(state);
+  SET enabled_at = clock_timestamp(), acknowledged_at = '-infinity', forced_at = NULL, spilled_at = NULL
+  WHERE slot_name = slot AND (outbox_home.outbox_has_future_times(state) OR EXISTS (TABLE future))
 $function$;
 
 COMMENT ON FUNCTION outbox_forget_future_times(text) IS

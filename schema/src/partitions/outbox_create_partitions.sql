@@ -1,4 +1,4 @@
--- A new table that is attached, and not CREATE TABLE … PARTITION OF: that would lock out all writers.
+-- A new table that is attached, and not CREATE TABLE ... PARTITION OF: that would lock out all writers.
 -- It is empty, so there is nothing to scan and no CHECK is needed to spare the scan.
 CREATE FUNCTION outbox_create_partitions(
   outbox regclass, days_ahead integer DEFAULT 7, first_day date DEFAULT (now() AT TIME ZONE 'UTC')::date

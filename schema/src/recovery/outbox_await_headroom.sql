@@ -1,6 +1,7 @@
 -- Restoring writes WAL, which every slot of the server has to retain. A slot whose reader runs releases it after a while.
--- One that has not moved by the deadline is not waited for again.
-CREATE FUNCTION outbox_await_headroom(INOUT ignored text[], INOUT waiting jsonb)
+-- One that has not moved by the deadline is not waited for again, and a slow one gives up half of what it has left.
+-- "reserves" has the bytes to leave to each such slot, or null for one that is ignored.
+CREATE FUNCTION outbox_await_headroom(INOUT reserves jsonb, INOUT waiting jsonb)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
 AS $function$
@@ -8,8 +9,10 @@ DECLARE
   reserve CONSTANT bigint := pg_size_bytes(current_setting('max_slot_wal_keep_size')) / 2;
   patience CONSTANT interval := coalesce(nullif(current_setting('outbox.recovery_timeout', true), ''), '2 minutes');
   endangered CONSTANT jsonb := (
-    SELECT jsonb_object_agg(slot_name, restart_lsn) FROM pg_replication_slots WHERE safe_wal_size < reserve AND slot_name <> ALL (ignored));
-  slot text;
+    SELECT jsonb_object_agg(slot_name, restart_lsn) FROM pg_replication_slots
+    WHERE safe_wal_size < CASE WHEN reserves ? slot_name THEN (reserves ->> slot_name)::bigint ELSE reserve END);
+  least_reserve CONSTANT bigint := pg_size_bytes('4MB'); -- about one batch
+  slot record;
 BEGIN
   IF endangered IS NULL THEN
     waiting := NULL;
@@ -20,15 +23,19 @@ BEGIN
   ELSIF clock_timestamp() < (waiting ->> 'until')::timestamptz THEN
     PERFORM pg_sleep(0.25);
   ELSE
-    FOR slot IN SELECT key FROM jsonb_each(endangered) WHERE value = waiting -> 'slots' -> key LOOP
-      ignored := ignored || slot;
-      RAISE WARNING 'Slot "%" has released no WAL for %, so the restore continues, and may invalidate it.', slot, patience
-        USING HINT = 'To keep that slot, interrupt this, start its reader or raise max_slot_wal_keep_size, and repeat the recovery.';
+    FOR slot IN SELECT * FROM pg_replication_slots WHERE endangered ? slot_name LOOP
+      IF to_jsonb(slot.restart_lsn) IS DISTINCT FROM waiting -> 'slots' -> slot.slot_name AND slot.safe_wal_size / 2 >= least_reserve THEN
+        reserves := reserves || jsonb_build_object(slot.slot_name, slot.safe_wal_size / 2);
+      ELSE
+        reserves := reserves || jsonb_build_object(slot.slot_name, NULL);
+        RAISE WARNING 'Slot "%" has released too little WAL within %, so the restore continues, and may invalidate it.', slot.slot_name, patience
+          USING HINT = 'To keep that slot, interrupt this, start its reader or raise max_slot_wal_keep_size, and repeat the recovery.';
+      END IF;
     END LOOP;
     waiting := NULL;
   END IF;
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_await_headroom(text[], jsonb) IS
+COMMENT ON FUNCTION outbox_await_headroom(jsonb, jsonb) IS
   'Private: one step of waiting until the other slots have half of their WAL limit left. Repeat it with its results until waiting is NULL.';

@@ -5,15 +5,16 @@ SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
 AS $function$
 DECLARE
   scope CONSTANT text := concat_ws(' ', outbox::oid, of_shards, of_shard);
-  -- A transaction that commits late can add a copy before the bookmark. A call without max_rows finds that one too.
   keeps_bookmark CONSTANT boolean :=
     max_rows IS NOT NULL AND flag_lsn IS NULL AND outbox_home.outbox_needs_bookmarks($name$outbox_home.outbox_copies$name$::regclass);
+  basis text;
   batch tid[];
   reached pg_lsn := '0/0';
   restored bigint := 0;
 BEGIN
   IF keeps_bookmark THEN
-    reached := reached + coalesce(outbox_home.outbox_bookmark('restored copies'::text, scope, before::text, true), 0);
+    basis := outbox_home.outbox_restore_basis(scope, before);
+    reached := reached + coalesce(outbox_home.outbox_bookmark('restored copies'::text, scope, basis, true), 0);
   END IF;
   LOOP
     -- max_rows also limits the bytes, and so the WAL of one call.
@@ -31,11 +32,11 @@ BEGIN
   END LOOP;
 
   IF restored > 0 THEN
-    PERFORM outbox_home.outbox_void_flag_bookmarks(outbox);
+    PERFORM outbox_home.outbox_void_flag_bookmarks(outbox, of_shards, of_shard);
   END IF;
   IF keeps_bookmark THEN
     reached := CASE WHEN restored = 0 THEN least(before, outbox_home.outbox_wal_end()) ELSE reached END;
-    PERFORM outbox_home.outbox_set_bookmark('restored copies'::text, scope, before::text, reached - '0/0', false);
+    PERFORM outbox_home.outbox_set_bookmark('restored copies'::text, scope, basis, reached - '0/0', false);
   END IF;
   RETURN restored;
 END
@@ -128,3 +129,19 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_last_restored_position(regclass) IS 'Private: part of outbox_restore_batch.';
+
+-- A transaction that was open at the first pass can add a copy before the bookmark, so their end causes a second pass.
+CREATE FUNCTION outbox_restore_basis(scope text, before pg_lsn) RETURNS text
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  first_pass CONSTANT numeric := coalesce(
+    outbox_home.outbox_bookmark('first restore'::text, scope, before::text, true), pg_current_xact_id()::text::numeric);
+BEGIN
+  PERFORM outbox_home.outbox_set_bookmark('first restore'::text, scope, before::text, first_pass, false);
+  RETURN concat_ws(' ', before, pg_snapshot_xmin(pg_current_snapshot())::text::numeric >= first_pass);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_restore_basis(text, pg_lsn) IS 'Private: part of outbox_restore_shard.';

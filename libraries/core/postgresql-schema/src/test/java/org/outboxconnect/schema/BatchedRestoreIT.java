@@ -74,7 +74,8 @@ class BatchedRestoreIT {
 
     FutureTask<String> resumed = createSlot("5 min");
     await()
-        .atMost(Duration.ofMinutes(2))
+        .atMost(Duration.ofMinutes(5))
+        .pollInterval(Duration.ofMillis(300))
         .until(
             () -> { // a reader that catches up only while the restore waits
               Sql.run(
@@ -98,8 +99,19 @@ class BatchedRestoreIT {
   @Test
   void should_wait_only_once_for_a_slot_without_a_reader() throws Exception {
     assertThat(createSlot("1 s").get())
-        .containsOnlyOnce("Slot \"other\" has released no WAL")
+        .containsOnlyOnce("Slot \"other\" has released too little")
         .contains("Restored " + EVENTS);
+  }
+
+  @Test
+  void should_leave_a_slot_that_moves_too_slowly_half_of_its_remaining_headroom() throws Exception {
+    String expired = "'{\"until\": \"-infinity\", \"slots\": {\"other\": \"0/1\"}}'";
+
+    assertThat(
+            text(
+                "SELECT waiting, round((reserves ->> 'other')::numeric / (SELECT safe_wal_size %s), 1) FROM outbox_await_headroom('{\"other\": 1000000000}', %s)"
+                    .formatted(OTHER, expired)))
+        .isEqualTo("null|0.5");
   }
 
   /** Returns the notices. */

@@ -1,6 +1,7 @@
 package org.outboxconnect.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.sql.Connection;
 import java.util.Random;
@@ -112,6 +113,53 @@ class BookmarksIT {
               database.texts(
                   "SELECT fallback_rows, fallback_rows_estimated, parked_events, first_place < 0 FROM outbox_status, outbox_cdc_spill_state('outbox', false)"))
           .containsExactly("0|f|1|t");
+    }
+  }
+
+  @Test
+  @Tag("extended")
+  void should_keep_the_bookmark_of_a_healthy_shard_ahead_of_the_backlog_of_another()
+      throws Exception {
+    String flagSecondShard =
+        "INSERT INTO outbox_fallback SELECT 'outbox', outbox_wal_end() - 1, n, gen_random_uuid(), 1, 0 FROM generate_series(1, 2000) AS n";
+    String advance = "SELECT outbox_advance_bookmarks('outbox_2_0')";
+    try (TestDatabase database = Shards.database(18, 2);
+        Connection secondShard = database.connect()) {
+      database.run(
+          flagSecondShard,
+          advance,
+          advance,
+          flagSecondShard,
+          advance,
+          "SELECT outbox_void_flag_bookmarks('outbox', 2, 1)");
+
+      assertThat(
+              database.texts(
+                  "SELECT outbox_first_flag('outbox', 2, 0) > max(lsn) FROM outbox_fallback"))
+          .containsExactly("t");
+
+      Sql.run(secondShard, "BEGIN", "SELECT outbox_void_flag_bookmarks('outbox', 2, 1)");
+      database.run("SET lock_timeout = '5s'", "SELECT outbox_void_flag_bookmarks('outbox', 2, 0)");
+      assertThat(database.texts("SELECT outbox_first_flag('outbox', 2, 0)")).containsExactly("0/0");
+    }
+  }
+
+  @Test
+  @Tag("extended")
+  void should_restore_a_copy_that_commits_before_the_bookmark() throws Exception {
+    String restore = "SELECT outbox_restore_copies('outbox', 5000)";
+    try (TestDatabase database = TestDatabase.withOutboxAndSlot(18);
+        Connection late = database.connect()) {
+      CdcRelay.copyEverything(database.admin());
+      Sql.run(late, "BEGIN", Backlog.write("outbox_write", 1));
+      Backlog.COPIES.create(database, 1_000);
+      database.dropSlot();
+      assertThat(database.texts(restore)).containsExactly("1000");
+      assertThat(database.texts(restore)).containsExactly("0");
+
+      Sql.run(late, "COMMIT");
+
+      await().until(() -> database.texts(restore).contains("1"));
     }
   }
 }

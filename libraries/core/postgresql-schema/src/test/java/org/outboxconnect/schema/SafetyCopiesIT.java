@@ -248,6 +248,7 @@ class SafetyCopiesIT {
     write(1);
     if (isRunning) {
       beat("25 s", "-1 hour");
+      CdcRelay.catchUp(database.admin());
       beat("25 s", "0 s");
     }
     write(2);
@@ -259,6 +260,23 @@ class SafetyCopiesIT {
 
     assertThat(CdcRelay.publishFallbackRows(database.admin())).containsExactly("1", "2");
     assertThat(database.texts(GAP).get(0).contains("was dropped")).isEqualTo(!isRunning);
+  }
+
+  @Test
+  void should_not_trust_a_time_of_the_former_clock_when_the_clock_reaches_it() throws Exception {
+    start(18);
+    beat("25 s", "0 s");
+    write(1);
+    database.run(
+        "UPDATE outbox_copying SET acknowledged_at = acknowledged_at + '1 h'",
+        "SELECT outbox_set_copy_after('0s')");
+    beat("25 s", "0 s"); // although the slot has confirmed nothing
+
+    database.dropSlot();
+    SchemaScripts.ADMIN.apply(database.admin());
+
+    assertThat(CdcRelay.publishFallbackRows(database.admin())).isEmpty();
+    assertThat(database.texts(GAP).get(0)).contains("was dropped");
   }
 
   @Test
