@@ -17,6 +17,9 @@ import org.outboxconnect.simulation.Schedule.Action;
  */
 final class CdcSimulation {
 
+  /** The multiples of this number concentrate on lost slots. */
+  static final int SLOT_LOSS_SEEDS = 8;
+
   private static final int STEPS_WITH_FAULTS = 1_500;
   private static final int MAX_STEPS_TO_DRAIN = 60_000;
 
@@ -26,7 +29,7 @@ final class CdcSimulation {
   private final CdcConfig config;
   private final MemoryServer server;
   private final MemoryCopies copies;
-  private final MemoryCommands commands;
+  private final Operator operator;
   private final MemoryBroker broker = new MemoryBroker();
   private final Ledger ledger;
   private final MemoryWorker worker;
@@ -46,10 +49,11 @@ final class CdcSimulation {
     boolean isExactlyOnce = schedule.chance(30);
     this.config = config(parks, isExactlyOnce);
     this.server =
-        new MemoryServer(schedule, schedule.oneOf(List.of(MemoryServer.Standby.values())));
+        new MemoryServer(
+            schedule::micros, schedule.oneOf(List.of(MemoryServer.Standby.values())), defect);
     this.copies = new MemoryCopies(server, defect);
-    this.commands = new MemoryCommands(server, copies);
     this.ledger = new Ledger(server, isExactlyOnce);
+    this.operator = new Operator(copies, schedule, ledger);
     this.worker =
         new MemoryWorker(config, this::connect, this::disconnect, broker, schedule, ledger);
     this.pageRows = schedule.between(1, 4);
@@ -58,8 +62,13 @@ final class CdcSimulation {
         "parks: %s, exactly-once: %s, standby: %s, page: %d"
             .formatted(parks, isExactlyOnce, server.standby, pageRows));
     this.writers = new Writers(copies, schedule, ledger, parks);
+    operator.chooseCopyAfter();
     addWork();
-    addFaults();
+    if (seed % SLOT_LOSS_SEEDS == 0) {
+      addSlotLosses();
+    } else {
+      addFaults();
+    }
   }
 
   static CdcConfig config(boolean parks, boolean isExactlyOnce) {
@@ -110,9 +119,11 @@ final class CdcSimulation {
     sometimes(15, () -> server.replicate(schedule.between(1, 8)));
     sometimes(15, server::synchronizeSlot);
     sometimes(2, server::checkpoint);
-    sometimes(3, this::resolveEvent);
+    sometimes(3, operator::resolveEvent);
     sometimes(3, this::repairTopics);
     sometimes(4, this::recover);
+    sometimes(30, operator::continueRecovery);
+    sometimes(1, operator::clearGap);
     sometimes(30, this::continueSpill);
   }
 
@@ -120,25 +131,42 @@ final class CdcSimulation {
     actions.add(new Action(weight * schedule.oneOf(List.of(1, 2, 4)), action));
   }
 
+  /** A gap has a period only after an acknowledged heartbeat, which other faults often prevent. */
+  private void addSlotLosses() {
+    sometimes(
+        2,
+        () -> {
+          if (server.tables().acknowledgedMicros != 0) {
+            loseSlot();
+          }
+        });
+    sometimes(10, this::recover);
+    inSomeSeeds(50, 5, operator::interruptRecovery);
+    inSomeSeeds(60, 3, operator::chooseCopyAfter);
+    inSomeSeeds(60, 3, schedule.noted("10 seconds pass", () -> schedule.blockFor(10_000)));
+  }
+
   /** Each seed has only some kinds of fault, or they would hide each other's effects. */
   private void addFaults() {
     inSomeSeeds(70, 5, worker::kill);
     inSomeSeeds(25, 3, worker::interruptNextBatch);
     inSomeSeeds(40, 3, () -> worker.stop("it is restarted"));
-    inSomeSeeds(40, 3, noted("end the task's connections", this::disconnect));
+    inSomeSeeds(40, 3, schedule.noted("end the task's connections", this::disconnect));
     inSomeSeeds(40, 2, () -> breakTopic(Access.DENIED));
     inSomeSeeds(30, 2, () -> breakTopic(Access.MISSING));
     inSomeSeeds(
         30, 2, () -> worker.chain.set(schedule.oneOf(List.of(MemoryChain.Outage.values()))));
-    inSomeSeeds(40, 2, noted("crash the server", server::crash));
+    inSomeSeeds(40, 2, schedule.noted("crash the server", server::crash));
     inSomeSeeds(45, 3, this::startOrInterruptSpill);
     inSomeSeeds(25, 2, this::spillWhileStandbyIsDown);
-    inSomeSeeds(35, 1, changingHistory("lose the slot", server::dropSlot));
+    inSomeSeeds(35, 1, this::loseSlot);
+    inSomeSeeds(50, 5, operator::interruptRecovery);
+    inSomeSeeds(30, 1, operator::chooseCopyAfter);
     inSomeSeeds(20, 3, this::backUpOrRestore);
     inSomeSeeds(
         server.standby == MemoryServer.Standby.NONE ? 0 : 50,
         2,
-        changingHistory("promote the standby", server::promoteStandby));
+        () -> replaceServer("promote the standby", server::promoteStandby));
   }
 
   private void inSomeSeeds(int percent, int weight, Runnable fault) {
@@ -147,21 +175,22 @@ final class CdcSimulation {
     }
   }
 
-  private Runnable noted(String step, Runnable action) {
-    return () -> {
-      schedule.note(step);
-      action.run();
-    };
+  private void loseSlot() {
+    if (server.slot() != null) {
+      changeHistory("lose the slot", server::dropSlot);
+    }
   }
 
-  private Runnable changingHistory(String step, Runnable fault) {
-    return () -> {
-      fault.run();
-      backup = null;
-      schedule.note(
-          "%s: the WAL ends at %d, %s".formatted(step, server.flushedLsn(), server.slot()));
-      ledger.historyChanged();
-    };
+  private void replaceServer(String step, Runnable fault) {
+    ledger.gaps.readGap();
+    changeHistory(step, fault);
+  }
+
+  private void changeHistory(String step, Runnable fault) {
+    fault.run();
+    backup = null;
+    schedule.note("%s: the WAL ends at %d, %s".formatted(step, server.flushedLsn(), server.slot()));
+    ledger.historyChanged();
   }
 
   private void backUpOrRestore() {
@@ -169,7 +198,7 @@ final class CdcSimulation {
     if (copy == null) {
       backup = server.backUp();
     } else {
-      changingHistory("restore a snapshot", () -> server.restore(copy)).run();
+      replaceServer("restore a snapshot", () -> server.restore(copy));
     }
   }
 
@@ -186,35 +215,9 @@ final class CdcSimulation {
     }
   }
 
-  private void resolveEvent() {
-    if (commands.stoppedEvents().isEmpty()) {
-      return;
-    }
-    String id = schedule.oneOf(commands.stoppedEvents()).id();
-    String event = " #" + Event.numberOf(id);
-    schedule.runOneOf(
-        List.of(
-            new Action(1, noted("retry" + event, () -> commands.retry(id))),
-            new Action(3, noted("correct" + event, () -> commands.correctAndRetry(id))),
-            new Action(
-                1,
-                noted(
-                    "discard" + event,
-                    () -> {
-                      commands.discard(id);
-                      ledger.discarded(id);
-                    }))));
-  }
-
   private void recover() {
     worker.deleteOffsetOfOtherHistory();
-    if (server.slot() == null && schedule.chance(30)) {
-      noted("recreate the slot by hand", server::createSlot).run();
-    } else if (server.slot() == null) {
-      noted("recreate the slot", commands::repairSlot).run();
-    } else {
-      commands.resend().forEach(event -> schedule.note("resend #" + event.number()));
-    }
+    operator.recover();
   }
 
   private boolean isSpilling() {
@@ -223,7 +226,7 @@ final class CdcSimulation {
 
   private void startOrInterruptSpill() {
     if (isSpilling()) {
-      noted("interrupt the spill", spill::interrupt).run();
+      schedule.noted("interrupt the spill", spill::interrupt).run();
     } else {
       spill =
           MemorySpill.start(server, defect != Defect.SPILL_CONFIRMS_BEFORE_THE_STANDBY_HAS_THE_ROWS)
@@ -234,7 +237,7 @@ final class CdcSimulation {
 
   private void spillWhileStandbyIsDown() {
     if (MemorySpill.isPossible(server) && !isSpilling()) {
-      noted("spill copies the slot's events", copies::copyFromSlot).run();
+      schedule.noted("spill copies the slot's events", copies::copyFromSlot).run();
     }
   }
 
@@ -299,12 +302,15 @@ final class CdcSimulation {
             worker::flushOffsets,
             worker::watch,
             () -> server.replicate(8),
-            this::resolveEvent,
+            operator::resolveEvent,
             this::recover,
             this::continueSpill)
         .forEach(work -> actions.add(new Action(1, work)));
     for (int step = 0;
-        server.slot() == null || !server.tables().areDrained() || !ledger.outstanding().isEmpty();
+        server.slot() == null
+            || server.hasSlotSkipped()
+            || !server.tables().areDrained()
+            || !ledger.outstanding().isEmpty();
         step++) {
       if (step == MAX_STEPS_TO_DRAIN) {
         throw new AssertionError(

@@ -14,7 +14,7 @@ import org.outboxconnect.connect.internal.cdc.store.SpillStore;
 
 /**
  * Mistakes that the simulation has to catch. Each changes one call between the relay and its store,
- * which has the effect of removing one safeguard from the relay.
+ * or one rule in the model of the SQL, which has the effect of removing one safeguard.
  */
 enum Defect {
   NONE,
@@ -32,7 +32,40 @@ enum Defect {
   SPILL_CONFIRMS_BEFORE_THE_STANDBY_HAS_THE_ROWS,
   STREAMS_BEFORE_ALL_COPIES_ARE_RESTORED,
   DELETES_A_COPY_WHOSE_OWN_LSN_IS_CONFIRMED,
-  TRUSTS_A_RECREATED_SLOT_WITH_THE_COPIES;
+  TRUSTS_A_RECREATED_SLOT_WITH_THE_COPIES,
+  RECOVERY_DROPS_COPIES_THAT_COMMIT_AFTER_ITS_LAST_BATCH("The copy of"),
+  NEVER_COPIES_BY_DEFAULT("has no copy after a silence of default"),
+  COPIES_EARLY_BY_DEFAULT("is copied too early for default"),
+  TAKES_ZERO_FOR_THE_DEFAULT("has no copy after a silence of 0s"),
+  TAKES_NEVER_FOR_THE_DEFAULT("is copied although copying is off"),
+  REPORTS_A_HEARTBEAT_AS_ACKNOWLEDGED_WHEN_IT_IS_WRITTEN("has no copy behind a delay"),
+  GAP_STARTS_AT_AN_UNACKNOWLEDGED_HEARTBEAT("No gap covers"),
+  GAP_ENDS_BEFORE_COPYING_STARTS("No gap covers"),
+  GAP_ASSUMES_THAT_THE_SETTING_NEVER_CHANGED("No gap covers"),
+  GAP_REPLACES_AN_EARLIER_ONE("No gap covers");
+
+  /** Part of the message of the check that has to catch it. Empty if any check may. */
+  final String symptom;
+
+  Defect() {
+    this("");
+  }
+
+  Defect(String symptom) {
+    this.symptom = symptom;
+  }
+
+  /** The setting that writers follow. */
+  CopyAfter misread(CopyAfter setting) {
+    return switch (this) {
+      case NEVER_COPIES_BY_DEFAULT -> setting == CopyAfter.DEFAULT ? CopyAfter.NEVER : setting;
+      case COPIES_EARLY_BY_DEFAULT ->
+          setting == CopyAfter.DEFAULT ? CopyAfter.THREE_SECONDS : setting;
+      case TAKES_ZERO_FOR_THE_DEFAULT -> setting == CopyAfter.ZERO ? CopyAfter.DEFAULT : setting;
+      case TAKES_NEVER_FOR_THE_DEFAULT -> setting == CopyAfter.NEVER ? CopyAfter.DEFAULT : setting;
+      default -> setting;
+    };
+  }
 
   @SuppressWarnings("unchecked") // the arguments of the named methods
   Object apply(StoreCalls.Call call) throws Throwable {
@@ -109,6 +142,11 @@ enum Defect {
         if (call.is(CdcStore.class, "settleCopies")) {
           call.proceed();
           return CdcStore.CopiesLeft.NONE;
+        }
+      }
+      case REPORTS_A_HEARTBEAT_AS_ACKNOWLEDGED_WHEN_IT_IS_WRITTEN -> {
+        if (call.is(CdcStore.class, "writeHeartbeat")) {
+          arguments[1] = ((MemoryStore) call.target()).server.micros();
         }
       }
       default -> {} // the others are in the models of outboxctl and the SQL functions

@@ -6,14 +6,18 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 
 /** Knows what was committed and what Kafka has, and checks the guarantees against them. */
 final class Ledger {
 
+  final GapCheck gaps;
+
   private final MemoryServer server;
   private final boolean isExactlyOnce;
   private final Map<String, Event> everCommitted = new HashMap<>();
+  private final Map<Event, MemoryServer.Commit> commits = new HashMap<>();
 
   /** In the order of their commits, each with the LSN at which that starts. */
   private final Map<Event, Long> undelivered = new LinkedHashMap<>();
@@ -30,19 +34,20 @@ final class Ledger {
   /** Exactly-once does not hide the duplicates of these. */
   private final Set<Event> mayRepeat = new HashSet<>();
 
-  private boolean mayHaveGap;
   private int duplicates;
   private Tables checkedTables;
   private MemoryServer.SlotState checkedSlot;
 
   Ledger(MemoryServer server, boolean isExactlyOnce) {
     this.server = server;
+    this.gaps = new GapCheck(server);
     this.isExactlyOnce = isExactlyOnce;
   }
 
   void committed(MemoryServer.Commit commit) {
     for (MemoryServer.Change change : commit.changes()) {
       everCommitted.put(change.event().id(), change.event());
+      commits.put(change.event(), commit);
       undelivered.put(change.event(), commit.startLsn());
     }
     noteMixedWrites(commit.changes().stream().map(MemoryServer.Change::event).toList());
@@ -82,7 +87,7 @@ final class Ledger {
 
   /** Call it after the slot was dropped, or the server was replaced with an older copy. */
   void historyChanged() {
-    mayHaveGap = true;
+    gaps.historyChanged();
     mayRepeat.addAll(everCommitted.values());
     undelivered.values().removeIf(commitLsn -> commitLsn >= server.flushedLsn());
     if (checkedSlot != null
@@ -113,7 +118,9 @@ final class Ledger {
         (event, commitLsn) -> {
           if (isOlderThanSlot(commitLsn) && !stored.contains(event.id()) && !hasCopy(event)) {
             mayBeOvertaken.add(event);
-            lost.add(event);
+            if (lost.add(event)) {
+              gaps.lost(event, commits.get(event));
+            }
           }
         });
   }
@@ -214,9 +221,18 @@ final class Ledger {
         .toList();
   }
 
+  /** When the oldest event committed that waits in the slot, and in no table. */
+  OptionalLong oldestCommitOnlyInSlot() {
+    Set<String> stored = server.tables().storedEvents();
+    return undelivered.keySet().stream()
+        .filter(event -> !isOlderThanSlot(undelivered.get(event)))
+        .filter(event -> !stored.contains(event.id()) && !discarded.contains(event))
+        .mapToLong(event -> commits.get(event).micros())
+        .min();
+  }
+
   void checkGaps() {
-    require(lost.isEmpty() || !server.gaps.isEmpty(), "No gap covers %s", lost);
-    require(mayHaveGap || server.gaps.isEmpty(), "Nothing has caused the gaps %s", server.gaps);
+    gaps.check(event -> undelivered.containsKey(event) && !discarded.contains(event));
   }
 
   int deliveredEvents() {
@@ -228,7 +244,7 @@ final class Ledger {
   }
 
   @SuppressWarnings("AnnotateFormatMethod") // the annotation is not on the class path
-  private static void require(boolean condition, String format, Object... values) {
+  static void require(boolean condition, String format, Object... values) {
     if (!condition) {
       throw new AssertionError(format.formatted(values));
     }

@@ -9,7 +9,7 @@ import org.outboxconnect.connect.internal.cdc.store.HeldState;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 
 /** What {@code outboxctl parked} and {@code outboxctl recover} do to a {@link MemoryServer}. */
-record MemoryCommands(MemoryServer server, MemoryCopies copies) {
+record MemoryCommands(MemoryServer server) {
 
   /** The events that an operator can retry or discard. */
   List<Tables.HeldRow> stoppedEvents() {
@@ -50,15 +50,6 @@ record MemoryCommands(MemoryServer server, MemoryCopies copies) {
         });
   }
 
-  /** The first step of a recovery. */
-  void repairSlot() {
-    if (server.slot() == null) {
-      server.gaps.add("the slot does not exist");
-      copies.restore(Integer.MAX_VALUE);
-      server.createSlot();
-    }
-  }
-
   /** The retained rows that are older than the slot, and that nothing else will send. */
   List<Event> missedRows() {
     Set<String> stored = server.tables().storedEvents();
@@ -69,7 +60,9 @@ record MemoryCommands(MemoryServer server, MemoryCopies copies) {
         .toList();
   }
 
-  /** The second step, which waits for the fallback rows. Returns what it has resent. */
+  /**
+   * Follows a {@link MemoryRecovery}, and waits for the fallback rows. Returns what it has resent.
+   */
   List<Event> resend() {
     if (server.slot() == null || !server.tables().flags().isEmpty() || missedRows().isEmpty()) {
       return List.of();

@@ -2,60 +2,138 @@ package org.outboxconnect.simulation;
 
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore.CopiesLeft;
 
 /** What the SQL functions do with the safety copies of a {@link MemoryServer}. */
 record MemoryCopies(MemoryServer server, Defect defect) {
 
-  static final long NEVER = Long.MAX_VALUE / 2;
+  /** A writer keeps its decision for this long, so it starts to copy that much earlier. */
+  static final long CACHE_MICROS = 1_000_000;
 
-  /** Whether a writer stores a copy now. */
-  boolean areNeeded(long nowMicros, long copyAfterMicros) {
+  private static final long FIRST_RESTORED_POSITION = Long.MIN_VALUE / 2;
+
+  /** As {@code outbox_set_copy_after}. */
+  void setCopyAfter(CopyAfter setting) {
+    if (setting != server.tables().copyAfter) {
+      server.update(
+          tables -> {
+            tables.forgetTimesAfter(server.micros());
+            tables.copyAfter = setting;
+            tables.enabledMicros = server.micros();
+          });
+    }
+  }
+
+  /** As the write functions, if their check of the slot is up to date. */
+  void write(MemoryServer.Transaction transaction, Event event) {
+    boolean needsSlot = event.mode() != Event.Mode.RETAINED;
+    transaction.write(event, needsSlot && server.slot() == null);
+    if (needsSlot && server.slot() != null && areNeeded(server.micros())) {
+      transaction.storeCopy(event);
+    }
+  }
+
+  /** As {@code outbox_needs_copies}. */
+  boolean areNeeded(long nowMicros) {
     Tables tables = server.tables();
-    return tables.acknowledgedMicros != 0
-        && nowMicros >= tables.acknowledgedMicros + copyAfterMicros;
+    CopyAfter setting = defect.misread(tables.copyAfter);
+    return tables.heartbeatTimeline != 0
+        && setting != CopyAfter.NEVER
+        && (tables.haveTimesAfter(nowMicros)
+            || nowMicros + CACHE_MICROS >= tables.copyingStarts(setting));
+  }
+
+  /** As {@code outbox_beat}. */
+  void beat(long acknowledgedMicros) {
+    long now = server.micros();
+    Tables.Heartbeat beat =
+        new Tables.Heartbeat(
+            server.endOfWal(), now, acknowledgedMicros <= now ? acknowledgedMicros : 0);
+    MemoryServer.Transaction transaction = server.begin();
+    transaction.writeHeartbeat();
+    transaction.commit(
+        tables -> {
+          tables.forgetTimesAfter(now);
+          if (tables.heartbeatTimeline == 0) {
+            tables.enabledMicros = now;
+          }
+          tables.heartbeatTimeline = server.timeline();
+          tables.acknowledgedMicros =
+              Math.max(tables.acknowledgedMicros, beat.acknowledgedMicros());
+          tables.heartbeats = Stream.concat(pruned(tables.heartbeats), Stream.of(beat)).toList();
+        });
+  }
+
+  private Stream<Tables.Heartbeat> pruned(List<Tables.Heartbeat> heartbeats) {
+    long readUntil =
+        heartbeats.stream()
+            .filter(beat -> beat.lsn() < server.slot().confirmedLsn())
+            .mapToLong(Tables.Heartbeat::micros)
+            .max()
+            .orElse(0);
+    return heartbeats.stream().filter(beat -> beat.micros() >= readUntil);
   }
 
   /** As {@code outbox_cdc_settle_copies}. */
   CopiesLeft settle(int maxRows) {
-    if (restore(maxRows) > 0) {
+    int restored = restore(maxRows);
+    int deleted = deletePassed(maxRows, Long.MAX_VALUE);
+    if (restored > 0) {
       return CopiesLeft.TO_RESTORE;
-    } else if (server.slot() == null || server.tables().readFromLsn == Tables.UNKNOWN) {
-      return CopiesLeft.NONE;
+    }
+    return deleted == maxRows ? CopiesLeft.TO_DELETE : CopiesLeft.NONE;
+  }
+
+  /** Deletes no copy from {@code limitLsn} on, as if {@code restart_lsn} lagged there. */
+  int deletePassed(int maxRows, long limitLsn) {
+    if (server.slot() == null
+        || server.tables().announcedLsn == 0
+        || server.tables().copies.headMap(server.slot().confirmedLsn()).isEmpty()) {
+      return 0;
     }
     long passed =
         defect == Defect.DELETES_A_COPY_WHOSE_OWN_LSN_IS_CONFIRMED
             ? server.slot().confirmedLsn()
-            : server.restartLsn();
+            : Math.min(server.restartLsn(), limitLsn);
     List<Long> deleted =
-        server.tables().copies.headMap(passed).keySet().stream().limit(maxRows).toList();
+        server.tables().copies.headMap(passed).keySet().stream()
+            .filter(lsn -> lsn >= server.tables().readFromLsn)
+            .limit(maxRows)
+            .toList();
     if (!deleted.isEmpty()) {
       server.update(tables -> deleted.forEach(tables.copies::remove));
     }
-    return deleted.size() == maxRows ? CopiesLeft.TO_DELETE : CopiesLeft.NONE;
+    return deleted.size();
+  }
+
+  /** As {@code outbox_slot_gone}. */
+  void slotGone() {
+    server.gaps.noteMissingSlot();
+    restoreRemaining();
+  }
+
+  /** As {@code outbox_slot_made}. */
+  void slotMade() {
+    if (server.slot() != null) {
+      server.update(tables -> tables.isSlotKnown = true);
+      restoreRemaining();
+    }
+  }
+
+  private void restoreRemaining() {
+    if (!server.tables().copies.isEmpty()) {
+      restore(Integer.MAX_VALUE);
+    }
   }
 
   /** As {@code outbox_restore_copies}. */
   int restore(int maxRows) {
-    if (server.slot() != null && server.hasSlotSkipped()) {
-      server.update(tables -> server.announce(tables, 0));
-    }
-    if (server.slot() != null && server.tables().readFromLsn == Tables.UNKNOWN) {
-      long from =
-          defect == Defect.TRUSTS_A_RECREATED_SLOT_WITH_THE_COPIES
-              ? 0
-              : server.slot().confirmedLsn();
-      server.update(tables -> tables.readFromLsn = from);
-    }
+    server.gaps.noteSkip();
+    long dueBefore = dueBefore();
     Tables before = server.tables();
     List<Map.Entry<Long, Event>> due =
-        before
-            .copies
-            .headMap(server.slot() == null ? Long.MAX_VALUE : before.readFromLsn)
-            .entrySet()
-            .stream()
-            .limit(maxRows)
-            .toList();
+        before.copies.headMap(dueBefore).entrySet().stream().limit(maxRows).toList();
     if (due.isEmpty()) {
       return 0;
     }
@@ -63,11 +141,25 @@ record MemoryCopies(MemoryServer server, Defect defect) {
     for (Map.Entry<Long, Event> copy : due) {
       Event event = copy.getValue();
       if (!before.outbox.containsKey(event.id()) && !before.isHeldOrSpilled(event)) {
-        transaction.restore(event, copy.getKey(), copy.getKey() - NEVER);
+        transaction.restore(event, copy.getKey(), FIRST_RESTORED_POSITION + copy.getKey());
       }
     }
     transaction.commit(tables -> due.forEach(copy -> tables.copies.remove(copy.getKey())));
     return due.size();
+  }
+
+  private long dueBefore() {
+    if (server.slot() == null) {
+      return Long.MAX_VALUE;
+    }
+    long confirmed =
+        defect == Defect.TRUSTS_A_RECREATED_SLOT_WITH_THE_COPIES ? 0 : server.slot().confirmedLsn();
+    if (server.tables().announcedLsn == 0) {
+      return confirmed;
+    } else if (server.tables().readFromLsn == Tables.UNKNOWN) {
+      server.update(tables -> tables.readFromLsn = confirmed);
+    }
+    return server.tables().readFromLsn;
   }
 
   /** What {@code outboxctl spill} does while a standby is down. */

@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.outboxconnect.connect.internal.cdc.change.Flag;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 
@@ -25,7 +26,13 @@ final class MemoryServer {
 
   /** A committed transaction. A slot has it until it is confirmed beyond {@code startLsn}. */
   record Commit(
-      long id, long micros, long startLsn, long endLsn, List<Change> changes, Tables tables) {
+      long id,
+      long beginMicros,
+      long micros,
+      long startLsn,
+      long endLsn,
+      List<Change> changes,
+      Tables tables) {
 
     boolean hasIdentityOf(Position position) {
       return id == position.transactionId() && micros == position.commitMicros();
@@ -49,6 +56,7 @@ final class MemoryServer {
   /** An open transaction. */
   final class Transaction {
     private final long id = ++lastTransactionId;
+    private final long beginMicros = micros();
     private final List<Change> changes = new ArrayList<>();
     private final Map<Event, Flag> rows = new LinkedHashMap<>();
     private final Map<Long, Event> copies = new LinkedHashMap<>();
@@ -104,32 +112,41 @@ final class MemoryServer {
       long start = append();
       rows.forEach(
           (event, flag) -> after.outbox.put(event.id(), new Tables.OutboxRow(event, flag, start)));
-      Commit commit = new Commit(id, schedule.micros(), start, endOfWal, changes, after);
+      Commit commit = new Commit(id, beginMicros, micros(), start, endOfWal, changes, after);
       commits.add(commit);
       return commit;
     }
   }
 
   final Standby standby;
+  final MemoryGaps gaps;
 
-  /** The possible gaps that an operator has been shown. */
-  final List<String> gaps = new ArrayList<>();
-
-  private final Schedule schedule;
+  private final LongSupplier clock;
   private List<Commit> commits =
-      new ArrayList<>(List.of(new Commit(0, 0, 0, RECORD_BYTES, List.of(), new Tables())));
+      new ArrayList<>(List.of(new Commit(0, 0, 0, 0, RECORD_BYTES, List.of(), new Tables())));
   private long endOfWal = RECORD_BYTES;
   private long lastTransactionId;
   private int starts;
+  private int timeline = 1;
   private SlotState slot = new SlotState(RECORD_BYTES, RECORD_BYTES);
   private SlotState slotOnDisk = slot;
   private Object slotReader;
   private long standbyLsn = RECORD_BYTES;
   private SlotState standbySlot = slot;
 
-  MemoryServer(Schedule schedule, Standby standby) {
-    this.schedule = schedule;
+  MemoryServer(LongSupplier clock, Standby standby, Defect defect) {
+    this.clock = clock;
     this.standby = standby;
+    this.gaps = new MemoryGaps(this, defect);
+  }
+
+  long micros() {
+    return clock.getAsLong();
+  }
+
+  /** Each promotion starts a new one. */
+  int timeline() {
+    return timeline;
   }
 
   private long append() {
@@ -217,16 +234,7 @@ final class MemoryServer {
 
   /** Whether something else than the connector or a spill has moved the slot. */
   boolean hasSlotSkipped() {
-    return tables().announcedLsn != 0 && slot.confirmedLsn > tables().announcedLsn;
-  }
-
-  /** As {@code outbox_cdc_confirm}. */
-  void announce(Tables tables, long lsn) {
-    if (hasSlotSkipped()) {
-      gaps.add("the slot was recreated or advanced");
-      tables.readFromLsn = Tables.UNKNOWN;
-    }
-    tables.announcedLsn = Math.max(tables.announcedLsn, Math.max(lsn, slot.confirmedLsn));
+    return slot != null && tables().announcedLsn != 0 && slot.confirmedLsn > tables().announcedLsn;
   }
 
   void dropSlot() {
@@ -252,11 +260,11 @@ final class MemoryServer {
 
   /** Sends the standby some of the commits that it lacks. */
   void replicate(int mostCommits) {
-    commits.stream()
-        .filter(commit -> commit.endLsn > standbyLsn)
-        .limit(mostCommits)
-        .toList()
-        .forEach(commit -> standbyLsn = commit.endLsn);
+    int last = commits.size() - 1;
+    while (commits.get(last).endLsn > standbyLsn) {
+      last--;
+    }
+    standbyLsn = commits.get(Math.min(last + mostCommits, commits.size() - 1)).endLsn;
   }
 
   void synchronizeSlot() {
@@ -274,7 +282,7 @@ final class MemoryServer {
     startFrom(
         new Copy(
             commits.stream().filter(commit -> commit.endLsn <= standbyLsn).toList(), standbySlot));
-    gaps.add("the server was promoted");
+    timeline++;
     rebuildStandby();
   }
 

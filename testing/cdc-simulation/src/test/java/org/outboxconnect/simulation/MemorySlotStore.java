@@ -32,7 +32,7 @@ record MemorySlotStore(MemoryStore store) implements SlotStore {
   @Override
   public void recordConfirmation(long lsn) throws SQLException {
     if (store.connected().slot() != null) {
-      store.server.update(tables -> store.server.announce(tables, lsn));
+      store.server.update(tables -> store.server.gaps.announce(tables, lsn));
     }
   }
 
@@ -51,7 +51,7 @@ record MemorySlotStore(MemoryStore store) implements SlotStore {
 
   @Override
   public void reportGap(String reason) throws SQLException {
-    store.connected().gaps.add(reason);
+    store.connected().gaps.note(reason);
   }
 
   @Override

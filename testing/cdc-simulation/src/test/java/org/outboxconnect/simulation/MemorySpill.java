@@ -78,7 +78,7 @@ final class MemorySpill {
     server.update(
         tables -> {
           chunk.forEach(commit -> store(commit, tables));
-          server.announce(tables, storedLsn);
+          server.gaps.announce(tables, storedLsn);
         });
     storedCommitLsn = server.flushedLsn();
   }

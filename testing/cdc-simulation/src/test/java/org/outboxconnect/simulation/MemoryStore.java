@@ -63,11 +63,10 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
   public Findings register() throws SQLException {
     if (connected().slot() == null) {
       throw new Problem.Blocked(new Problem("slot.name", "the slot does not exist", "recover it"));
-    } else if (server.hasSlotSkipped() || server.tables().announcedLsn == 0) {
-      server.update(tables -> server.announce(tables, 0));
     }
+    server.gaps.register();
     List<String> rejectedOffsets =
-        server.gaps.stream().filter(gap -> gap.startsWith("the stored offset")).toList();
+        server.gaps.reasons.stream().filter(gap -> gap.startsWith("the stored offset")).toList();
     return new Findings(
         FINDINGS.installationOfOutbox(),
         FINDINGS.activeInstallations(),
@@ -78,16 +77,10 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
 
   @Override
   public void writeHeartbeat(Findings findings, long acknowledgedMicros) throws SQLException {
-    MemoryServer.Transaction transaction = connected().begin();
-    transaction.writeHeartbeat();
-    transaction.commit(
-        tables -> {
-          if (acknowledgedMicros != 0) {
-            tables.acknowledgedMicros = acknowledgedMicros;
-          } else if (tables.acknowledgedMicros == 0) {
-            tables.acknowledgedMicros = schedule.micros();
-          }
-        });
+    if (connected().slot() == null) {
+      throw new SQLException("The slot does not exist", "42704");
+    }
+    copies.beat(acknowledgedMicros);
   }
 
   @Override

@@ -8,10 +8,10 @@ import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 class MemoryStoreTest extends StoreContractTest {
 
   private final Schedule schedule = new Schedule(1);
-  private final MemoryServer server = new MemoryServer(schedule, MemoryServer.Standby.NONE);
+  private final MemoryServer server =
+      new MemoryServer(schedule::micros, MemoryServer.Standby.NONE, Defect.NONE);
   private final MemoryCopies copies = new MemoryCopies(server, Defect.NONE);
-  private final MemoryCommands commands = new MemoryCommands(server, copies);
-  private long copyAfterMicros = MemoryCopies.NEVER;
+  private final MemoryCommands commands = new MemoryCommands(server);
   private final CdcConfig config = CdcSimulation.config(true, false);
 
   @Override
@@ -27,19 +27,13 @@ class MemoryStoreTest extends StoreContractTest {
   @Override
   void write(List<Event> events) {
     MemoryServer.Transaction transaction = server.begin();
-    for (Event event : events) {
-      transaction.write(event, server.slot() == null);
-      if (event.mode() != Event.Mode.RETAINED
-          && copies.areNeeded(schedule.micros(), copyAfterMicros)) {
-        transaction.storeCopy(event);
-      }
-    }
+    events.forEach(event -> copies.write(transaction, event));
     transaction.commit();
   }
 
   @Override
   void copyEveryEvent() {
-    copyAfterMicros = 0;
+    copies.setCopyAfter(CopyAfter.ZERO);
   }
 
   @Override
@@ -58,7 +52,7 @@ class MemoryStoreTest extends StoreContractTest {
 
   @Override
   void recover() {
-    commands.repairSlot();
+    new MemoryRecovery(copies).finish();
     commands.resend();
   }
 
@@ -74,6 +68,6 @@ class MemoryStoreTest extends StoreContractTest {
 
   @Override
   boolean hasGap() {
-    return !server.gaps.isEmpty();
+    return server.tables().gap != null;
   }
 }

@@ -22,14 +22,22 @@ class PlantedDefectsIT {
   void should_catch(Defect defect) {
     Throwable failure = null;
     long seed = 0;
-    while (failure == null && seed < MAX_SEEDS_PER_DEFECT) {
-      failure = catchThrowable(new CdcSimulation(++seed, defect)::run);
+    // Only the defects of copies and gaps name a symptom.
+    int stride = defect.symptom.isEmpty() ? 1 : CdcSimulation.SLOT_LOSS_SEEDS;
+    while (!shows(failure, defect) && seed < MAX_SEEDS_PER_DEFECT) {
+      seed += stride;
+      failure = catchThrowable(new CdcSimulation(seed, defect)::run);
     }
 
     assertThat(failure).hasMessageStartingWith("Seed " + seed).hasMessageContaining("start a task");
     assertThat(failure.getCause())
         .as("a guarantee, not an exception")
-        .isInstanceOf(AssertionError.class);
+        .isInstanceOf(AssertionError.class)
+        .hasMessageContaining(defect.symptom);
     new CdcSimulation(seed, Defect.NONE).run();
+  }
+
+  private static boolean shows(Throwable failure, Defect defect) {
+    return failure != null && failure.getCause().toString().contains(defect.symptom);
   }
 }

@@ -62,6 +62,13 @@ final class Schedule implements Ticker {
     }
   }
 
+  Runnable noted(String step, Runnable action) {
+    return () -> {
+      note(step);
+      action.run();
+    };
+  }
+
   void note(String step) {
     steps.add(step);
   }

@@ -49,7 +49,7 @@ abstract class StoreContractTest {
 
   abstract CdcStore connect() throws SQLException;
 
-  /** In one transaction. Without a slot, the events become fallback rows. */
+  /** In one transaction. Without a slot, transient events and messages become fallback rows. */
   abstract void write(List<Event> events) throws SQLException;
 
   abstract void copyEveryEvent() throws SQLException;

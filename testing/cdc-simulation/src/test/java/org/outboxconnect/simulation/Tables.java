@@ -68,6 +68,9 @@ final class Tables {
    */
   record SpilledRow(SpillStore.Row row, Event event) {}
 
+  /** A row of {@code outbox_heartbeat}. Its acknowledged time is 0 if it has none. */
+  record Heartbeat(long lsn, long micros, long acknowledgedMicros) {}
+
   final Map<String, OutboxRow> outbox = new LinkedHashMap<>();
   final NavigableMap<Long, HeldRow> held = new TreeMap<>();
   final NavigableMap<Long, SpilledRow> spilled = new TreeMap<>();
@@ -78,8 +81,30 @@ final class Tables {
   /** The slot has skipped nothing since this LSN. */
   long readFromLsn;
 
-  /** As the last heartbeat has reported it; 0 before the first one. */
+  CopyAfter copyAfter = CopyAfter.DEFAULT;
+
+  /** When the rule for copying last changed. */
+  long enabledMicros;
+
+  /** The latest that a heartbeat has reported, or 0. */
   long acknowledgedMicros;
+
+  /** Writers copy from this time until Kafka acknowledges something newer; 0 if unset. */
+  long forcedMicros;
+
+  /** The server's timeline at the last heartbeat; 0 before the first one. */
+  int heartbeatTimeline;
+
+  List<Heartbeat> heartbeats = List.of();
+
+  /** Null if there is none. */
+  Gap gap;
+
+  /** Whether {@code outbox_slots} has the slot. */
+  boolean isSlotKnown = true;
+
+  /** The server's timeline when a connector last registered for this slot, or 0. */
+  int registeredTimeline;
 
   /** The highest confirmation that the connector or a spill has announced; 0 if unknown. */
   long announcedLsn;
@@ -103,6 +128,14 @@ final class Tables {
     copy.copies.putAll(copies);
     copy.readFromLsn = readFromLsn;
     copy.acknowledgedMicros = acknowledgedMicros;
+    copy.copyAfter = copyAfter;
+    copy.enabledMicros = enabledMicros;
+    copy.heartbeatTimeline = heartbeatTimeline;
+    copy.heartbeats = heartbeats;
+    copy.forcedMicros = forcedMicros;
+    copy.gap = gap;
+    copy.isSlotKnown = isSlotKnown;
+    copy.registeredTimeline = registeredTimeline;
     copy.announcedLsn = announcedLsn;
     copy.heldSession = heldSession;
     copy.lastHeld = lastHeld;
@@ -114,6 +147,29 @@ final class Tables {
     copy.staleOffsetMicros = staleOffsetMicros;
     copy.lastSpilledTransaction = lastSpilledTransaction;
     return copy;
+  }
+
+  /** As {@code outbox_copying_starts}, for a connector that reports within 30 seconds. */
+  long copyingStarts(CopyAfter setting) {
+    long starts = (acknowledgedMicros == 0 ? enabledMicros : acknowledgedMicros) + setting.micros;
+    return forcedMicros == 0 || acknowledgedMicros > forcedMicros
+        ? starts
+        : Math.min(starts, forcedMicros);
+  }
+
+  /** As {@code outbox_has_future_times}. */
+  boolean haveTimesAfter(long nowMicros) {
+    return Math.max(enabledMicros, acknowledgedMicros) > nowMicros;
+  }
+
+  /** As {@code outbox_forget_future_times}. */
+  void forgetTimesAfter(long nowMicros) {
+    heartbeats = heartbeats.stream().filter(beat -> beat.micros <= nowMicros).toList();
+    if (haveTimesAfter(nowMicros)) {
+      enabledMicros = nowMicros;
+      forcedMicros = nowMicros;
+      acknowledgedMicros = 0;
+    }
   }
 
   List<Flag> flags() {

@@ -9,7 +9,11 @@ final class Writers {
   static final List<String> AGGREGATE_TYPES = List.of("order", "invoice");
   private static final int MAX_OPEN = 3;
 
-  private record Open(MemoryServer.Transaction transaction, int serverStarts, List<Event> events) {}
+  private record Open(
+      MemoryServer.Transaction transaction,
+      int serverStarts,
+      boolean sawSlot,
+      List<Event> events) {}
 
   private final MemoryServer server;
   private final Schedule schedule;
@@ -18,7 +22,7 @@ final class Writers {
   private final int badPercent;
   private final int fallbackPercent;
   private final MemoryCopies copies;
-  private final long copyAfterMicros;
+  private final CopyCheck copyCheck;
   private final int needlessCopyPercent;
   private final List<Open> open = new ArrayList<>();
   private int lastNumber;
@@ -31,14 +35,14 @@ final class Writers {
     this.aggregatesPerType = schedule.between(1, 3);
     this.badPercent = writeBadEvents ? schedule.oneOf(List.of(0, 5, 15, 30)) : 0;
     this.fallbackPercent = schedule.oneOf(List.of(0, 0, 5, 25));
-    this.copyAfterMicros = schedule.oneOf(List.of(MemoryCopies.NEVER, 0L, 1_500_000L, 3_000_000L));
+    this.copyCheck = new CopyCheck(server, ledger);
     this.needlessCopyPercent = schedule.oneOf(List.of(0, 30));
   }
 
   void write() {
     open.removeIf(writer -> writer.serverStarts != server.starts());
     if (open.isEmpty() || (open.size() < MAX_OPEN && schedule.chance(30))) {
-      open.add(new Open(server.begin(), server.starts(), new ArrayList<>()));
+      open.add(new Open(server.begin(), server.starts(), server.slot() != null, new ArrayList<>()));
     }
     Open writer = schedule.oneOf(open);
     Event event =
@@ -51,7 +55,10 @@ final class Writers {
     }
     writer.events.add(event);
     // A writer's check of the slot can be out of date, either way.
-    boolean asFallbackRow = schedule.chance(server.slot() == null ? 90 : fallbackPercent);
+    boolean asFallbackRow =
+        (server.slot() == null && event.mode() != Event.Mode.RETAINED)
+            ? !writer.sawSlot || schedule.chance(70)
+            : schedule.chance(fallbackPercent);
     if (!asFallbackRow && event.mode() == Event.Mode.RETAINED && schedule.chance(20)) {
       Event second = next(event.aggregateType(), event.aggregateId(), event.mode());
       writer.transaction.copy(List.of(event, second));
@@ -59,7 +66,7 @@ final class Writers {
     } else {
       writer.transaction.write(event, asFallbackRow);
       schedule.note("write " + event + (asFallbackRow ? " as a fallback row" : ""));
-      if (!asFallbackRow && event.mode() != Event.Mode.RETAINED && storesCopy()) {
+      if (!asFallbackRow && event.mode() != Event.Mode.RETAINED && storesCopy(event)) {
         writer.transaction.storeCopy(event);
         schedule.note("store a safety copy of #" + event.number());
       }
@@ -82,10 +89,13 @@ final class Writers {
   }
 
   /** An old snapshot makes a writer copy needlessly. */
-  private boolean storesCopy() {
-    boolean hasOldSnapshot =
-        copyAfterMicros != MemoryCopies.NEVER && schedule.chance(needlessCopyPercent);
-    return copies.areNeeded(schedule.micros(), hasOldSnapshot ? 0 : copyAfterMicros);
+  private boolean storesCopy(Event event) {
+    long now = server.micros();
+    boolean isNeeded = copies.areNeeded(now);
+    copyCheck.written(event, now, isNeeded);
+    return isNeeded
+        || (schedule.chance(needlessCopyPercent)
+            && copies.areNeeded(now + CopyAfter.DEFAULT.micros));
   }
 
   private Event next(String aggregateType, String aggregateId, Event.Mode mode) {
