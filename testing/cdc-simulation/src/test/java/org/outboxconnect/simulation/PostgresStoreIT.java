@@ -12,7 +12,6 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -23,8 +22,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
-import org.outboxconnect.connect.internal.cdc.postgres.PostgresCdcStore;
-import org.outboxconnect.connect.internal.cdc.reader.DirectStream;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.operations.internal.Outboxctl;
 import org.outboxconnect.operations.internal.cli.Terminal;
@@ -67,39 +64,20 @@ class PostgresStoreIT extends StoreContractTest {
 
   @Override
   CdcConfig config() {
-    Map<String, String> settings = new HashMap<>(CdcSimulation.config(true, false).given());
-    settings.put("database.hostname", server.host());
-    settings.put("database.port", Integer.toString(server.port()));
-    settings.put("database.dbname", database);
-    settings.put("database.user", server.user());
-    settings.put("database.password", server.password());
-    return new CdcConfig(settings);
+    return PostgresCalls.config(server, database);
   }
 
   @Override
   CdcStore connect() throws SQLException {
-    return new PostgresCdcStore(
-        config(), (connection, catalog, origin) -> DirectStream.start(config(), catalog, origin));
+    return PostgresCalls.connect(config());
   }
 
   @Override
   void write(List<Event> events) throws SQLException {
     holds(
         events.stream()
-            .map(PostgresStoreIT::callFor)
+            .map(PostgresCalls::writing)
             .collect(Collectors.joining(", ", "SELECT true, ", "")));
-  }
-
-  private static String callFor(Event event) {
-    String function =
-        switch (event.mode()) {
-          case TRANSIENT -> "outbox_write";
-          case RETAINED -> "outbox_append";
-          case WAL_MESSAGE -> "outbox_emit";
-        };
-    return "%s('%s', '%s', 'Changed', '%s', id => '%s')"
-        .formatted(
-            function, event.aggregateType(), event.aggregateId(), event.payload().json, event.id());
   }
 
   @Override
