@@ -47,32 +47,36 @@ record MemoryCopies(MemoryServer server, Defect defect) {
   /** As {@code outbox_beat}. */
   void beat(long acknowledgedMicros) {
     long now = server.micros();
-    Tables.Heartbeat beat =
-        new Tables.Heartbeat(
-            server.endOfWal(), now, acknowledgedMicros <= now ? acknowledgedMicros : 0);
+    long lsn = server.endOfWal();
     MemoryServer.Transaction transaction = server.begin();
     transaction.writeHeartbeat();
-    transaction.commit(
-        tables -> {
-          tables.forgetTimesAfter(now);
-          if (tables.heartbeatTimeline == 0) {
-            tables.enabledMicros = now;
-          }
-          tables.heartbeatTimeline = server.timeline();
-          tables.acknowledgedMicros =
-              Math.max(tables.acknowledgedMicros, beat.acknowledgedMicros());
-          tables.heartbeats = Stream.concat(pruned(tables.heartbeats), Stream.of(beat)).toList();
-        });
+    transaction.commit(tables -> record(tables, lsn, now, acknowledgedMicros));
   }
 
-  private Stream<Tables.Heartbeat> pruned(List<Tables.Heartbeat> heartbeats) {
-    long readUntil =
-        heartbeats.stream()
-            .filter(beat -> beat.lsn() < server.slot().confirmedLsn())
-            .mapToLong(Tables.Heartbeat::micros)
-            .max()
-            .orElse(0);
-    return heartbeats.stream().filter(beat -> beat.micros() >= readUntil);
+  private void record(Tables tables, long lsn, long now, long reportedMicros) {
+    tables.forgetTimesAfter(now);
+    long readUntil = readUntil(tables);
+    boolean mayBeOfFormerClock =
+        tables.acknowledgedMicros == Tables.LONG_AGO && readUntil < tables.enabledMicros;
+    long acknowledged = (mayBeOfFormerClock || reportedMicros > now) ? 0 : reportedMicros;
+    if (tables.heartbeatTimeline == 0) {
+      tables.enabledMicros = now;
+    }
+    tables.heartbeatTimeline = server.timeline();
+    tables.acknowledgedMicros = Math.max(tables.acknowledgedMicros, acknowledged);
+    tables.heartbeats =
+        Stream.concat(
+                tables.heartbeats.stream().filter(beat -> beat.micros() >= readUntil),
+                Stream.of(new Tables.Heartbeat(lsn, now, acknowledged)))
+            .toList();
+  }
+
+  private long readUntil(Tables tables) {
+    return tables.heartbeats.stream()
+        .filter(beat -> beat.lsn() < server.slot().confirmedLsn())
+        .mapToLong(Tables.Heartbeat::micros)
+        .max()
+        .orElse(0);
   }
 
   /** As {@code outbox_cdc_settle_copies}. */

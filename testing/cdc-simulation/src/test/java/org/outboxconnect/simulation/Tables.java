@@ -20,6 +20,9 @@ final class Tables {
 
   static final long UNKNOWN = -1;
 
+  /** The time that stands for {@code -infinity}. */
+  static final long LONG_AGO = 1;
+
   /**
    * An unpublished row of the outbox.
    *
@@ -89,9 +92,6 @@ final class Tables {
   /** The latest that a heartbeat has reported, or 0. */
   long acknowledgedMicros;
 
-  /** Writers copy from this time until Kafka acknowledges something newer; 0 if unset. */
-  long forcedMicros;
-
   /** The server's timeline at the last heartbeat; 0 before the first one. */
   int heartbeatTimeline;
 
@@ -132,7 +132,6 @@ final class Tables {
     copy.enabledMicros = enabledMicros;
     copy.heartbeatTimeline = heartbeatTimeline;
     copy.heartbeats = heartbeats;
-    copy.forcedMicros = forcedMicros;
     copy.gap = gap;
     copy.isSlotKnown = isSlotKnown;
     copy.registeredTimeline = registeredTimeline;
@@ -151,10 +150,7 @@ final class Tables {
 
   /** As {@code outbox_copying_starts}, for a connector that reports within 30 seconds. */
   long copyingStarts(CopyAfter setting) {
-    long starts = (acknowledgedMicros == 0 ? enabledMicros : acknowledgedMicros) + setting.micros;
-    return forcedMicros == 0 || acknowledgedMicros > forcedMicros
-        ? starts
-        : Math.min(starts, forcedMicros);
+    return (acknowledgedMicros == 0 ? enabledMicros : acknowledgedMicros) + setting.micros;
   }
 
   /** As {@code outbox_has_future_times}. */
@@ -164,11 +160,11 @@ final class Tables {
 
   /** As {@code outbox_forget_future_times}. */
   void forgetTimesAfter(long nowMicros) {
-    heartbeats = heartbeats.stream().filter(beat -> beat.micros <= nowMicros).toList();
-    if (haveTimesAfter(nowMicros)) {
+    if (haveTimesAfter(nowMicros)
+        || heartbeats.stream().anyMatch(beat -> beat.micros > nowMicros)) {
+      heartbeats = heartbeats.stream().filter(beat -> beat.micros <= nowMicros).toList();
       enabledMicros = nowMicros;
-      forcedMicros = nowMicros;
-      acknowledgedMicros = 0;
+      acknowledgedMicros = LONG_AGO;
     }
   }
 
