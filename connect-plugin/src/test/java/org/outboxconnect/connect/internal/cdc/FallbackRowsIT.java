@@ -15,6 +15,10 @@ import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.connect.internal.cdc.change.Flag;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.postgres.PostgresCdcStore;
+import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.process.Wait;
 import org.postgresql.PGConnection;
@@ -51,6 +55,24 @@ class FallbackRowsIT {
       assertThat(database.texts(ROWS)).containsExactly("5000");
       assertThat(task.count("fallback-rows-total")).isEqualTo(1210);
       assertThat(database.status("problem")).contains("1 unpublished rows", "Resend");
+    }
+  }
+
+  @Test
+  void should_end_a_page_by_the_size_of_its_rows_as_text() throws Exception {
+    database.dropSlots();
+    database.write("outbox_write", 1, 100);
+    database.run(
+        "SELECT outbox_write('o', 'a', 'E', to_jsonb(repeat('x', 890000))) FROM generate_series(1, 6)");
+    database.install();
+
+    try (CdcStore store = new PostgresCdcStore(new CdcConfig(database.settings()), null)) {
+      store.register();
+      List<Flag> flags = store.fallbackRows().flags(0).flags();
+
+      assertThat(flags).hasSize(106);
+      assertThat(store.fallbackRows().page(flags.get(0).table(), flags))
+          .isEqualTo(flags.subList(0, 104));
     }
   }
 

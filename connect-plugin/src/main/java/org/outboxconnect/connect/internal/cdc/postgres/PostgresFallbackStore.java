@@ -44,6 +44,18 @@ final class PostgresFallbackStore implements FallbackStore {
       FROM (SELECT pg_current_wal_insert_lsn() AS lsn FROM pg_get_replication_slots() WHERE slot_name = ?::name AND active) AS slot
       """;
 
+  private static final int BYTES_PER_PAGE = 4 << 20;
+
+  /** It measures the text, because a stored value can be compressed, and stops at that row. */
+  private static final String FIRST_ROW_BEYOND_PAGE =
+      """
+      SELECT number FROM (
+        SELECT number, sum((SELECT sum(octet_length(event.*::text)) FROM %s AS event WHERE id = given.id))
+          OVER (ORDER BY number ROWS UNBOUNDED PRECEDING) AS bytes
+        FROM unnest(?::uuid[]) WITH ORDINALITY AS given (id, number)) AS sized
+      WHERE bytes > ? LIMIT 1
+      """;
+
   private record Definition(
       Flag.Table table, List<String> names, List<ColumnType> types, Map<String, Column> columns) {}
 
@@ -129,9 +141,24 @@ final class PostgresFallbackStore implements FallbackStore {
   }
 
   @Override
+  public List<Flag> page(Flag.Table table, List<Flag> flags) throws SQLException {
+    if (flags.size() <= ROWS_OF_ANY_SIZE) {
+      return flags;
+    }
+    List<Integer> beyond =
+        database.query(
+            FIRST_ROW_BEYOND_PAGE.formatted(table.quotedName()),
+            row -> row.getInt(1),
+            flags.stream().map(Flag::id).toArray(String[]::new),
+            BYTES_PER_PAGE);
+    return beyond.isEmpty() ? flags : flags.subList(0, Math.max(1, beyond.get(0) - 1));
+  }
+
+  @Override
   public Map<Flag, SourceRecord> read(Flag.Table table, List<Flag> flags, Position previous)
       throws SQLException {
     Map<String, Column> columns = catalog.columns(table.schema(), table.name());
+    Map<String, List<Flag>> flagsById = flags.stream().collect(Collectors.groupingBy(Flag::id));
     Map<Flag, SourceRecord> records = new HashMap<>();
     for (SourceRecord change :
         database.query(
@@ -140,8 +167,8 @@ final class PostgresFallbackStore implements FallbackStore {
             row -> change(row, table, columns, previous),
             (Object) flags.stream().map(Flag::id).toArray(String[]::new))) {
       Struct row = ((Struct) change.value()).getStruct("after");
-      for (Flag flag : flags) {
-        if (flag.id().equals(row.get("id")) && flag.position() == row.getInt64("position")) {
+      for (Flag flag : flagsById.getOrDefault(String.valueOf(row.get("id")), List.of())) {
+        if (flag.position() == row.getInt64("position")) {
           records.put(flag, change);
         }
       }

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import java.sql.SQLException;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -31,8 +30,7 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  */
 public final class FallbackRows {
 
-  /** Payloads can have 900 kB each. */
-  private static final int ROWS_PER_POLL = 32;
+  private static final int MAX_ROWS_PER_POLL = 512;
 
   private static final int MAX_IN_FLIGHT = 1_024;
   private static final int MAX_REMEMBERED = 10_000;
@@ -107,12 +105,14 @@ public final class FallbackRows {
       return List.of();
     }
     Flag.Table table = waiting.getFirst().table();
-    List<Flag> due = new ArrayList<>();
-    while (due.size() < ROWS_PER_POLL
-        && isFirstDue(beforeLsn)
-        && waiting.getFirst().table().equals(table)) {
-      due.add(waiting.removeFirst());
-    }
+    List<Flag> due =
+        store.page(
+            table,
+            waiting.stream()
+                .takeWhile(flag -> flag.lsn() <= beforeLsn && flag.table().equals(table))
+                .limit(MAX_ROWS_PER_POLL)
+                .toList());
+    due.forEach(taken -> waiting.removeFirst());
     Map<Flag, SourceRecord> rows = store.read(table, due, position);
     inFlight.addAll(rows.keySet());
     if (sent.size() > MAX_REMEMBERED) {

@@ -10,6 +10,9 @@ import org.outboxconnect.connect.internal.cdc.change.Position;
 /** The rows that writers have left in the outboxes, because they could not rely on the slot. */
 public interface FallbackStore {
 
+  /** So many rows fit into the heap even if each payload has 900 kB. */
+  int ROWS_OF_ANY_SIZE = 32;
+
   /** A moment, and whether the slot may have had fallback rows to publish after it. */
   record Observation(Moment moment, boolean hasFallbackRows) {}
 
@@ -34,6 +37,11 @@ public interface FallbackStore {
 
   /** Returns a page of flags more than the given number, if there are that many. */
   Flags flags(int inFlight) throws SQLException;
+
+  /** The first of these flags, at least one, whose rows fit into the heap together. */
+  default List<Flag> page(Flag.Table table, List<Flag> flags) throws SQLException {
+    return flags.subList(0, Math.min(flags.size(), ROWS_OF_ANY_SIZE));
+  }
 
   /** The record of each flagged row that is still unpublished, with the given offset. */
   Map<Flag, SourceRecord> read(Flag.Table table, List<Flag> flags, Position offset)
