@@ -185,7 +185,8 @@ EXECUTE pg_catalog.replace($source$
 -- A deleted row stays in its index until VACUUM removes it, which a long snapshot prevents. A statement that looks for
 -- the first row would pass all that a drained backlog has left. So the relay notes where each such scan can start.
 --
--- Losing a bookmark costs only time. An unlogged table writes no WAL, and joins no publication of all tables.
+-- Losing a bookmark costs only time; outbox_note_new_rule explains its own row.
+-- An unlogged table writes no WAL, and joins no publication of all tables.
 CREATE UNLOGGED TABLE outbox_bookmarks (
   subject        text        NOT NULL,
   scope          text        NOT NULL,
@@ -4359,13 +4360,7 @@ BEGIN
     acknowledged := NULL;
   END IF;
   IF declared_age IS NOT NULL THEN
-    PERFORM outbox_home.outbox_track_copies(slot);
-    UPDATE outbox_home.outbox_copying
-    SET healthy_age = declared_age, relay_cluster = outbox_home.outbox_cluster(),
-        enabled_at = CASE WHEN healthy_age = declared_age THEN enabled_at ELSE clock_timestamp() END,
-        -- A restarted task first reports the old heartbeats that its slot repeats.
-        acknowledged_at = greatest(acknowledged_at, CASE WHEN acknowledged <= clock_timestamp() THEN acknowledged END)
-    WHERE slot_name = slot;
+    PERFORM outbox_home.outbox_note_acknowledged(slot, declared_age, CASE WHEN acknowledged <= clock_timestamp() THEN acknowledged END);
   ELSIF is_from_relay THEN
     UPDATE outbox_home.outbox_copying SET healthy_age = NULL WHERE slot_name = slot AND healthy_age IS NOT NULL;
     IF outbox_home.outbox_has_copies(slot) THEN
@@ -5456,6 +5451,75 @@ COMMENT ON FUNCTION outbox_next_copies(regclass, integer, integer, pg_lsn, pg_ls
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_note_acknowledged(slot text, declared_age interval, acknowledged timestamptz) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  state outbox_home.outbox_copying;
+  open_at_new_rule text[];
+BEGIN
+  PERFORM outbox_home.outbox_track_copies(slot);
+  SELECT * INTO state FROM outbox_home.outbox_copying WHERE slot_name = slot FOR UPDATE;
+  -- Until the first acknowledgment, writers have counted from enabled_at. An older one starts their copies only now.
+  IF state.acknowledged_at IS NULL AND acknowledged < state.enabled_at THEN
+    state.enabled_at := clock_timestamp();
+  END IF;
+  -- A restarted task first reports the old heartbeats that its slot repeats.
+  state.acknowledged_at := greatest(state.acknowledged_at, acknowledged);
+
+  SELECT basis::text[] INTO open_at_new_rule FROM outbox_home.outbox_bookmarks WHERE subject = 'open at new rule' AND scope = slot;
+  IF FOUND AND state.acknowledged_at >= state.enabled_at THEN
+    state.enabled_at := clock_timestamp();
+    DELETE FROM outbox_home.outbox_bookmarks
+    WHERE subject = 'open at new rule' AND scope = slot AND NOT open_at_new_rule && outbox_home.outbox_open_transactions();
+  END IF;
+
+  UPDATE outbox_home.outbox_copying
+  SET healthy_age = declared_age, relay_cluster = outbox_home.outbox_cluster(), enabled_at = state.enabled_at, acknowledged_at = state.acknowledged_at
+  WHERE slot_name = slot;
+  IF state.healthy_age IS DISTINCT FROM declared_age THEN
+    PERFORM outbox_home.outbox_note_new_rule(slot);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_note_acknowledged(text, interval, timestamp with time zone) IS
+  'Private: the part of outbox_beat that decides when writers store safety copies.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- A transaction that is open when the rule for copying changes can have events without copies. outbox_beat therefore
+-- postpones enabled_at until these have ended. A crash ends them too, so the list needs no logged table.
+CREATE FUNCTION outbox_note_new_rule(slot text) RETURNS void
+LANGUAGE sql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  UPDATE outbox_home.outbox_copying SET enabled_at = clock_timestamp() WHERE slot_name = slot;
+  SELECT outbox_home.outbox_set_bookmark('open at new rule'::text, slot, open::text, NULL::numeric, true)
+  FROM outbox_home.outbox_open_transactions() AS open WHERE cardinality(open) > 0;
+$function$;
+
+COMMENT ON FUNCTION outbox_note_new_rule(text) IS 'Private: records that the rule for copying has changed.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_open_transactions() RETURNS text[]
+LANGUAGE sql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT ARRAY(
+    SELECT backend_xid::text FROM pg_stat_activity
+    WHERE datname = current_database() AND backend_xid IS NOT NULL AND usesysid IS NOT NULL AND pid <> pg_backend_pid()
+    UNION ALL
+    SELECT transaction::text FROM pg_prepared_xacts WHERE database = current_database())
+$function$;
+
+COMMENT ON FUNCTION outbox_open_transactions() IS
+  'Private: the other transactions of this database that have written something.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 CREATE FUNCTION outbox_restore_copies(slot text, max_rows integer) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
@@ -5557,8 +5621,7 @@ BEGIN
   INSERT INTO outbox_home.outbox_copy_times (outbox_table, copy_after) SELECT outbox, duration WHERE after <> 'default';
   IF outbox_home.outbox_template_copy_setting(outbox) IS DISTINCT FROM previous THEN
     PERFORM outbox_home.outbox_forget_future_times(slot_name) FROM outbox_home.outbox_shards WHERE outbox_table = outbox;
-    UPDATE outbox_home.outbox_copying SET enabled_at = clock_timestamp()
-    WHERE slot_name IN (SELECT slot_name FROM outbox_home.outbox_shards WHERE outbox_table = outbox);
+    PERFORM outbox_home.outbox_note_new_rule(slot_name) FROM outbox_home.outbox_shards WHERE outbox_table = outbox;
   END IF;
   PERFORM outbox_home.outbox_regenerate(outbox);
 END
@@ -6707,7 +6770,9 @@ AS $function$
     ('function', 'outbox_needs_copies', 'text[], interval'),
     ('function', 'outbox_next_copies', 'regclass, integer, integer, pg_lsn, pg_lsn, integer'),
     ('function', 'outbox_next_flags', 'regclass, integer, integer, integer'),
+    ('function', 'outbox_note_acknowledged', 'text, interval, timestamp with time zone'),
     ('function', 'outbox_note_gap', 'text, text'),
+    ('function', 'outbox_note_new_rule', 'text'),
     ('function', 'outbox_note_partition_ends', 'regclass'),
     ('function', 'outbox_note_payloads', 'regclass, text, boolean'),
     ('function', 'outbox_note_slot_gone', 'name, integer'),
@@ -6719,6 +6784,7 @@ AS $function$
     ('function', 'outbox_notify_relay', ''),
     ('function', 'outbox_object_names', ''),
     ('function', 'outbox_oldest_held', 'regclass, text'),
+    ('function', 'outbox_open_transactions', ''),
     ('function', 'outbox_parked_table', 'regclass'),
     ('table', 'outbox_partition_ends', 'partition, ends, cluster, lsn, noted_at'),
     ('function', 'outbox_partition_kept_because', 'regclass, regclass, name[]'),
@@ -8314,6 +8380,7 @@ BEGIN
     WHERE outbox_table = entry.outbox_table AND entry.possible_gap IS NULL AND outbox_home.outbox_is_plain_name(entry.publication_name)
     HAVING count(secured) = count(*) AND count(*) > 0
     ON CONFLICT DO NOTHING;
+    DELETE FROM outbox_home.outbox_gap_starts WHERE outbox_table = entry.outbox_table AND since > clock_timestamp(); -- of a former clock
     -- The period includes an earlier gap that has not been cleared.
     UPDATE outbox_home.outbox_gap_starts
     SET noted_at = noted,

@@ -29,13 +29,7 @@ BEGIN
     acknowledged := NULL;
   END IF;
   IF declared_age IS NOT NULL THEN
-    PERFORM outbox_home.outbox_track_copies(slot);
-    UPDATE outbox_home.outbox_copying
-    SET healthy_age = declared_age, relay_cluster = outbox_home.outbox_cluster(),
-        enabled_at = CASE WHEN healthy_age = declared_age THEN enabled_at ELSE clock_timestamp() END,
-        -- A restarted task first reports the old heartbeats that its slot repeats.
-        acknowledged_at = greatest(acknowledged_at, CASE WHEN acknowledged <= clock_timestamp() THEN acknowledged END)
-    WHERE slot_name = slot;
+    PERFORM outbox_home.outbox_note_acknowledged(slot, declared_age, CASE WHEN acknowledged <= clock_timestamp() THEN acknowledged END);
   ELSIF is_from_relay THEN
     UPDATE outbox_home.outbox_copying SET healthy_age = NULL WHERE slot_name = slot AND healthy_age IS NOT NULL;
     IF outbox_home.outbox_has_copies(slot) THEN

@@ -26,8 +26,7 @@ BEGIN
   INSERT INTO outbox_home.outbox_copy_times (outbox_table, copy_after) SELECT outbox, duration WHERE after <> 'default';
   IF outbox_home.outbox_template_copy_setting(outbox) IS DISTINCT FROM previous THEN
     PERFORM outbox_home.outbox_forget_future_times(slot_name) FROM outbox_home.outbox_shards WHERE outbox_table = outbox;
-    UPDATE outbox_home.outbox_copying SET enabled_at = clock_timestamp()
-    WHERE slot_name IN (SELECT slot_name FROM outbox_home.outbox_shards WHERE outbox_table = outbox);
+    PERFORM outbox_home.outbox_note_new_rule(slot_name) FROM outbox_home.outbox_shards WHERE outbox_table = outbox;
   END IF;
   PERFORM outbox_home.outbox_regenerate(outbox);
 END

@@ -41,6 +41,7 @@ BEGIN
     WHERE outbox_table = entry.outbox_table AND entry.possible_gap IS NULL AND outbox_home.outbox_is_plain_name(entry.publication_name)
     HAVING count(secured) = count(*) AND count(*) > 0
     ON CONFLICT DO NOTHING;
+    DELETE FROM outbox_home.outbox_gap_starts WHERE outbox_table = entry.outbox_table AND since > clock_timestamp(); -- of a former clock
     -- The period includes an earlier gap that has not been cleared.
     UPDATE outbox_home.outbox_gap_starts
     SET noted_at = noted,

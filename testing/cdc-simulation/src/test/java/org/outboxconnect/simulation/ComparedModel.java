@@ -58,6 +58,8 @@ final class ComparedModel implements ComparedDatabase {
     MemoryServer.Transaction transaction = open.remove(writer);
     if (commits) {
       transaction.commit();
+    } else {
+      transaction.rollBack();
     }
   }
 

@@ -13,9 +13,6 @@ final class GapCheck {
 
   private record Loss(MemoryServer.Commit commit, long faultMicros) {}
 
-  /** Whether the losses that the schema is known to overlook fail the check too. */
-  private static final boolean IS_STRICT = Boolean.getBoolean("simulation.strict");
-
   private final MemoryServer server;
   private final Map<Event, Loss> losses = new LinkedHashMap<>();
   private final List<Gap> shown = new ArrayList<>();
@@ -32,24 +29,10 @@ final class GapCheck {
   }
 
   void lost(Event event, MemoryServer.Commit commit) {
-    if (IS_STRICT || !isKnownToBeOverlooked(commit)) {
+    // The SQL cannot notice the loss of a slot that it has not recorded yet.
+    if (atFault.isSlotKnown) {
       losses.put(event, new Loss(commit, faultMicros));
     }
-  }
-
-  /** Each of these is a shortcoming of the SQL, which the model reproduces. */
-  private boolean isKnownToBeOverlooked(MemoryServer.Commit commit) {
-    boolean spansTheStartOfCopyingEverything =
-        atFault.copyAfter == CopyAfter.ZERO
-            && commit.beginMicros() < atFault.enabledMicros
-            && atFault.enabledMicros <= atFault.acknowledgedMicros;
-    boolean precedesAnOldFirstAcknowledgment =
-        atFault.acknowledgedMicros < atFault.enabledMicros
-            && commit.beginMicros()
-                > Math.max(atFault.copyingStarts(atFault.copyAfter), atFault.enabledMicros);
-    return !atFault.isSlotKnown
-        || spansTheStartOfCopyingEverything
-        || precedesAnOldFirstAcknowledgment;
   }
 
   /** The operator reads the gap before it is cleared, or undone with the server's history. */

@@ -20,7 +20,7 @@ record MemoryCopies(MemoryServer server, Defect defect) {
           tables -> {
             tables.forgetTimesAfter(server.micros());
             tables.copyAfter = setting;
-            tables.enabledMicros = server.micros();
+            noteNewRule(tables, server.micros());
           });
     }
   }
@@ -59,16 +59,42 @@ record MemoryCopies(MemoryServer server, Defect defect) {
     boolean mayBeOfFormerClock =
         tables.acknowledgedMicros == Tables.LONG_AGO && readUntil < tables.enabledMicros;
     long acknowledged = (mayBeOfFormerClock || reportedMicros > now) ? 0 : reportedMicros;
-    if (tables.heartbeatTimeline == 0) {
-      tables.enabledMicros = now;
-    }
-    tables.heartbeatTimeline = server.timeline();
-    tables.acknowledgedMicros = Math.max(tables.acknowledgedMicros, acknowledged);
+    noteAcknowledged(tables, now, acknowledged);
     tables.heartbeats =
         Stream.concat(
                 tables.heartbeats.stream().filter(beat -> beat.micros() >= readUntil),
                 Stream.of(new Tables.Heartbeat(lsn, now, acknowledged)))
             .toList();
+  }
+
+  /** As {@code outbox_note_acknowledged}. */
+  private void noteAcknowledged(Tables tables, long now, long acknowledged) {
+    if (tables.acknowledgedMicros == 0
+        && acknowledged != 0
+        && acknowledged < tables.enabledMicros) {
+      tables.enabledMicros = now;
+    }
+    tables.acknowledgedMicros = Math.max(tables.acknowledgedMicros, acknowledged);
+    boolean isRuleAcknowledged =
+        tables.heartbeatTimeline != 0 && tables.acknowledgedMicros >= tables.enabledMicros;
+    if (!tables.openAtNewRule.isEmpty() && isRuleAcknowledged) {
+      tables.enabledMicros = now;
+      if (tables.openAtNewRule.stream().noneMatch(server.openTransactions()::contains)) {
+        tables.openAtNewRule = List.of();
+      }
+    }
+    if (tables.heartbeatTimeline == 0) {
+      noteNewRule(tables, now);
+    }
+    tables.heartbeatTimeline = server.timeline();
+  }
+
+  /** As {@code outbox_note_new_rule}. */
+  private void noteNewRule(Tables tables, long now) {
+    tables.enabledMicros = now;
+    if (!server.openTransactions().isEmpty()) {
+      tables.openAtNewRule = server.openTransactions();
+    }
   }
 
   private long readUntil(Tables tables) {

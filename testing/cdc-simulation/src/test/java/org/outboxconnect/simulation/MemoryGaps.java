@@ -105,6 +105,7 @@ final class MemoryGaps {
     long now = server.micros();
     Gap earlier = defect == Defect.GAP_REPLACES_AN_EARLIER_ONE ? null : tables.gap;
     long since = earlier == null ? securedUntil(tables) : earlier.sinceMicros();
+    since = since > now ? 0 : since;
     long until = Math.max(Math.min(copiedSince, now), earlier == null ? 0 : earlier.untilMicros());
     tables.gap = new Gap(since, since == 0 ? now : until, now);
   }

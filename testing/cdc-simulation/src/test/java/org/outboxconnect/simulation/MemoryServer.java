@@ -105,7 +105,12 @@ final class MemoryServer {
       return commit(tables -> {});
     }
 
+    void rollBack() {
+      open.remove(this);
+    }
+
     Commit commit(Consumer<Tables> update) {
+      open.remove(this);
       Tables after = tables().copy();
       update.accept(after);
       after.copies.putAll(copies);
@@ -122,6 +127,7 @@ final class MemoryServer {
   final MemoryGaps gaps;
 
   private final LongSupplier clock;
+  private final Map<Transaction, Integer> open = new LinkedHashMap<>();
   private List<Commit> commits =
       new ArrayList<>(List.of(new Commit(0, 0, 0, 0, RECORD_BYTES, List.of(), new Tables())));
   private long endOfWal = RECORD_BYTES;
@@ -155,7 +161,15 @@ final class MemoryServer {
   }
 
   Transaction begin() {
-    return new Transaction();
+    Transaction transaction = new Transaction();
+    open.put(transaction, starts);
+    return transaction;
+  }
+
+  /** As {@code outbox_open_transactions}. */
+  List<Transaction> openTransactions() {
+    open.values().removeIf(startsAtBegin -> startsAtBegin != starts);
+    return open.keySet().stream().filter(transaction -> !transaction.changes.isEmpty()).toList();
   }
 
   /** Changes tables that are not published, in a transaction of its own. */

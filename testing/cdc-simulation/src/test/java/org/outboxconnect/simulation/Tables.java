@@ -89,6 +89,9 @@ final class Tables {
   /** When the rule for copying last changed. */
   long enabledMicros;
 
+  /** The transactions that were open then, until a heartbeat finds that all have ended. */
+  List<MemoryServer.Transaction> openAtNewRule = List.of();
+
   /** The latest that a heartbeat has reported, or 0. */
   long acknowledgedMicros;
 
@@ -130,6 +133,7 @@ final class Tables {
     copy.acknowledgedMicros = acknowledgedMicros;
     copy.copyAfter = copyAfter;
     copy.enabledMicros = enabledMicros;
+    copy.openAtNewRule = openAtNewRule;
     copy.heartbeatTimeline = heartbeatTimeline;
     copy.heartbeats = heartbeats;
     copy.gap = gap;

@@ -128,6 +128,8 @@ final class Writers {
               + commit.changes().stream().map(change -> change.event().number()).toList()
               + " at "
               + commit.startLsn());
+    } else {
+      writer.transaction.rollBack();
     }
   }
 }

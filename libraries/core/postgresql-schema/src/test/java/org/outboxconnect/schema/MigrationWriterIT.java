@@ -26,8 +26,12 @@ class MigrationWriterIT {
     edit(root.resolve("schema/admin/1_roles.sql"), "outbox_beat,", "outbox_beat, outbox_added,");
     Files.writeString(
         root.resolve("schema/src/cdc/outbox_added.sql"),
-        "\uFEFFCREATE FUNCTION outbox_added() RETURNS uuid LANGUAGE sql AS $$\r\nSELECT outbox_home.outbox_uuidv7()$$;\r\n"
-            + "COMMENT ON FUNCTION outbox_added() IS 'Private.';\r\n");
+        """
+        \uFEFFCREATE FUNCTION outbox_added() RETURNS uuid LANGUAGE sql AS $$
+        SELECT outbox_home.outbox_uuidv7()$$;
+        COMMENT ON FUNCTION outbox_added() IS 'Private.';
+        """
+            .replace("\n", "\r\n"));
     try (TestDatabase installed = MigrationChain.emptyDatabase();
         TestDatabase wanted = MigrationChain.emptyDatabase()) {
       SchemaScripts.OUTBOX.apply(installed.admin());

@@ -280,6 +280,22 @@ class SafetyCopiesIT {
   }
 
   @Test
+  void should_report_a_gap_for_a_transaction_that_was_open_when_copying_began() throws Exception {
+    start(18);
+    try (Connection job = database.connect()) {
+      Sql.run(job, "BEGIN", "SELECT outbox_write('o', 'a', 'E', '1')");
+      CdcRelay.copyEverything(database.admin());
+      Sql.run(job, "COMMIT");
+    }
+
+    database.dropSlot();
+    SchemaScripts.ADMIN.apply(database.admin());
+
+    assertThat(CdcRelay.publishFallbackRows(database.admin())).isEmpty();
+    assertThat(database.texts(GAP).get(0)).contains("was dropped");
+  }
+
+  @Test
   void should_delete_a_copy_only_when_the_slot_has_passed_its_commit() throws Exception {
     copyEverything(18);
     write(1);

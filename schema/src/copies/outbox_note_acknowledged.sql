@@ -1,0 +1,35 @@
+CREATE FUNCTION outbox_note_acknowledged(slot text, declared_age interval, acknowledged timestamptz) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  state outbox_home.outbox_copying;
+  open_at_new_rule text[];
+BEGIN
+  PERFORM outbox_home.outbox_track_copies(slot);
+  SELECT * INTO state FROM outbox_home.outbox_copying WHERE slot_name = slot FOR UPDATE;
+  -- Until the first acknowledgment, writers have counted from enabled_at. An older one starts their copies only now.
+  IF state.acknowledged_at IS NULL AND acknowledged < state.enabled_at THEN
+    state.enabled_at := clock_timestamp();
+  END IF;
+  -- A restarted task first reports the old heartbeats that its slot repeats.
+  state.acknowledged_at := greatest(state.acknowledged_at, acknowledged);
+
+  SELECT basis::text[] INTO open_at_new_rule FROM outbox_home.outbox_bookmarks WHERE subject = 'open at new rule' AND scope = slot;
+  IF FOUND AND state.acknowledged_at >= state.enabled_at THEN
+    state.enabled_at := clock_timestamp();
+    DELETE FROM outbox_home.outbox_bookmarks
+    WHERE subject = 'open at new rule' AND scope = slot AND NOT open_at_new_rule && outbox_home.outbox_open_transactions();
+  END IF;
+
+  UPDATE outbox_home.outbox_copying
+  SET healthy_age = declared_age, relay_cluster = outbox_home.outbox_cluster(), enabled_at = state.enabled_at, acknowledged_at = state.acknowledged_at
+  WHERE slot_name = slot;
+  IF state.healthy_age IS DISTINCT FROM declared_age THEN
+    PERFORM outbox_home.outbox_note_new_rule(slot);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_note_acknowledged(text, interval, timestamp with time zone) IS
+  'Private: the part of outbox_beat that decides when writers store safety copies.';
