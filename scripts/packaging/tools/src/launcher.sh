@@ -46,6 +46,9 @@ case ${version%%[!0-9]*} in
   [0-9] | 1[0-6]) fail "$java is Java $version. [Hint: set JAVA_HOME to Java 17 or newer]" ;;
 esac
 
+# This command ends before the optimizing compiler pays off, and is often run beside a busy relay.
+[ "${1:-}" != status ] || JAVA_OPTS="-XX:TieredStopAtLevel=1 ${JAVA_OPTS:-}"
+
 set -f # JAVA_OPTS is split into words, but * stays as it is.
 # shellcheck disable=SC2086
 exec "$java" ${JAVA_OPTS:-} -jar "$jar" "$@"

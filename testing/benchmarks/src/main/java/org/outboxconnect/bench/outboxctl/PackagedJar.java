@@ -50,6 +50,9 @@ public record PackagedJar(Path root, EmbeddedStack stack, String database, int h
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.add("-Xmx%dm".formatted(heapMegabytes));
+    if (arguments[0].equals("status")) {
+      command.add("-XX:TieredStopAtLevel=1"); // as the launcher does
+    }
     command.addAll(List.of("-jar", root + "/operations/target/outboxctl.jar"));
     command.addAll(List.of(arguments));
     command.addAll(List.of("--bootstrap-server", stack.broker().bootstrapServers()));
