@@ -121,7 +121,8 @@ class OperationsIT {
   @Test
   @ExtendWith(OutputCaptureExtension.class)
   @SoakOnBoot3
-  void should_start_when_an_upgrade_that_it_does_not_need_is_refused(CapturedOutput log) {
+  void should_start_when_an_upgrade_that_it_does_not_need_is_refused(CapturedOutput log)
+      throws Exception {
     SchemaScripts.OUTBOX.scripts().subList(0, 19).forEach(script -> jdbc.execute(script.text()));
     jdbc.execute("CREATE TABLE outbox_rules (mine int)");
 
