@@ -208,6 +208,12 @@ BEGIN
   IF restored > 0 THEN
     RAISE NOTICE 'Restored % safety copies as fallback rows, which the connector sends before newer events.', restored;
   END IF;
+  FOR slot IN
+    SELECT * FROM pg_replication_slots AS other WHERE reserves ? other.slot_name AND other.wal_status IN ('unreserved', 'lost')
+  LOOP
+    RAISE WARNING 'After the restore, slot "%" is beyond max_slot_wal_keep_size, with the status %.', slot.slot_name, slot.wal_status
+      USING HINT = 'If it is unreserved, raise that limit before the next checkpoint. If it is lost, the program that reads it needs a new slot.';
+  END LOOP;
   PERFORM set_config('search_path', callers_path, true);
 END
 $block$;

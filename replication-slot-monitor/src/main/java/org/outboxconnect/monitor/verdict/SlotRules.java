@@ -32,6 +32,14 @@ final class SlotRules {
       return Optional.empty();
     }
     String reason = now.slot().wal().invalidationReason();
+    String prevention =
+        "idle_timeout".equals(reason)
+            ? "raise idle_replication_slot_timeout"
+            : "schedule outboxctl spill or raise max_slot_wal_keep_size";
+    String ofOtherProgram =
+        now.outboxes().isEmpty()
+            ? ". If the slot belongs to another program than an outbox, replace it as that program's manual says instead"
+            : "";
     return now.draft(FindingKind.SLOT_LOST, Severity.CRITICAL)
         .because(
             "Delivery has stopped, and the slot can never be read again: PostgreSQL %s"
@@ -42,7 +50,7 @@ final class SlotRules {
         .doing(
             "Replace the slot with " + now.recover() + RESTORES_COPIES,
             WRITE_ONLY_THE_GAP,
-            "Find out why the slot was not read, and schedule outboxctl spill or raise max_slot_wal_keep_size");
+            "Find out why the slot was not read, and " + prevention + ofOtherProgram);
   }
 
   static Optional<Judgement> publication(Situation now) {

@@ -97,6 +97,8 @@ class FaultVerdictsTest {
     assertThat(lost).matches(says(Verdict.SLOT_LOST, CRITICAL));
     assertThat(lost.judgement().evidence()).isEmpty();
     assertThat(lost.judgement().cause()).contains("idle_timeout");
+    assertThat(lost.judgement().actions())
+        .anyMatch(action -> action.contains("idle_replication_slot_timeout"));
   }
 
   @Test

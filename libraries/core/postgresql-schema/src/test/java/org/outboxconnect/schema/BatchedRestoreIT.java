@@ -100,7 +100,7 @@ class BatchedRestoreIT {
   void should_wait_only_once_for_a_slot_without_a_reader() throws Exception {
     assertThat(createSlot("1 s").get())
         .containsOnlyOnce("Slot \"other\" has released too little")
-        .contains("Restored " + EVENTS);
+        .contains("Restored " + EVENTS, "slot \"other\" is beyond");
   }
 
   @Test

@@ -265,7 +265,7 @@ final class OutboxSetup {
     }
     if (advice.otherSlots().isEmpty()) {
       prepare(
-          "Let the writers of %s store a safety copy of every transient event (--copy-after 0s), because %s, so PostgreSQL can invalidate the slot. This doubles an event's WAL; with --copy-after default, writers store copies only during an outage"
+          "Let the writers of %s store a safety copy of every transient event (--copy-after 0s), because %s, so PostgreSQL can invalidate the slot. Copying begins with the connector's first heartbeat. This doubles an event's WAL; with --copy-after default, writers store copies only during an outage"
               .formatted(table, advice.limits()),
           setCopyAfter("0s"));
     } else {

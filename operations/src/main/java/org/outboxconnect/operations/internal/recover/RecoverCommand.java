@@ -57,6 +57,10 @@ public final class RecoverCommand extends Subcommand {
   private static final String RESTORED_COPIES =
       "SELECT coalesce(nullif(current_setting('outbox.restored_copies', true), '')::bigint, 0)";
 
+  /** Otherwise the server keeps restoring after an interruption. One on Windows cannot check. */
+  private static final String END_WITH_CLIENT =
+      "DO $$ BEGIN SET client_connection_check_interval = 200; EXCEPTION WHEN invalid_parameter_value THEN NULL; END $$";
+
   @Mixin private OutboxOption outboxOption = new OutboxOption();
   @Mixin private ChangeOptions change = new ChangeOptions();
 
@@ -78,7 +82,8 @@ public final class RecoverCommand extends Subcommand {
       names = "--timeout",
       paramLabel = "DURATION",
       order = 3,
-      description = "How long to wait for a connector, or for a slot to be released. Default: 2m.")
+      description =
+          "How long to wait for a connector, for a slot to be released, or for another slot to release WAL before restoring puts it at risk. Default: 2m.")
   private String timeout = "2m";
 
   @Option(
@@ -109,6 +114,7 @@ public final class RecoverCommand extends Subcommand {
     Control control = new Control(context, Times.duration("--timeout", timeout));
     PostgresDatabase database = context.database();
     database.requirePrimary();
+    database.executeScript(END_WITH_CLIENT);
     Plan registration = new Plan(context);
     if (database.locate("outbox_registry").isPresent()) {
       Registration.planRestore(registration);

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -75,6 +76,30 @@ class RecoverIT {
     assertThat(result.path("possible_gap").asText()).contains("slot \"outbox\"");
     assertThat(Instant.parse(result.path("delivered_until").asText())).isBefore(Instant.now());
     assertThat(delivered(5)).endsWith("4", "5");
+  }
+
+  @Test
+  void should_stop_on_the_server_when_it_is_killed(@TempDir Path folder) throws Exception {
+    String waiting =
+        "EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'transactionid')";
+    shop.run(
+        "SELECT outbox_cdc_register('outbox', 'outbox', true)",
+        "SELECT pg_drop_replication_slot('outbox')");
+    try (Connection open = shop.dataSource().getConnection();
+        Statement statement = open.createStatement()) {
+      statement.execute("BEGIN; SELECT pg_current_xact_id()");
+      Process recover =
+          shop.ctl().withoutConnect().start(folder.resolve("log"), "recover", "--yes");
+      shop.await("SELECT " + waiting);
+
+      recover.destroyForcibly().waitFor();
+
+      shop.await(
+          "SELECT NOT %s AND NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = 'outbox')"
+              .formatted(waiting));
+    }
+    assertThat(shop.ctl().withoutConnect().run("recover", "--yes").exits(0).out())
+        .contains("Create what is missing");
   }
 
   @Test
