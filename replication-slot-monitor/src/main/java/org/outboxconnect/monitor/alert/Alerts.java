@@ -38,9 +38,12 @@ public final class Alerts implements AutoCloseable {
     this(webhooks, clock, BACKOFF, null, Thresholds.DEFAULTS);
   }
 
-  /**
-   * The same, with these thresholds, and links to the runbooks that the monitor serves at this URL.
-   */
+  /** The same, with links to the runbooks that the monitor serves at this URL. */
+  public Alerts(List<WebhookConfig> webhooks, InstantSource clock, URI monitor) {
+    this(webhooks, clock, monitor, Thresholds.DEFAULTS);
+  }
+
+  /** The same, with these thresholds for the headroom alerts. */
   public Alerts(List<WebhookConfig> webhooks, InstantSource clock, URI monitor, Thresholds limits) {
     this(webhooks, clock, BACKOFF, monitor, limits);
   }

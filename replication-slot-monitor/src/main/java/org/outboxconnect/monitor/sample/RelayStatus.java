@@ -55,6 +55,46 @@ public record RelayStatus(
     instances = List.copyOf(instances);
   }
 
+  /** Without an unfinished check. */
+  public RelayStatus(
+      String home,
+      String table,
+      String relay,
+      List<String> slots,
+      boolean messages,
+      @Nullable Duration maxEventAge,
+      @Nullable Duration relayDelay,
+      @Nullable Duration heartbeatAge,
+      WaitingRows fallback,
+      Parked parked,
+      Errors errors,
+      long quarantined,
+      @Nullable String problem,
+      @Nullable String possibleGap,
+      @Nullable String problemCode,
+      List<String> instances,
+      String roleSuffix) {
+    this(
+        home,
+        table,
+        relay,
+        slots,
+        messages,
+        maxEventAge,
+        relayDelay,
+        heartbeatAge,
+        fallback,
+        parked,
+        errors,
+        quarantined,
+        problem,
+        possibleGap,
+        problemCode,
+        instances,
+        roleSuffix,
+        null);
+  }
+
   /** With the shared roles. */
   public RelayStatus(
       String home,
