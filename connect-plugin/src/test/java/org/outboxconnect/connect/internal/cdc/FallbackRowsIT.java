@@ -5,6 +5,7 @@ import static org.outboxconnect.connect.internal.cdc.DrivenCdcTask.range;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.connect.internal.cdc.change.Flag;
+import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.postgres.PostgresCdcStore;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
@@ -74,6 +76,31 @@ class FallbackRowsIT {
       assertThat(store.fallbackRows().page(flags.get(0).table(), flags))
           .isEqualTo(flags.subList(0, 104));
     }
+  }
+
+  @Test
+  @Tag("extended")
+  void should_read_only_the_rows_of_a_page_from_a_table_without_statistics() throws Exception {
+    database.run("ALTER TABLE outbox SET (autovacuum_enabled = off)");
+    database.dropSlots();
+    database.write("outbox_write", 1, 30_000);
+    database.install();
+    String counter = "SELECT %s FROM pg_stat_user_indexes WHERE indexrelname = '%s'";
+
+    try (CdcStore store = new PostgresCdcStore(new CdcConfig(database.settings()), null)) {
+      store.register();
+      List<Flag> flags = store.fallbackRows().flags(0).flags();
+      assertThat(store.fallbackRows().read(flags.get(0).table(), flags, Position.NONE))
+          .hasSize(512);
+    }
+
+    Wait.require(
+        "the counters of that session",
+        Duration.ofSeconds(30),
+        () ->
+            database.texts(counter.formatted("idx_tup_read >= 512", "outbox_pkey")).contains("t"));
+    assertThat(database.texts(counter.formatted("idx_tup_read < 10000", "outbox_unpublished")))
+        .containsExactly("t");
   }
 
   @Test

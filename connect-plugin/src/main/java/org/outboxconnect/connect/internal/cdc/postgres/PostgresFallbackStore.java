@@ -56,6 +56,13 @@ final class PostgresFallbackStore implements FallbackStore {
       WHERE bytes > ? LIMIT 1
       """;
 
+  /** Without statistics, a plain query would read the whole index of the unpublished rows. */
+  private static final String UNPUBLISHED_ROWS =
+      """
+      SELECT event.* FROM unnest(?::uuid[]) AS given (id), LATERAL (SELECT * FROM %s WHERE id = given.id OFFSET 0) AS event
+      WHERE event.published_at IS NULL
+      """;
+
   private record Definition(
       Flag.Table table, List<String> names, List<ColumnType> types, Map<String, Column> columns) {}
 
@@ -162,8 +169,7 @@ final class PostgresFallbackStore implements FallbackStore {
     Map<Flag, SourceRecord> records = new HashMap<>();
     for (SourceRecord change :
         database.query(
-            "SELECT * FROM %s WHERE id = ANY (?::uuid[]) AND published_at IS NULL"
-                .formatted(table.quotedName()),
+            UNPUBLISHED_ROWS.formatted(table.quotedName()),
             row -> change(row, table, columns, previous),
             (Object) flags.stream().map(Flag::id).toArray(String[]::new))) {
       Struct row = ((Struct) change.value()).getStruct("after");
