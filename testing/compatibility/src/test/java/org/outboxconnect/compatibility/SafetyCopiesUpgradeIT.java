@@ -46,7 +46,13 @@ class SafetyCopiesUpgradeIT {
 
     pipeline.databases.upgrade();
     assertThat(copies.lost()).as("copies that the migration changed or deleted").isEmpty();
-    loseSlotsAndRecover();
+    // A login in the owner role could have written without copies, which is a possible gap.
+    admin.execute("ALTER ROLE migrator NOLOGIN");
+    try {
+      loseSlotsAndRecover();
+    } finally {
+      admin.execute("ALTER ROLE migrator LOGIN");
+    }
     assertThat(pipeline.topics.undelivered(copied)).isEqualTo(copied);
     pipeline.relays.restartOn(Worker.current(), connectors);
 
