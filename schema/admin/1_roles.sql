@@ -321,7 +321,7 @@ BEGIN
       ('outbox_relay, outbox_poller', '{outbox_relay_report, outbox_explicit_topics}'),
       ('outbox_relay, outbox_poller, outbox_monitor, outbox_housekeeper', '{
         outbox_read_status, outbox_is_replaying, outbox_spill_obstacle, outbox_copies_since,
-        outbox_installed_version, outbox_installed_objects, outbox_count_held}')
+        outbox_installed_version, outbox_installed_objects, outbox_count_held, outbox_first_waiting}')
     ) AS privilege (grantees, functions) ON proname = ANY (functions)
     WHERE oid = ANY (our_routines) AND proowner = owner
     UNION ALL

@@ -4134,6 +4134,64 @@ COMMENT ON FUNCTION outbox_advance_flag_bookmark(regclass, integer, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- A row can commit after one with a higher position. Its writer locks the outbox before it gets that position, and keeps
+-- the lock until its commit is visible. So one call notes the last position and the transactions that have the lock,
+-- and that position is settled for the first later call that finds none of them.
+CREATE FUNCTION outbox_advance_waiting_bookmark(outbox regclass) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
+AS $function$
+DECLARE
+  of_outbox CONSTANT text := outbox::oid;
+  current_basis CONSTANT text := outbox_home.outbox_waiting_basis(outbox);
+  last_position CONSTANT bigint := outbox_home.outbox_last_position(outbox);
+  writers CONSTANT text[] := ARRAY(
+    SELECT virtualtransaction FROM pg_locks
+    WHERE relation = outbox AND mode = 'RowExclusiveLock' AND granted AND pid IS DISTINCT FROM pg_backend_pid()
+      AND database = (SELECT oid FROM pg_database WHERE datname = current_database()));
+  noted outbox_home.outbox_bookmarks;
+  settled bigint;
+  resumed bigint;
+  first_waiting bigint;
+BEGIN
+  IF current_setting('transaction_isolation') <> 'read committed'
+    OR NOT pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', outbox::oid::bigint))
+    OR EXISTS (SELECT FROM pg_prepared_xacts WHERE database = current_database()) -- its locks change their holder
+  THEN
+    RETURN;
+  END IF;
+
+  SELECT * INTO noted FROM outbox_home.outbox_bookmarks
+  WHERE subject = 'waiting writers' AND scope = of_outbox AND server_started = pg_postmaster_start_time()
+    AND starts_with(basis, current_basis || ':') AND start <= last_position;
+  IF writers = '{}' THEN
+    settled := last_position;
+  ELSIF writers && string_to_array(split_part(noted.basis, ':', 2), ' ') THEN
+    RETURN;
+  ELSE
+    settled := noted.start;
+    PERFORM outbox_home.outbox_set_bookmark(
+      'waiting writers'::text, of_outbox, current_basis || ':' || array_to_string(writers, ' '), last_position::numeric, true);
+  END IF;
+  IF settled IS NULL THEN
+    RETURN;
+  END IF;
+
+  -- Once the bookmark has expired for the relay, this scan also finds a row that someone has marked as unpublished.
+  IF outbox_home.outbox_bookmark('waiting'::text, of_outbox, current_basis, true) IS NOT NULL THEN
+    resumed := outbox_home.outbox_first_waiting(outbox);
+  END IF;
+  EXECUTE format('SELECT position FROM %s WHERE published_at IS NULL AND position >= $1 ORDER BY position LIMIT 1', outbox)
+  INTO first_waiting USING coalesce(resumed, -9223372036854775807);
+  PERFORM outbox_home.outbox_set_bookmark('waiting'::text, of_outbox, current_basis, least(first_waiting, settled + 1)::numeric, false);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_advance_waiting_bookmark(regclass) IS
+  'Private: moves the bookmark of a polled outbox past its published rows.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- A bookmark expires first for the relay that maintains it, so that readers never have to scan from the beginning.
 CREATE FUNCTION outbox_bookmark(of_subject text, of_scope text, current_basis text, to_maintain boolean) RETURNS numeric
 LANGUAGE plpgsql STABLE
@@ -4199,6 +4257,40 @@ AS $function$
 $function$;
 
 COMMENT ON FUNCTION outbox_first_spilled(text) IS 'Private: the place of the first spilled event of a slot, or NULL.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_first_waiting(outbox regclass) RETURNS bigint
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  beginning CONSTANT bigint := -9223372036854775807;
+  start bigint;
+BEGIN
+  IF (outbox_home.outbox_entry(outbox)).relay IS DISTINCT FROM 'polling' OR NOT outbox_home.outbox_is_owned(outbox) THEN
+    RETURN beginning;
+  END IF;
+  start := outbox_home.outbox_bookmark('waiting'::text, outbox::oid::text, outbox_home.outbox_waiting_basis(outbox), false);
+  IF start IS NULL OR start > outbox_home.outbox_last_position(outbox) + 1 THEN -- the sequence can be set back
+    RETURN beginning;
+  END IF;
+  RETURN start;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_first_waiting(regclass) IS
+  'Private: a position below which a polled outbox has no unpublished row.';
+
+-- Restarting the sequence replaces its file.
+CREATE FUNCTION outbox_waiting_basis(outbox regclass) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT concat_ws(' ', pg_relation_filenode(outbox), pg_relation_filenode(pg_get_serial_sequence(outbox::text, 'position')::regclass))
+$function$;
+
+COMMENT ON FUNCTION outbox_waiting_basis(regclass) IS 'Private: the basis of the bookmark in a polled outbox.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -6617,6 +6709,7 @@ AS $function$
     ('function', 'outbox_advance_bookmarks', 'text'),
     ('function', 'outbox_advance_flag_bookmark', 'regclass, integer, integer'),
     ('function', 'outbox_advance_held_bookmark', 'regclass, text, text[]'),
+    ('function', 'outbox_advance_waiting_bookmark', 'regclass'),
     ('function', 'outbox_age', 'timestamp with time zone'),
     ('function', 'outbox_align_owners', ''),
     ('function', 'outbox_allow_binary', 'regclass'),
@@ -6723,6 +6816,7 @@ AS $function$
     ('function', 'outbox_first_flag', 'regclass, integer, integer'),
     ('function', 'outbox_first_held', 'regclass, text'),
     ('function', 'outbox_first_spilled', 'text'),
+    ('function', 'outbox_first_waiting', 'regclass'),
     ('function', 'outbox_flag_basis', 'regclass, integer, integer'),
     ('function', 'outbox_flag_fallback', 'regclass, bigint[], uuid[], text[], boolean'),
     ('function', 'outbox_forget_future_times', 'text'),
@@ -6905,6 +6999,7 @@ AS $function$
     ('table', 'outbox_unmarked', 'outbox_table, position, id, created_at'),
     ('function', 'outbox_uuidv7', ''),
     ('function', 'outbox_void_flag_bookmarks', 'regclass, integer, integer'),
+    ('function', 'outbox_waiting_basis', 'regclass'),
     ('function', 'outbox_wal_end', '')
   ), home AS (SELECT to_regnamespace($name$outbox_home$name$) AS schema)
   SELECT kind, name::name, CASE WHEN kind IN ('function', 'procedure') THEN signature END,
@@ -6931,7 +7026,7 @@ CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 25 -- of Outbox Connect
+  SELECT 26 -- of Outbox Connect
 $function$;
 
 COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the last outbox migration that this schema has.';
@@ -7793,13 +7888,14 @@ AS $function$
 DECLARE
   parked CONSTANT regclass := outbox_home.outbox_parked_table(outbox);
   first_row CONSTANT text :=
-    'SELECT coalesce((SELECT created_at FROM %s AS event WHERE published_at IS NULL %s ORDER BY position LIMIT 1), ''infinity'')';
+    'SELECT coalesce((SELECT created_at FROM %s AS event WHERE published_at IS NULL AND position >= $1 %s ORDER BY position LIMIT 1), ''infinity'')';
+  start CONSTANT bigint := outbox_home.outbox_first_waiting(outbox);
 BEGIN
-  EXECUTE format(first_row, outbox, '') INTO oldest;
+  EXECUTE format(first_row, outbox, '') INTO oldest USING start;
   oldest_sendable := oldest;
   IF parked IS NOT NULL THEN
     EXECUTE format(first_row, outbox, format('AND NOT EXISTS (SELECT FROM %s WHERE event_id = event.id AND state = ''parked'')', parked))
-    INTO oldest_sendable;
+    INTO oldest_sendable USING start;
   END IF;
 END
 $function$;
@@ -7824,6 +7920,7 @@ BEGIN
   END IF;
   PERFORM outbox_home.outbox_note_payloads(outbox, 'polling relay'::text, carries_bytes);
   PERFORM outbox_home.outbox_prune_polled_flags(outbox);
+  PERFORM outbox_home.outbox_advance_waiting_bookmark(outbox);
   RETURN outbox_home.outbox_relay_problem(outbox);
 END
 $function$;

@@ -45,6 +45,7 @@ AS $function$
     ('function', 'outbox_advance_bookmarks', 'text'),
     ('function', 'outbox_advance_flag_bookmark', 'regclass, integer, integer'),
     ('function', 'outbox_advance_held_bookmark', 'regclass, text, text[]'),
+    ('function', 'outbox_advance_waiting_bookmark', 'regclass'),
     ('function', 'outbox_age', 'timestamp with time zone'),
     ('function', 'outbox_align_owners', ''),
     ('function', 'outbox_allow_binary', 'regclass'),
@@ -151,6 +152,7 @@ AS $function$
     ('function', 'outbox_first_flag', 'regclass, integer, integer'),
     ('function', 'outbox_first_held', 'regclass, text'),
     ('function', 'outbox_first_spilled', 'text'),
+    ('function', 'outbox_first_waiting', 'regclass'),
     ('function', 'outbox_flag_basis', 'regclass, integer, integer'),
     ('function', 'outbox_flag_fallback', 'regclass, bigint[], uuid[], text[], boolean'),
     ('function', 'outbox_forget_future_times', 'text'),
@@ -333,6 +335,7 @@ AS $function$
     ('table', 'outbox_unmarked', 'outbox_table, position, id, created_at'),
     ('function', 'outbox_uuidv7', ''),
     ('function', 'outbox_void_flag_bookmarks', 'regclass, integer, integer'),
+    ('function', 'outbox_waiting_basis', 'regclass'),
     ('function', 'outbox_wal_end', '')
   ), home AS (SELECT to_regnamespace($name$outbox_home$name$) AS schema)
   SELECT kind, name::name, CASE WHEN kind IN ('function', 'procedure') THEN signature END,

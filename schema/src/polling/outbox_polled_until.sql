@@ -7,13 +7,14 @@ AS $function$
 DECLARE
   parked CONSTANT regclass := outbox_home.outbox_parked_table(outbox);
   first_row CONSTANT text :=
-    'SELECT coalesce((SELECT created_at FROM %s AS event WHERE published_at IS NULL %s ORDER BY position LIMIT 1), ''infinity'')';
+    'SELECT coalesce((SELECT created_at FROM %s AS event WHERE published_at IS NULL AND position >= $1 %s ORDER BY position LIMIT 1), ''infinity'')';
+  start CONSTANT bigint := outbox_home.outbox_first_waiting(outbox);
 BEGIN
-  EXECUTE format(first_row, outbox, '') INTO oldest;
+  EXECUTE format(first_row, outbox, '') INTO oldest USING start;
   oldest_sendable := oldest;
   IF parked IS NOT NULL THEN
     EXECUTE format(first_row, outbox, format('AND NOT EXISTS (SELECT FROM %s WHERE event_id = event.id AND state = ''parked'')', parked))
-    INTO oldest_sendable;
+    INTO oldest_sendable USING start;
   END IF;
 END
 $function$;

@@ -14,6 +14,7 @@ BEGIN
   END IF;
   PERFORM outbox_home.outbox_note_payloads(outbox, 'polling relay'::text, carries_bytes);
   PERFORM outbox_home.outbox_prune_polled_flags(outbox);
+  PERFORM outbox_home.outbox_advance_waiting_bookmark(outbox);
   RETURN outbox_home.outbox_relay_problem(outbox);
 END
 $function$;

@@ -76,7 +76,7 @@ record OutboxProbes(Session session, Function<String, Optional<Duration>> lag) {
             : session.ask(open -> table.publication(open, publication)),
         session.ask(table::statistics),
         switch (outbox.mode()) {
-          case POLLING, TRANSIENT, WAL_MESSAGE -> table.unmarked(session);
+          case POLLING, TRANSIENT, WAL_MESSAGE -> table.unmarked(session, status);
           case RETAINED, CDC ->
               behindSlot(outbox, Optional.ofNullable(status).map(RelayStatus::relayDelay));
         },

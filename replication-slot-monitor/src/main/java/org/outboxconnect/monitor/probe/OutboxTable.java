@@ -4,14 +4,20 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.sample.OutboxStatistics;
 import org.outboxconnect.monitor.sample.Publication;
 import org.outboxconnect.monitor.sample.Reading;
+import org.outboxconnect.monitor.sample.RelayStatus;
 import org.outboxconnect.monitor.sample.WaitingRows;
 import org.outboxconnect.monitor.watch.OutboxWatch;
+import org.outboxconnect.schema.internal.admin.PostgresStatus;
 
 /** The probes of one outbox's table. */
 record OutboxTable(OutboxWatch outbox) {
+
+  private static final String PRIVILEGES =
+      "outbox_role('monitor'), or SELECT on created_at, published_at and position";
 
   /** The table and its partitions, from catalogs; its parameters are schema and table. */
   private static final String WITH =
@@ -63,7 +69,7 @@ record OutboxTable(OutboxWatch outbox) {
       """
       SELECT count(*) AS waiting, max(age) AS oldest
       FROM (SELECT extract(epoch FROM clock_timestamp() - created_at)::float8 AS age
-            FROM %s WHERE published_at IS NULL ORDER BY "position" %s LIMIT (SELECT %s)) AS unmarked
+            FROM %s WHERE published_at IS NULL AND "position" >= ? ORDER BY "position" %s LIMIT (SELECT %s)) AS unmarked
       WHERE age <= ?
       """;
 
@@ -104,9 +110,19 @@ record OutboxTable(OutboxWatch outbox) {
    * Reads the rows that a polling relay has not published, or the fallback rows. A polling relay
    * marks the rows that it publishes, and {@code outbox_write} marks those that it deletes at once,
    * so every unmarked row is waiting. The oldest matters most, so they are read oldest first.
+   *
+   * @param status null if no registry lists the outbox
    */
-  Reading<WaitingRows> unmarked(Session session) {
-    return waiting(session, Duration.ofDays(36_500), "ASC");
+  Reading<WaitingRows> unmarked(Session session, @Nullable RelayStatus status) {
+    return session.ask(
+        open -> {
+          long start =
+              status == null
+                  ? Long.MIN_VALUE
+                  : PostgresStatus.firstWaiting(open.connection(), status.home(), quotedName());
+          return waiting(open, start, Duration.ofDays(36_500), "ASC");
+        },
+        PRIVILEGES);
   }
 
   /**
@@ -114,24 +130,26 @@ record OutboxTable(OutboxWatch outbox) {
    * waiting.
    */
   Reading<WaitingRows> behindSlot(Session session, Duration lag) {
-    return waiting(session, lag, "DESC");
+    return session.ask(open -> waiting(open, Long.MIN_VALUE, lag, "DESC"), PRIVILEGES);
   }
 
   /**
    * Rows that are not known to be published, read along the index of those, and never more than
    * {@link WaitingRows#LIMIT}. Under a lock on the table it gives up after {@code lock_timeout}.
    */
-  private Reading<WaitingRows> waiting(Session session, Duration youngerThan, String order) {
+  private WaitingRows waiting(Session session, long start, Duration youngerThan, String order)
+      throws SQLException {
     Session.Reader<WaitingRows> reader =
         row -> new WaitingRows(row.number("waiting"), row.age("oldest"));
-    return session.ask(
-        open -> open.one(waitingQuery(order), reader, youngerThan.toMillis() / 1e3),
-        "outbox_role('monitor'), or SELECT on created_at, published_at and position");
+    return session.one(waitingQuery(order), reader, start, youngerThan.toMillis() / 1e3);
   }
 
   String waitingQuery(String order) {
-    return WAITING.formatted(
-        quoted(outbox.schema()) + "." + quoted(outbox.table()), order, WaitingRows.LIMIT);
+    return WAITING.formatted(quotedName(), order, WaitingRows.LIMIT);
+  }
+
+  private String quotedName() {
+    return quoted(outbox.schema()) + "." + quoted(outbox.table());
   }
 
   private static String quoted(String identifier) {

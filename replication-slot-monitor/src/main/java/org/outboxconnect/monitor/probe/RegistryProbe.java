@@ -50,8 +50,6 @@ final class RegistryProbe {
       WHERE database <> pg_catalog.current_database() AND slot_name LIKE '%outbox%' ORDER BY 1
       """;
 
-  private static final int MAX_DEAD_LETTERS = 100_000;
-
   private List<Registered> outboxes = List.of();
 
   /** An outbox as its registry describes it. */
@@ -183,8 +181,7 @@ final class RegistryProbe {
       throws SQLException {
     List<DeadLetters> found = new ArrayList<>();
     for (Schema inbox : inboxes) {
-      PostgresInboxAdmin.backlogs(
-              session.connection(), inbox.quoted() + ".inbox_parked", MAX_DEAD_LETTERS)
+      PostgresInboxAdmin.backlogs(session.connection(), inbox.quoted() + ".inbox_parked")
           .forEach(
               each ->
                   found.add(

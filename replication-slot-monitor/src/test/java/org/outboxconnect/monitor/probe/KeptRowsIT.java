@@ -140,7 +140,10 @@ class KeptRowsIT {
     for (String order : List.of("ASC", "DESC")) {
       try (Connection connection = server.connect()) {
         connection.setAutoCommit(false);
-        assertThat(Sql.ask(connection, table.waitingQuery(order).replace("?", "3600")))
+        assertThat(
+                Sql.ask(
+                    connection,
+                    table.waitingQuery(order).replace(">= ?", ">= 0").replace("?", "3600")))
             .isEqualTo("10001");
         assertThat(
                 Sql.ask(

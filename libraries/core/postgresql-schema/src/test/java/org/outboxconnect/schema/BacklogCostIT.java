@@ -13,10 +13,12 @@ import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.schema.internal.admin.PostgresClient;
+import org.outboxconnect.schema.internal.admin.PostgresInboxAdmin;
 
 /**
  * Counts what each repeated statement reads beside a backlog, and beside one of five times that.
@@ -88,6 +90,31 @@ class BacklogCostIT {
                 }));
   }
 
+  @Test
+  void should_count_the_dead_letters_of_each_consumer_up_to_a_limit() throws Exception {
+    try (TestDatabase database = TestDatabase.empty(18);
+        PostgresClient client =
+            new PostgresClient(
+                database.server().dataSource(database.name()), null, Duration.ofMinutes(1))) {
+      SchemaScripts.INBOX.apply(database.admin());
+      database.run(
+          """
+          INSERT INTO inbox_parked (consumer, topic, partition, record_offset, reason, attempts)
+          SELECT CASE WHEN n <= 250000 THEN 'billing' ELSE 'shipping' END, 't', 0, n, 'waits', 0 FROM generate_series(1, 250002) AS n
+          """);
+      for (String statistics : List.of("SELECT 1", "ANALYZE inbox_parked")) {
+        Sql.run(client.connection(), statistics, "BEGIN");
+        long before = counters(client).rows;
+
+        assertThat(PostgresInboxAdmin.backlogs(client.connection(), "inbox_parked"))
+            .map(each -> each.consumer() + " " + each.deadLetters() + " " + each.isEstimated())
+            .containsExactly("billing 100001 true", "shipping 2 false");
+        assertThat(counters(client).rows - before).as(statistics).isBetween(100_000L, 101_000L);
+        Sql.run(client.connection(), "COMMIT");
+      }
+    }
+  }
+
   private static Map<String, Cost> costs(Backlog backlog, int events) throws Exception {
     Map<String, Cost> costs = new LinkedHashMap<>();
     try (TestDatabase database = TestDatabase.withOutboxAndSlot(18);
@@ -106,11 +133,9 @@ class BacklogCostIT {
       measure(database, backlog, "with the statistics of empty tables", costs);
       database.run("ANALYZE outbox, outbox_fallback, outbox_copies, outbox_held");
       measure(database, backlog, "with current statistics", costs);
-      if (backlog != Backlog.POLLED) { // a limit that docs/development/backlogs.md states
-        backlog.drain(database);
-        assertThat(database.texts("SELECT 1 FROM outbox_copies LIMIT 1")).isEmpty();
-        measure(database, backlog, "drained under a snapshot", costs);
-      }
+      backlog.drain(database);
+      assertThat(database.texts("SELECT 1 FROM outbox_copies LIMIT 1")).isEmpty();
+      measure(database, backlog, "drained under a snapshot", costs);
     }
     return costs;
   }

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.sql.Connection;
+import java.util.HashSet;
 import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
@@ -61,6 +63,38 @@ class BookmarksIT {
             .isEqualTo(database.texts("SELECT id FROM outbox_fallback ORDER BY lsn, position"));
       }
       assertThat(withBookmark).isGreaterThan(10);
+    }
+  }
+
+  @Test
+  void should_pass_no_waiting_row_of_a_polled_outbox_in_a_seeded_sequence() throws Exception {
+    String write = Backlog.write("outbox_write", 1);
+    try (TestDatabase database = TestDatabase.withOutbox(18);
+        Connection first = database.connect();
+        Connection second = database.connect()) {
+      database.run("SELECT outbox_polling_register('outbox')");
+      first.setAutoCommit(false);
+      second.setAutoCommit(false);
+      Random random = new Random(1);
+      Set<String> starts = new HashSet<>();
+      for (int step = 0; step < 300; step++) {
+        Connection writer = random.nextBoolean() ? first : second;
+        switch (random.nextInt(6)) {
+          case 0 -> Sql.run(writer, write);
+          case 1 -> writer.commit();
+          case 2 -> database.run(write);
+          case 3 ->
+              database.run("UPDATE outbox SET published_at = now() WHERE published_at IS NULL");
+          default -> database.run("SELECT outbox_polling_register('outbox')");
+        }
+        starts.addAll(database.texts("SELECT outbox_first_waiting('outbox')"));
+        assertThat(
+                database.texts(
+                    "SELECT position FROM outbox WHERE published_at IS NULL AND position < (SELECT outbox_first_waiting('outbox'))"))
+            .as("step " + step)
+            .isEmpty();
+      }
+      assertThat(starts).hasSizeGreaterThan(10);
     }
   }
 

@@ -28,6 +28,18 @@ public interface InboxAdmin extends Installable {
   /** For {@code InboxPruner}; empty if the store expires its inbox itself. */
   Optional<DataSource> dataSource();
 
-  /** The dead letters of a consumer, and the age of the oldest. */
-  record Backlog(String consumer, long deadLetters, Instant oldest, Duration age) {}
+  /**
+   * The dead letters of a consumer, and the age of the oldest.
+   *
+   * @param isEstimated whether counting has stopped at a limit, so that there may be more dead
+   *     letters, and older ones
+   */
+  record Backlog(
+      String consumer, long deadLetters, Instant oldest, Duration age, boolean isEstimated) {
+
+    /** An exact count. */
+    public Backlog(String consumer, long deadLetters, Instant oldest, Duration age) {
+      this(consumer, deadLetters, oldest, age, false);
+    }
+  }
 }

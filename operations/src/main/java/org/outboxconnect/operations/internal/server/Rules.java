@@ -101,7 +101,9 @@ public final class Rules {
         false,
         "dead-letters",
         backlog.consumer(),
-        backlog.deadLetters() + " record(s) are dead-lettered",
+        (backlog.isEstimated() ? "At least " : "")
+            + backlog.deadLetters()
+            + " record(s) are dead-lettered",
         "They are not applied",
         "see `outboxctl dead-letters list`");
   }

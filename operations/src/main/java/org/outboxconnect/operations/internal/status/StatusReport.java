@@ -41,7 +41,7 @@ final class StatusReport {
       long quarantined,
       @Nullable String problemCode) {}
 
-  record ConsumerRow(String consumer, long deadLetters, Instant oldest) {}
+  record ConsumerRow(String consumer, long deadLetters, Instant oldest, boolean estimated) {}
 
   /** Not a finding: if the relay is behind, its delay is one already. */
   record CopiesRow(String outbox, Instant safetyCopiesSince) {}
@@ -83,7 +83,12 @@ final class StatusReport {
     try {
       for (InboxAdmin.Backlog backlog :
           inbox.isInstalled() ? inbox.backlogs() : List.<InboxAdmin.Backlog>of()) {
-        consumers.add(new ConsumerRow(backlog.consumer(), backlog.deadLetters(), backlog.oldest()));
+        consumers.add(
+            new ConsumerRow(
+                backlog.consumer(),
+                backlog.deadLetters(),
+                backlog.oldest(),
+                backlog.isEstimated()));
         add(Rules.of(backlog));
       }
     } catch (StoreAdminException e) {

@@ -15,10 +15,24 @@ import org.outboxconnect.storeadmin.InboxAdmin;
 
 /** The inbox and the tables of its consumers. {@link #isInstalled} puts them on the search path. */
 public final class PostgresInboxAdmin extends PostgresInstallable implements InboxAdmin {
+
+  /** For each consumer, so that the dead letters of one cannot hide those of another. */
+  private static final int MAX_COUNTED = 100_000;
+
+  /** It steps from consumer to consumer along the primary key. */
   private static final String BACKLOGS =
       """
-      SELECT consumer, count(*), min(parked_at), extract(epoch FROM clock_timestamp() - min(parked_at))
-      FROM (SELECT consumer, parked_at FROM %s LIMIT ?::bigint) AS parked GROUP BY 1 ORDER BY 1 LIMIT 1000
+      WITH RECURSIVE named (consumer, number) AS (
+        SELECT min(consumer), 1 FROM %1$s
+        UNION ALL
+        SELECT (SELECT consumer FROM %1$s WHERE consumer > named.consumer ORDER BY consumer LIMIT 1), number + 1
+        FROM named WHERE consumer IS NOT NULL AND number < 1000)
+      SELECT consumer, counted, oldest, extract(epoch FROM clock_timestamp() - oldest)
+      FROM named, LATERAL (
+        SELECT count(*), min(parked_at) FROM (
+          SELECT parked_at FROM %1$s WHERE consumer >= named.consumer AND consumer <= named.consumer
+          ORDER BY consumer LIMIT (SELECT ?::bigint)) AS first_rows) AS parked (counted, oldest)
+      WHERE counted > 0 ORDER BY number
       """;
 
   PostgresInboxAdmin(PostgresClient database) {
@@ -46,12 +60,11 @@ public final class PostgresInboxAdmin extends PostgresInstallable implements Inb
       throw PostgresClient.refused(
           "Dead letters cannot be counted", "grant pg_monitor to this role");
     }
-    return database.call(() -> backlogs(database.connection(), "inbox_parked", null));
+    return database.call(() -> backlogs(database.connection(), "inbox_parked"));
   }
 
-  /** Of one table {@code inbox_parked}, by at most this many of its rows. */
-  public static List<Backlog> backlogs(
-      Connection connection, String table, @Nullable Integer maxRows) throws SQLException {
+  /** Of one table {@code inbox_parked}, whose cost does not grow with its rows. */
+  public static List<Backlog> backlogs(Connection connection, String table) throws SQLException {
     return Queries.query(
         connection,
         BACKLOGS.formatted(table),
@@ -60,8 +73,9 @@ public final class PostgresInboxAdmin extends PostgresInstallable implements Inb
                 row.getString(1),
                 row.getLong(2),
                 row.getTimestamp(3).toInstant(),
-                PostgresStatus.age(row.getDouble(4))),
-        maxRows);
+                PostgresStatus.age(row.getDouble(4)),
+                row.getLong(2) > MAX_COUNTED),
+        MAX_COUNTED + 1);
   }
 
   @Override

@@ -2,6 +2,7 @@ package org.outboxconnect.schema.internal.admin;
 
 import static java.util.Objects.requireNonNullElse;
 
+import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -47,6 +48,21 @@ public record PostgresStatus(PostgresClient database, String table) {
       JOIN pg_catalog.pg_class AS c ON relnamespace = n.oid AND relname = (pg_catalog.parse_ident(outbox_table))[2]
       """;
 
+  /** The subquery hides the limit from the planner, which then prefers the index's order. */
+  private static final String WAITING =
+      """
+      SELECT count(*) FROM (
+        SELECT FROM %s WHERE published_at IS NULL AND position >= ? ORDER BY position LIMIT (SELECT 100000)) AS waiting
+      """;
+
+  /** Any role can create a function with this name, so it must have the outbox's owner. */
+  private static final String HAS_FIRST_WAITING =
+      """
+      SELECT FROM pg_catalog.pg_proc AS function, pg_catalog.pg_class AS class
+      WHERE function.oid = pg_catalog.to_regprocedure(?) AND class.oid = pg_catalog.to_regclass(?) AND proowner = relowner
+        AND prosecdef AND pg_catalog.has_function_privilege(function.oid, 'EXECUTE')
+      """;
+
   /** A running connector sends fallback rows by itself. */
   private static final int MAX_FALLBACK_SECONDS = 180;
 
@@ -56,6 +72,22 @@ public record PostgresStatus(PostgresClient database, String table) {
    */
   public static String query(String home) {
     return ROWS.formatted(RelayInstance.column("c.oid"), home);
+  }
+
+  /**
+   * Where a scan for the unpublished rows of a polled outbox can start. It spares the scan the
+   * published rows that a long snapshot keeps in the index. Before V26, it is the beginning.
+   */
+  public static long firstWaiting(Connection connection, String home, String table)
+      throws SQLException {
+    String function = home + ".outbox_first_waiting";
+    if (Queries.query(connection, HAS_FIRST_WAITING, row -> true, function + "(regclass)", table)
+        .isEmpty()) {
+      return Long.MIN_VALUE;
+    }
+    return Queries.query(
+            connection, "SELECT %s(?::regclass)".formatted(function), row -> row.getLong(1), table)
+        .get(0);
   }
 
   /** Two readings of a clock can differ by less than zero. */
@@ -86,10 +118,9 @@ public record PostgresStatus(PostgresClient database, String table) {
             || row.getString("possible_gap") != null
             || row.getBoolean("published");
     return new OutboxAdmin.Status(
-        relay.equals("polling") && mayRead(name, "published_at")
+        relay.equals("polling") && mayRead(name, "published_at") && mayRead(name, "position")
             ? database.number(
-                "SELECT count(*) FROM (SELECT FROM %s WHERE published_at IS NULL LIMIT 100000) AS waiting"
-                    .formatted(name))
+                WAITING.formatted(name), firstWaiting(database.connection(), home, name))
             : row.getLong("fallback_rows") + heldEvents(home),
         age(row.getDouble("max_event_seconds")),
         age(row.getDouble("delay_seconds")),

@@ -1,0 +1,622 @@
+-- Run it in one transaction, in the schema of V1. It replaces routines, which does not block writers.
+
+-- scripts/migration writes the lines from here to the next such comment.
+DO $schema$
+DECLARE
+  home CONSTANT text := pg_catalog.quote_ident(pg_catalog.current_schema());
+  checks_bodies CONSTANT text := pg_catalog.current_setting('check_function_bodies');
+BEGIN
+IF home IS NULL THEN
+  RAISE invalid_schema_name USING MESSAGE = 'The search_path has no schema that this role can use.',
+    HINT = 'Create the schema first, or correct search_path.';
+END IF;
+SET LOCAL check_function_bodies = off;
+
+EXECUTE pg_catalog.replace($source$
+DO $block$
+BEGIN
+  IF outbox_home.outbox_installed_version() <> 25 THEN
+    RAISE object_not_in_prerequisite_state USING MESSAGE = 'This migration needs version 25 of the outbox.',
+      HINT = 'SELECT outbox_installed_version() shows the installed one. Apply each later migration once, in order.';
+  END IF;
+END
+$block$;
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- A row can commit after one with a higher position. Its writer locks the outbox before it gets that position, and keeps
+-- the lock until its commit is visible. So one call notes the last position and the transactions that have the lock,
+-- and that position is settled for the first later call that finds none of them.
+CREATE FUNCTION outbox_advance_waiting_bookmark(outbox regclass) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
+AS $function$
+DECLARE
+  of_outbox CONSTANT text := outbox::oid;
+  current_basis CONSTANT text := outbox_home.outbox_waiting_basis(outbox);
+  last_position CONSTANT bigint := outbox_home.outbox_last_position(outbox);
+  writers CONSTANT text[] := ARRAY(
+    SELECT virtualtransaction FROM pg_locks
+    WHERE relation = outbox AND mode = 'RowExclusiveLock' AND granted AND pid IS DISTINCT FROM pg_backend_pid()
+      AND database = (SELECT oid FROM pg_database WHERE datname = current_database()));
+  noted outbox_home.outbox_bookmarks;
+  settled bigint;
+  resumed bigint;
+  first_waiting bigint;
+BEGIN
+  IF current_setting('transaction_isolation') <> 'read committed'
+    OR NOT pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', outbox::oid::bigint))
+    OR EXISTS (SELECT FROM pg_prepared_xacts WHERE database = current_database()) -- its locks change their holder
+  THEN
+    RETURN;
+  END IF;
+
+  SELECT * INTO noted FROM outbox_home.outbox_bookmarks
+  WHERE subject = 'waiting writers' AND scope = of_outbox AND server_started = pg_postmaster_start_time()
+    AND starts_with(basis, current_basis || ':') AND start <= last_position;
+  IF writers = '{}' THEN
+    settled := last_position;
+  ELSIF writers && string_to_array(split_part(noted.basis, ':', 2), ' ') THEN
+    RETURN;
+  ELSE
+    settled := noted.start;
+    PERFORM outbox_home.outbox_set_bookmark(
+      'waiting writers'::text, of_outbox, current_basis || ':' || array_to_string(writers, ' '), last_position::numeric, true);
+  END IF;
+  IF settled IS NULL THEN
+    RETURN;
+  END IF;
+
+  -- Once the bookmark has expired for the relay, this scan also finds a row that someone has marked as unpublished.
+  IF outbox_home.outbox_bookmark('waiting'::text, of_outbox, current_basis, true) IS NOT NULL THEN
+    resumed := outbox_home.outbox_first_waiting(outbox);
+  END IF;
+  EXECUTE format('SELECT position FROM %s WHERE published_at IS NULL AND position >= $1 ORDER BY position LIMIT 1', outbox)
+  INTO first_waiting USING coalesce(resumed, -9223372036854775807);
+  PERFORM outbox_home.outbox_set_bookmark('waiting'::text, of_outbox, current_basis, least(first_waiting, settled + 1)::numeric, false);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_advance_waiting_bookmark(regclass) IS
+  'Private: moves the bookmark of a polled outbox past its published rows.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_first_waiting(outbox regclass) RETURNS bigint
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  beginning CONSTANT bigint := -9223372036854775807;
+  start bigint;
+BEGIN
+  IF (outbox_home.outbox_entry(outbox)).relay IS DISTINCT FROM 'polling' OR NOT outbox_home.outbox_is_owned(outbox) THEN
+    RETURN beginning;
+  END IF;
+  start := outbox_home.outbox_bookmark('waiting'::text, outbox::oid::text, outbox_home.outbox_waiting_basis(outbox), false);
+  IF start IS NULL OR start > outbox_home.outbox_last_position(outbox) + 1 THEN -- the sequence can be set back
+    RETURN beginning;
+  END IF;
+  RETURN start;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_first_waiting(regclass) IS
+  'Private: a position below which a polled outbox has no unpublished row.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Restarting the sequence replaces its file.
+CREATE FUNCTION outbox_waiting_basis(outbox regclass) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT concat_ws(' ', pg_relation_filenode(outbox), pg_relation_filenode(pg_get_serial_sequence(outbox::text, 'position')::regclass))
+$function$;
+
+COMMENT ON FUNCTION outbox_waiting_basis(regclass) IS 'Private: the basis of the bookmark in a polled outbox.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- scripts/migration writes the list. It is not a table, because tests truncate tables and a dump can omit their rows.
+-- A signature is the argument types of a routine, or the columns of a table or view.
+CREATE OR REPLACE FUNCTION outbox_installed_objects()
+RETURNS TABLE (kind text, name name, arguments text, relation regclass, routine regprocedure)
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  WITH listed (kind, name, signature) AS (VALUES
+    ('function', 'outbox_accepts_binary', 'outbox_registry'),
+    ('procedure', 'outbox_adopt', 'regclass, text, text, jsonb, text[], text, text, boolean, regclass, integer, interval, interval, text, text, boolean, boolean, boolean'),
+    ('procedure', 'outbox_adopt_must_be_called_outside_a_transaction_block', ''),
+    ('function', 'outbox_adoption_attempt', 'outbox_adoptions, text[]'),
+    ('function', 'outbox_adoption_bypass', 'regclass'),
+    ('function', 'outbox_adoption_columns', 'outbox_adoptions'),
+    ('function', 'outbox_adoption_condition', 'outbox_adoptions, text'),
+    ('function', 'outbox_adoption_fault', 'outbox_adoptions'),
+    ('function', 'outbox_adoption_findings', 'outbox_adoptions, boolean'),
+    ('function', 'outbox_adoption_flags', 'text'),
+    ('function', 'outbox_adoption_forward', 'outbox_adoptions'),
+    ('function', 'outbox_adoption_hand_back', 'outbox_adoptions'),
+    ('function', 'outbox_adoption_has_marker', 'outbox_adoptions'),
+    ('function', 'outbox_adoption_has_triggers', 'outbox_adoptions'),
+    ('table', 'outbox_adoption_held', 'adoption_id, held_order, is_update, source_row'),
+    ('function', 'outbox_adoption_id_problem', 'outbox_adoptions, boolean'),
+    ('function', 'outbox_adoption_is_schedule', 'text'),
+    ('function', 'outbox_adoption_mentions', 'text, text'),
+    ('function', 'outbox_adoption_named', 'outbox_adoptions'),
+    ('function', 'outbox_adoption_of', 'regclass'),
+    ('function', 'outbox_adoption_order', 'regclass, text'),
+    ('function', 'outbox_adoption_order_columns', 'outbox_adoptions'),
+    ('function', 'outbox_adoption_other_columns', 'outbox_adoptions'),
+    ('function', 'outbox_adoption_problem', 'regclass'),
+    ('table', 'outbox_adoption_queue', 'event_id, aggregate_type, aggregate_id, event_type, payload, headers, adoption_id, queue_order'),
+    ('table', 'outbox_adoption_rows', 'adoption_id, source_id, fingerprint, listed_at'),
+    ('function', 'outbox_adoption_state_columns', 'outbox_adoptions, boolean'),
+    ('function', 'outbox_adoption_step', 'outbox_adoptions, text, interval, timestamp with time zone'),
+    ('function', 'outbox_adoption_tables', 'regclass'),
+    ('function', 'outbox_adoption_trial', 'outbox_adoptions, boolean, interval, timestamp with time zone'),
+    ('function', 'outbox_adoption_trial_rows', 'outbox_adoptions, boolean'),
+    ('function', 'outbox_adoption_unique_keys', 'outbox_adoptions'),
+    ('function', 'outbox_adoption_unmarked', 'outbox_adoptions, text'),
+    ('function', 'outbox_adoption_waiting_index', 'outbox_adoptions'),
+    ('function', 'outbox_adoption_warn_order', 'outbox_adoptions'),
+    ('table', 'outbox_adoptions', 'source_table, outbox_table, id, columns, constants, header_columns, backlog, slot_name, publication_name, state, source_schema, source_name, waiting, waiting_columns, order_by, send_updates, send_early, tracking, presumed_sent, has_gap, is_salted, trigger_version'),
+    ('function', 'outbox_advance_bookmarks', 'text'),
+    ('function', 'outbox_advance_flag_bookmark', 'regclass, integer, integer'),
+    ('function', 'outbox_advance_held_bookmark', 'regclass, text, text[]'),
+    ('function', 'outbox_advance_waiting_bookmark', 'regclass'),
+    ('function', 'outbox_age', 'timestamp with time zone'),
+    ('function', 'outbox_align_owners', ''),
+    ('function', 'outbox_allow_binary', 'regclass'),
+    ('function', 'outbox_allow_topics', 'text[], regclass'),
+    ('function', 'outbox_allow_untyped', 'regclass'),
+    ('function', 'outbox_alter_each', 'regprocedure'),
+    ('function', 'outbox_await_headroom', 'jsonb, jsonb'),
+    ('function', 'outbox_await_slot', 'text'),
+    ('function', 'outbox_await_transactions', 'text'),
+    ('function', 'outbox_await_writers', 'regclass[]'),
+    ('function', 'outbox_baseline', 'regclass, name, name, integer'),
+    ('function', 'outbox_beat', 'text, timestamp with time zone'),
+    ('function', 'outbox_begin_repair', 'text'),
+    ('function', 'outbox_begin_retirement', 'text, text'),
+    ('function', 'outbox_bookmark', 'text, text, text, boolean'),
+    ('table', 'outbox_bookmarks', 'subject, scope, basis, start, noted_at, server_started'),
+    ('function', 'outbox_cdc_check', 'text, text'),
+    ('function', 'outbox_cdc_confirm', 'text, pg_lsn'),
+    ('function', 'outbox_cdc_confirm_reads', 'text, pg_lsn, oid[], pg_lsn[]'),
+    ('function', 'outbox_cdc_copy', 'text, text, bigint, bigint[], bigint[], bigint, boolean[], bytea[]'),
+    ('function', 'outbox_cdc_delivered', 'regclass, pg_lsn[], bigint[], uuid[]'),
+    ('function', 'outbox_cdc_fallback', 'text, text, integer'),
+    ('function', 'outbox_cdc_held_aggregates', 'text, bigint, integer'),
+    ('function', 'outbox_cdc_held_among', 'text, bigint[]'),
+    ('function', 'outbox_cdc_held_begin', 'text, uuid'),
+    ('function', 'outbox_cdc_held_changes', 'text, bigint'),
+    ('function', 'outbox_cdc_held_outcomes', 'text, bigint[], text[], text[], text[]'),
+    ('function', 'outbox_cdc_held_page', 'text, bigint, integer, bigint'),
+    ('function', 'outbox_cdc_hold', 'text, uuid, jsonb'),
+    ('function', 'outbox_cdc_keep_quarantined', 'text, uuid, jsonb, boolean'),
+    ('function', 'outbox_cdc_messages_until', 'text, text, text'),
+    ('function', 'outbox_cdc_probe', 'text, regclass'),
+    ('function', 'outbox_cdc_probe_lost', 'text, regclass, text'),
+    ('function', 'outbox_cdc_register', 'text, text, boolean, boolean'),
+    ('function', 'outbox_cdc_secured', 'text, pg_lsn, timestamp with time zone, boolean'),
+    ('function', 'outbox_cdc_settle_copies', 'text, integer'),
+    ('function', 'outbox_cdc_spill', 'text, bigint[], text[], bigint[], bigint[], bigint[], integer[], bytea[], bytea[]'),
+    ('function', 'outbox_cdc_spill_confirm', 'text, integer, pg_lsn, bigint, bigint, bigint'),
+    ('function', 'outbox_cdc_spill_reader', 'text, uuid, text, bigint'),
+    ('function', 'outbox_cdc_spill_state', 'text, boolean'),
+    ('function', 'outbox_cdc_spilled_delete', 'text, bigint, bigint'),
+    ('function', 'outbox_cdc_spilled_page', 'text, uuid, bigint, integer, bigint'),
+    ('function', 'outbox_cdc_spilled_place', 'text, bigint, bigint'),
+    ('function', 'outbox_cdc_standby_behind', 'text, pg_lsn'),
+    ('function', 'outbox_cdc_undecodable', 'text'),
+    ('function', 'outbox_cdc_watch', 'text'),
+    ('function', 'outbox_change_obstacle', 'integer, integer, regclass, name, name'),
+    ('function', 'outbox_change_shards', 'integer, integer, regclass, name, name'),
+    ('function', 'outbox_check_adoptions', ''),
+    ('function', 'outbox_check_arguments', 'text, integer, regclass'),
+    ('function', 'outbox_check_event', 'oid, text, text, text, jsonb, jsonb, timestamp with time zone'),
+    ('function', 'outbox_check_missed', 'regclass, boolean'),
+    ('function', 'outbox_check_names', 'text, text, text, integer'),
+    ('function', 'outbox_cleanup', 'interval, integer, regclass'),
+    ('function', 'outbox_cleanup_adopted', 'regclass, timestamp with time zone, integer'),
+    ('function', 'outbox_clear_gap', 'regclass'),
+    ('function', 'outbox_clear_quarantine', 'regclass'),
+    ('function', 'outbox_cluster', ''),
+    ('function', 'outbox_column_type', 'regclass, text'),
+    ('function', 'outbox_confirmed', 'name, integer'),
+    ('table', 'outbox_copies', 'lsn, written_at, outbox_table, shards, shard, tiebreaker, event_id, event'),
+    ('function', 'outbox_copies_since', 'regclass'),
+    ('table', 'outbox_copy_times', 'outbox_table, copy_after'),
+    ('table', 'outbox_copying', 'slot_name, system_identifier, read_from, healthy_age, relay_cluster, enabled_at, acknowledged_at, forced_at, spilled_at, copied_lsn'),
+    ('function', 'outbox_copying_starts', 'outbox_copying, interval'),
+    ('function', 'outbox_correct', 'uuid, jsonb, regclass'),
+    ('function', 'outbox_correct_pending', 'regclass, uuid[], bigint[], boolean, text[], text[], text[], jsonb[], jsonb[]'),
+    ('function', 'outbox_count_fallback', 'regclass, integer'),
+    ('function', 'outbox_count_held', 'regclass, text[]'),
+    ('function', 'outbox_count_unsent', 'outbox_adoptions'),
+    ('function', 'outbox_create', 'text, text, text, text, integer'),
+    ('function', 'outbox_create_aliases', 'outbox_adoptions'),
+    ('function', 'outbox_create_function', 'regclass, text, regtype, text, text, text, text, regprocedure, text'),
+    ('function', 'outbox_create_overload', 'regclass, text, text, text, text, text, text'),
+    ('function', 'outbox_create_partitioned', 'text, text, integer, text, text, integer'),
+    ('function', 'outbox_create_partitions', 'regclass, integer, date'),
+    ('function', 'outbox_create_polling', 'regclass'),
+    ('function', 'outbox_create_replay_trigger', 'regclass'),
+    ('function', 'outbox_create_table', 'regclass, text, text'),
+    ('function', 'outbox_create_wrapper', 'regclass, text, text, text, text, text'),
+    ('function', 'outbox_describe_adoption', 'outbox_adoptions'),
+    ('function', 'outbox_direct_writers', 'regclass'),
+    ('function', 'outbox_discard', 'uuid[], regclass'),
+    ('function', 'outbox_discard_pending', 'regclass, uuid[], bigint[], boolean'),
+    ('function', 'outbox_discard_stale_marks', 'regclass'),
+    ('table', 'outbox_discarded', 'outbox_table, id'),
+    ('function', 'outbox_drain_queue', 'outbox_adoptions'),
+    ('function', 'outbox_drop_partition', 'regclass, regclass, name[]'),
+    ('procedure', 'outbox_drop_partitions', 'regclass, interval, name[], integer'),
+    ('function', 'outbox_end_adoption', 'regclass, text'),
+    ('function', 'outbox_end_copying', 'text'),
+    ('function', 'outbox_end_repair', 'text, text'),
+    ('function', 'outbox_end_retirement', 'text, integer'),
+    ('function', 'outbox_entry', 'regclass'),
+    ('function', 'outbox_estimate', 'regclass, regclass, text'),
+    ('function', 'outbox_event_id', 'uuid, text'),
+    ('function', 'outbox_event_of_message', 'regclass, bytea, timestamp with time zone'),
+    ('function', 'outbox_event_of_row', 'regclass, jsonb'),
+    ('function', 'outbox_expired_partitions', 'regclass, interval, name[]'),
+    ('function', 'outbox_explicit_topics', 'regclass'),
+    ('table', 'outbox_fallback', 'outbox_table, lsn, position, id, shard_hash, system_identifier, retained'),
+    ('function', 'outbox_filter_obstacle', 'regclass, text, text'),
+    ('function', 'outbox_find_problem', 'regclass'),
+    ('function', 'outbox_first_flag', 'regclass, integer, integer'),
+    ('function', 'outbox_first_held', 'regclass, text'),
+    ('function', 'outbox_first_spilled', 'text'),
+    ('function', 'outbox_first_waiting', 'regclass'),
+    ('function', 'outbox_flag_basis', 'regclass, integer, integer'),
+    ('function', 'outbox_flag_fallback', 'regclass, bigint[], uuid[], text[], boolean'),
+    ('function', 'outbox_forget_future_times', 'text'),
+    ('function', 'outbox_forget_slots', 'text[]'),
+    ('function', 'outbox_function_name', 'regclass, text'),
+    ('table', 'outbox_gap_starts', 'outbox_table, since, until, noted_at'),
+    ('function', 'outbox_generate_functions', 'outbox_registry'),
+    ('function', 'outbox_generate_writers', 'outbox_registry'),
+    ('function', 'outbox_grants', 'regclass'),
+    ('function', 'outbox_has_copies', 'text'),
+    ('function', 'outbox_has_future_times', 'outbox_copying'),
+    ('function', 'outbox_has_lost_copies', 'text'),
+    ('table', 'outbox_heartbeat', 'slot_name, beat_at, lsn, system_identifier, acknowledged'),
+    ('table', 'outbox_held', 'slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts, first_at, last_at, is_refused, holds_topic, column_names, column_types, column_texts, bytes, transaction_id, relation, change'),
+    ('function', 'outbox_held_basis', 'boolean'),
+    ('function', 'outbox_held_problem', 'regclass'),
+    ('table', 'outbox_held_slots', 'slot_name, relay_session, is_served, last_place, session_place, operator_changes'),
+    ('function', 'outbox_highest_position', 'regclass'),
+    ('function', 'outbox_installed_objects', ''),
+    ('function', 'outbox_installed_version', ''),
+    ('function', 'outbox_is_forwarded', 'regclass'),
+    ('function', 'outbox_is_outbox', 'regclass'),
+    ('function', 'outbox_is_owned', 'regclass'),
+    ('function', 'outbox_is_plain_name', 'text'),
+    ('function', 'outbox_is_published', 'regclass, text'),
+    ('function', 'outbox_is_replaying', 'regclass, bigint'),
+    ('function', 'outbox_is_replaying_day', 'regclass, timestamp with time zone, timestamp with time zone'),
+    ('function', 'outbox_last_position', 'regclass'),
+    ('function', 'outbox_last_restored_position', 'regclass'),
+    ('function', 'outbox_list_adopted', 'outbox_adoptions, text, text[]'),
+    ('function', 'outbox_map_adoption', 'regclass, regclass, jsonb, jsonb, text[], text, text'),
+    ('function', 'outbox_map_columns', 'regclass, jsonb, jsonb'),
+    ('function', 'outbox_map_headers', 'regclass, text[]'),
+    ('function', 'outbox_mark_published', 'integer, regclass, name, name, integer'),
+    ('function', 'outbox_mark_rows', 'integer, regclass, name, name, integer'),
+    ('function', 'outbox_marker_obstacle', 'outbox_adoptions'),
+    ('table', 'outbox_marks', 'outbox_table, system_identifier, slot_name, shards, publication_entry, baseline, noted_positions, noted_lsn'),
+    ('function', 'outbox_marks_await_read', 'regclass'),
+    ('function', 'outbox_merge_constraints', ''),
+    ('function', 'outbox_merge_headers', 'text, jsonb'),
+    ('function', 'outbox_missed_rows', 'regclass'),
+    ('function', 'outbox_need_owned', 'regclass'),
+    ('function', 'outbox_need_parked_table', 'text, regclass'),
+    ('function', 'outbox_needs_bookmarks', 'regclass'),
+    ('function', 'outbox_needs_copies', 'text[], interval'),
+    ('function', 'outbox_next_copies', 'regclass, integer, integer, pg_lsn, pg_lsn, integer'),
+    ('function', 'outbox_next_flags', 'regclass, integer, integer, integer'),
+    ('function', 'outbox_note_acknowledged', 'text, interval, timestamp with time zone'),
+    ('function', 'outbox_note_gap', 'text, text'),
+    ('function', 'outbox_note_new_rule', 'text'),
+    ('function', 'outbox_note_partition_ends', 'regclass'),
+    ('function', 'outbox_note_payloads', 'regclass, text, boolean'),
+    ('function', 'outbox_note_slot_gone', 'name, integer'),
+    ('function', 'outbox_note_slot_skip', 'text'),
+    ('function', 'outbox_note_topics', 'regclass, text, text[]'),
+    ('function', 'outbox_note_undecodable', 'text'),
+    ('function', 'outbox_note_unmarked', ''),
+    ('function', 'outbox_notify', 'boolean, regclass'),
+    ('function', 'outbox_notify_relay', ''),
+    ('function', 'outbox_object_names', ''),
+    ('function', 'outbox_oldest_held', 'regclass, text'),
+    ('function', 'outbox_open_transactions', ''),
+    ('function', 'outbox_parked_table', 'regclass'),
+    ('table', 'outbox_partition_ends', 'partition, ends, cluster, lsn, noted_at'),
+    ('function', 'outbox_partition_kept_because', 'regclass, regclass, name[]'),
+    ('function', 'outbox_partition_open_because', 'regclass, timestamp with time zone'),
+    ('function', 'outbox_partition_undelivered', 'regclass, regclass, name[]'),
+    ('function', 'outbox_partitions', 'regclass'),
+    ('function', 'outbox_pause_writers', 'regclass, interval, timestamp with time zone, text'),
+    ('function', 'outbox_pending_events', 'regclass'),
+    ('function', 'outbox_plan_adoption', 'outbox_adoptions, text, text, boolean'),
+    ('function', 'outbox_plan_backlog', 'outbox_adoptions, boolean'),
+    ('function', 'outbox_polled_until', 'regclass'),
+    ('function', 'outbox_polling_register', 'regclass, boolean'),
+    ('function', 'outbox_properties', 'text'),
+    ('function', 'outbox_prove_slot', 'text, text, boolean'),
+    ('function', 'outbox_prune_flags', 'regclass'),
+    ('function', 'outbox_prune_polled_flags', 'regclass'),
+    ('function', 'outbox_publication_entry', 'regclass, name, integer'),
+    ('table', 'outbox_quarantine_resolved', 'record, outcome, resolved_at'),
+    ('table', 'outbox_quarantined', 'table_name, event_id, column_texts'),
+    ('function', 'outbox_queue_backlog', 'outbox_adoptions'),
+    ('function', 'outbox_queue_held', 'outbox_adoptions'),
+    ('function', 'outbox_queue_rows', 'outbox_adoptions, text, text, text'),
+    ('function', 'outbox_read_integer', 'bytea, integer, integer'),
+    ('function', 'outbox_read_slot', 'text, text, pg_lsn, name, oid[]'),
+    ('function', 'outbox_read_status', ''),
+    ('function', 'outbox_read_string', 'bytea'),
+    ('function', 'outbox_read_until', 'text'),
+    ('table', 'outbox_reads', 'slot_name, outbox_table, relay_lsn, read_lsn, lost_lsn'),
+    ('function', 'outbox_record_gap', 'text, text, boolean'),
+    ('function', 'outbox_recovery_deadline', ''),
+    ('function', 'outbox_recovery_slots', 'regclass'),
+    ('function', 'outbox_refuse', 'text, text, text'),
+    ('function', 'outbox_refuse_adoption', 'regclass, text, text'),
+    ('function', 'outbox_refuse_null', 'text, text, text'),
+    ('function', 'outbox_refuse_trigger', 'text, bigint, bigint'),
+    ('function', 'outbox_regenerate', 'regclass'),
+    ('table', 'outbox_registry', 'outbox_table, slot_name, publication_name, shards, relay, relay_since, messages_until, publication_entry, retired_after, possible_gap, possible_gap_at, adopted_publication, publish_errors, publish_error, publish_error_at, quarantined_events, binary_payloads, text_only_relays'),
+    ('function', 'outbox_relax_constraints', 'regclass'),
+    ('function', 'outbox_relay_obstacle', 'regclass, name, name, integer'),
+    ('function', 'outbox_relay_problem', 'regclass'),
+    ('function', 'outbox_relay_report', 'regclass, text, integer, text, integer'),
+    ('table', 'outbox_relay_topics', 'outbox_table, relay_name, topics, declared_at'),
+    ('function', 'outbox_release', 'uuid[], regclass'),
+    ('function', 'outbox_replay_as_copies', 'regclass, uuid[], timestamp with time zone[], jsonb'),
+    ('function', 'outbox_replay_cancel', 'regclass'),
+    ('function', 'outbox_replay_check', 'regclass'),
+    ('function', 'outbox_replay_check_payloads', 'regclass, uuid[]'),
+    ('function', 'outbox_replay_events', 'uuid[], text, text, text, timestamp with time zone, timestamp with time zone, regclass'),
+    ('function', 'outbox_replay_fits', 'text, text, jsonb'),
+    ('function', 'outbox_replay_obstacle', 'regclass'),
+    ('table', 'outbox_replay_queue', 'outbox_table, position, id, created_at'),
+    ('function', 'outbox_replay_start', 'uuid[], text, text, text, timestamp with time zone, timestamp with time zone, regclass, text, text'),
+    ('function', 'outbox_replay_step', 'integer, regclass'),
+    ('function', 'outbox_replay_through_slot', 'regclass, uuid[], timestamp with time zone[], jsonb'),
+    ('function', 'outbox_replay_unmarked', ''),
+    ('table', 'outbox_replays', 'id, outbox_table, label, for_consumer, events, sent, state, started_by, started_at, ended_at, rate'),
+    ('function', 'outbox_report_adoption', 'outbox_adoptions'),
+    ('function', 'outbox_report_grants', 'regclass'),
+    ('function', 'outbox_require_sequence_ahead', 'regclass'),
+    ('function', 'outbox_resend', 'boolean, integer, regclass, name, name, integer'),
+    ('function', 'outbox_resend_rows', 'boolean, integer, regclass, name, name, integer'),
+    ('function', 'outbox_resolve_held', 'regclass, uuid[], boolean'),
+    ('function', 'outbox_restore_basis', 'text, pg_lsn'),
+    ('function', 'outbox_restore_batch', 'outbox_registry, tid[], pg_lsn'),
+    ('function', 'outbox_restore_copies', 'text, integer'),
+    ('function', 'outbox_restore_events', 'text, text, pg_lsn, name'),
+    ('function', 'outbox_restore_shard', 'text, regclass, integer, integer, pg_lsn, integer, pg_lsn'),
+    ('function', 'outbox_resume_repaired', 'regclass, uuid[], boolean'),
+    ('function', 'outbox_role', 'text'),
+    ('function', 'outbox_rules', 'regclass'),
+    ('function', 'outbox_save_adoption', 'outbox_adoptions'),
+    ('function', 'outbox_secure_objects', 'text[]'),
+    ('function', 'outbox_secured_until', 'text'),
+    ('function', 'outbox_set_bookmark', 'text, text, text, numeric, boolean'),
+    ('function', 'outbox_set_copy_after', 'text, regclass'),
+    ('function', 'outbox_set_relay', 'text, boolean, regclass'),
+    ('function', 'outbox_shard_filter', 'integer, integer'),
+    ('function', 'outbox_shard_name', 'text, integer, integer'),
+    ('function', 'outbox_shard_obstacle', 'regclass, text, text, text'),
+    ('view', 'outbox_shards', 'outbox_table, relay, shards, shard, slot_name, publication_name, row_filter'),
+    ('function', 'outbox_slot_behind_because', 'name, pg_lsn'),
+    ('function', 'outbox_slot_check', 'regclass, text, text, text'),
+    ('function', 'outbox_slot_gone', 'name, integer'),
+    ('function', 'outbox_slot_made', 'name, name, boolean, integer'),
+    ('function', 'outbox_slot_skip', 'text'),
+    ('table', 'outbox_slots', 'slot_name, decodable_with, undecodable_at, in_repair, relay_publication, relay_cluster, relay_lsn'),
+    ('function', 'outbox_spill_obstacle', 'text'),
+    ('table', 'outbox_spills', 'slot_name, relay_session, is_served, obstacle, checked_at, last_place, last_lsn, last_transaction, last_micros, offset_micros, system_identifier, inherited_place'),
+    ('function', 'outbox_start_marks', 'regclass, name, name, integer'),
+    ('view', 'outbox_status', 'outbox_table, relay, slot_name, publication_name, shards, messages, max_event_age, fallback_rows, problem, possible_gap, possible_gap_at, slots, relay_delay, heartbeat_age, fallback_age, parked_events, parked_event_id, parked_reason, publish_errors, last_publish_error, last_publish_error_at, quarantined_events, problem_code, fallback_rows_estimated, parked_events_estimated, unfinished_check'),
+    ('function', 'outbox_take_slot', 'outbox_adoptions'),
+    ('function', 'outbox_takeover_problem', 'text, text'),
+    ('function', 'outbox_template_append', 'regclass, text, regproc'),
+    ('function', 'outbox_template_backlog', 'outbox_adoptions'),
+    ('function', 'outbox_template_backlog_order', 'outbox_adoptions'),
+    ('function', 'outbox_template_call', 'regclass, text'),
+    ('function', 'outbox_template_copy', 'regclass, text'),
+    ('function', 'outbox_template_copy_setting', 'regclass'),
+    ('function', 'outbox_template_emit', 'regclass, text, regproc, regproc'),
+    ('function', 'outbox_template_emit_refusal', 'regclass'),
+    ('function', 'outbox_template_events', ''),
+    ('function', 'outbox_template_fallback', 'regclass'),
+    ('function', 'outbox_template_fingerprint', 'outbox_adoptions'),
+    ('function', 'outbox_template_forwarder', 'outbox_adoptions'),
+    ('function', 'outbox_template_mapping', 'outbox_adoptions, text'),
+    ('function', 'outbox_template_marker', 'outbox_adoptions'),
+    ('function', 'outbox_template_order', 'outbox_adoptions'),
+    ('function', 'outbox_template_refusal', 'regclass, regproc, text'),
+    ('function', 'outbox_template_relay', 'regclass, text[], text[], text[]'),
+    ('function', 'outbox_template_topics', 'regclass'),
+    ('function', 'outbox_template_unsent', 'outbox_adoptions'),
+    ('function', 'outbox_template_waiting', 'outbox_adoptions'),
+    ('function', 'outbox_template_write', 'regclass, text, regproc'),
+    ('function', 'outbox_topic_condition', 'regclass'),
+    ('function', 'outbox_track_copies', 'text'),
+    ('function', 'outbox_try_adoption', 'outbox_adoptions, integer, interval, interval'),
+    ('function', 'outbox_unadopted_tables', 'text'),
+    ('table', 'outbox_unmarked', 'outbox_table, position, id, created_at'),
+    ('function', 'outbox_uuidv7', ''),
+    ('function', 'outbox_void_flag_bookmarks', 'regclass, integer, integer'),
+    ('function', 'outbox_waiting_basis', 'regclass'),
+    ('function', 'outbox_wal_end', '')
+  ), home AS (SELECT to_regnamespace($name$outbox_home$name$) AS schema)
+  SELECT kind, name::name, CASE WHEN kind IN ('function', 'procedure') THEN signature END,
+    (SELECT oid::regclass FROM pg_class
+     WHERE relnamespace = schema AND relname = name::name
+       AND (kind = 'table' AND relkind IN ('r', 'p') OR kind = 'view' AND relkind = 'v')
+       AND ARRAY(SELECT attname::text FROM pg_attribute WHERE attrelid = oid) @> string_to_array(signature, ', ')),
+    (SELECT oid::regprocedure FROM pg_proc
+     WHERE pronamespace = schema AND proname = name::name AND kind IN ('function', 'procedure')
+       AND replace(replace(oidvectortypes(proargtypes), schema || '.', ''), '"', '') = signature)
+  FROM listed, home
+  UNION ALL
+  SELECT 'function', proname, '', NULL, pg_proc.oid::regprocedure FROM pg_proc JOIN home ON pronamespace = schema
+  WHERE proname ~ '^outbox_forward_[0-9a-f]{8}$' AND prorettype = 'trigger'::regtype AND prosecdef
+$function$;
+
+COMMENT ON FUNCTION outbox_installed_objects() IS
+  'Lists the tables, views and routines that all outboxes of this schema share, with the argument types of each routine. relation and routine are NULL if the object is missing. Each outbox in outbox_registry also has its table, its write functions and its table of parked events.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- scripts/migration sets the number. Roles without privileges read it from pg_proc, so that line must keep its form.
+CREATE OR REPLACE FUNCTION outbox_installed_version() RETURNS integer
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT 26 -- of Outbox Connect
+$function$;
+
+COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the last outbox migration that this schema has.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE OR REPLACE FUNCTION outbox_polled_until(outbox regclass, OUT oldest timestamptz, OUT oldest_sendable timestamptz)
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  parked CONSTANT regclass := outbox_home.outbox_parked_table(outbox);
+  first_row CONSTANT text :=
+    'SELECT coalesce((SELECT created_at FROM %s AS event WHERE published_at IS NULL AND position >= $1 %s ORDER BY position LIMIT 1), ''infinity'')';
+  start CONSTANT bigint := outbox_home.outbox_first_waiting(outbox);
+BEGIN
+  EXECUTE format(first_row, outbox, '') INTO oldest USING start;
+  oldest_sendable := oldest;
+  IF parked IS NOT NULL THEN
+    EXECUTE format(first_row, outbox, format('AND NOT EXISTS (SELECT FROM %s WHERE event_id = event.id AND state = ''parked'')', parked))
+    INTO oldest_sendable USING start;
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_polled_until(regclass) IS 'Private: part of outbox_status.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE OR REPLACE FUNCTION outbox_polling_register(outbox regclass, carries_bytes boolean DEFAULT NULL) RETURNS text
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  registered CONSTANT text := (outbox_home.outbox_entry(outbox)).relay;
+BEGIN
+  IF registered IS NULL THEN
+    RETURN NULL;
+  ELSIF NOT outbox_home.outbox_is_owned(outbox) THEN
+    RETURN format('%s does not belong to %I, so its relay cannot be registered. Run admin/1_roles.sql for it.', outbox, current_user);
+  ELSIF registered IN ('unknown', 'cdc') THEN
+    PERFORM outbox_home.outbox_set_relay(CASE registered WHEN 'cdc' THEN 'switching' ELSE 'polling' END::text, false, outbox);
+  END IF;
+  PERFORM outbox_home.outbox_note_payloads(outbox, 'polling relay'::text, carries_bytes);
+  PERFORM outbox_home.outbox_prune_polled_flags(outbox);
+  PERFORM outbox_home.outbox_advance_waiting_bookmark(outbox);
+  RETURN outbox_home.outbox_relay_problem(outbox);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_polling_register(regclass, boolean) IS
+  'Private: registers the polling relay, and returns a warning for its log or NULL.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- PostgreSQL accepts two routines that differ only in optional arguments, but then rejects calls as ambiguous.
+DO $block$
+DECLARE
+  callers_path CONSTANT text := pg_catalog.current_setting('search_path');
+  new_names CONSTANT name[] := '{outbox_advance_waiting_bookmark, outbox_first_waiting, outbox_waiting_basis}';
+  ambiguous text;
+BEGIN
+  SET LOCAL search_path = pg_catalog, pg_temp;
+  SELECT string_agg(other.oid::regprocedure::text, ', ' ORDER BY other.proname) INTO ambiguous
+  FROM outbox_home.outbox_installed_objects() AS object
+  JOIN pg_proc AS ours ON ours.oid = object.routine
+  JOIN pg_proc AS other ON (other.pronamespace, other.proname) = (ours.pronamespace, ours.proname) AND other.oid <> ours.oid,
+  greatest(ours.pronargs - ours.pronargdefaults, other.pronargs - other.pronargdefaults) AS required
+  WHERE object.name = ANY (new_names) AND required <= least(ours.pronargs, other.pronargs)
+    AND ours.proargtypes[0 : required - 1] = other.proargtypes[0 : required - 1];
+  IF ambiguous IS NOT NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'duplicate_function',
+      MESSAGE = format('Calls of your %s would become ambiguous, because the outbox has a routine with the same name.', ambiguous),
+      HINT = 'Rename yours, or choose another schema for a new installation, such as outbox_connect.';
+  END IF;
+  PERFORM set_config('search_path', callers_path, true);
+END
+$block$;
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- The owner and the first privileges of new objects. admin/1_roles.sql decides what each role may do.
+DO $block$
+DECLARE
+  callers_path CONSTANT text := pg_catalog.current_setting('search_path');
+  new_names CONSTANT name[] := '{outbox_advance_waiting_bookmark, outbox_first_waiting, outbox_waiting_basis}';
+  routines_by_role CONSTANT jsonb := '{"relay": ["outbox_first_waiting"], "poller": ["outbox_first_waiting"], "monitor": ["outbox_first_waiting"], "housekeeper": ["outbox_first_waiting"]}';
+  -- Whoever may call one of these does the work of that role.
+  typical_routine CONSTANT jsonb := '{
+    "relay": "outbox_cdc_delivered", "poller": "outbox_polling_register",
+    "housekeeper": "outbox_cleanup", "monitor": "outbox_read_status"}';
+  keeps_default_privileges CONSTANT name[] := '{outbox_marks, outbox_partition_ends}';
+  owner regrole;
+  object record;
+BEGIN
+  SET LOCAL search_path = pg_catalog, pg_temp;
+  SELECT relowner INTO STRICT owner FROM pg_class WHERE oid = $name$outbox_home.outbox$name$::regclass;
+  FOR object IN
+    SELECT name, coalesce('TABLE ' || relation, 'ROUTINE ' || routine) AS identity
+    FROM outbox_home.outbox_installed_objects() WHERE name = ANY (new_names)
+  LOOP
+    IF object.name = 'outbox_check_event' THEN -- whoever changes a row calls it
+      EXECUTE format('GRANT EXECUTE ON %s TO PUBLIC', object.identity);
+    ELSIF object.name <> ALL (keeps_default_privileges) THEN
+      EXECUTE format('REVOKE ALL ON %s FROM PUBLIC', object.identity);
+    END IF;
+    EXECUTE format('ALTER %s OWNER TO %s', object.identity, owner);
+  END LOOP;
+
+  -- Relays, monitors and scheduled jobs must keep working before admin/1_roles.sql has been run again.
+  FOR object IN
+    SELECT DISTINCT added.routine, privilege.grantee::regrole
+    FROM jsonb_each(routines_by_role) AS wanted (role, names)
+    JOIN outbox_home.outbox_installed_objects() AS added ON wanted.names ? added.name
+    JOIN outbox_home.outbox_installed_objects() AS typical ON typical.name = typical_routine ->> wanted.role
+    JOIN pg_proc ON pg_proc.oid = typical.routine, aclexplode(proacl) AS privilege
+    WHERE privilege.grantee NOT IN (0, proowner) ORDER BY 1, 2
+  LOOP
+    EXECUTE format('GRANT EXECUTE ON ROUTINE %s TO %s', object.routine, object.grantee);
+  END LOOP;
+
+  -- Released tools find our objects in this list.
+  EXECUTE format(
+    'CREATE OR REPLACE FUNCTION %s RETURNS name[] LANGUAGE sql STABLE AS %L', $name$outbox_home.outbox_object_names()$name$,
+    format('SELECT %L::pg_catalog.name[]', ARRAY(SELECT DISTINCT unnest(outbox_home.outbox_object_names() || new_names) ORDER BY 1)));
+  PERFORM set_config('search_path', callers_path, true);
+END
+$block$;
+$source$, 'outbox_home', home);
+
+PERFORM pg_catalog.set_config('check_function_bodies', checks_bodies, true);
+END
+$schema$;
+-- scripts/migration has written the lines above.
