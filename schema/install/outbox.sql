@@ -4155,7 +4155,6 @@ DECLARE
   first_waiting bigint;
 BEGIN
   IF current_setting('transaction_isolation') <> 'read committed'
-    OR NOT pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', outbox::oid::bigint))
     OR EXISTS (SELECT FROM pg_prepared_xacts WHERE database = current_database()) -- its locks change their holder
   THEN
     RETURN;
@@ -5769,6 +5768,22 @@ COMMENT ON FUNCTION outbox_track_copies(text) IS 'Private: adds a slot to outbox
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_failed_events(slot text) RETURNS TABLE (place bigint, reason text, attempts integer)
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
+AS $function$
+  SELECT held.place, coalesce(held.reason, ''), held.attempts
+  FROM outbox_home.outbox_registry AS entry, LATERAL (
+    SELECT * FROM outbox_home.outbox_held WHERE outbox_table = entry.outbox_table AND state = 'parked' OFFSET 0) AS held
+  WHERE held.slot_name = slot AND held.is_refused
+  ORDER BY held.place
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_failed_events(text) IS
+  'Private: the events of a slot that were parked after they had failed a task. The relay retries some of them by itself.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 CREATE FUNCTION outbox_cdc_held_aggregates(slot text, least_hash bigint, max_rows integer) RETURNS SETOF bigint
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -5844,10 +5859,12 @@ BEGIN
   SET state = CASE outcome WHEN 'refused' THEN 'parked' ELSE outcome END, topic = given.topic, reason = given.reason,
       attempts = attempts + (outcome IN ('parked', 'refused'))::integer, last_at = now(), is_refused = outcome = 'refused',
       first_at = CASE WHEN attempts = 0 THEN now() ELSE first_at END,
-      holds_topic = CASE outcome WHEN 'refused' THEN EXISTS (
+      holds_topic = CASE WHEN outcome <> 'refused' THEN false
+        WHEN held.state = 'parked' THEN held.holds_topic -- an automatic retry has failed
+        ELSE EXISTS (
         SELECT FROM outbox_home.outbox_held AS other
         WHERE other.slot_name = slot AND other.state = 'parked' AND other.is_refused AND other.topic = given.topic
-          AND other.last_at > now() - interval '10 minutes') ELSE false END
+          AND other.last_at > now() - interval '10 minutes') END
   FROM unnest(places, outcomes, topics, reasons) AS given (place, outcome, topic, reason)
   WHERE outcome <> 'delivered' AND (held.slot_name, held.place) = (slot, given.place);
 
@@ -5958,6 +5975,27 @@ $function$;
 
 COMMENT ON FUNCTION outbox_cdc_hold(text, uuid, jsonb) IS
   'Private: appends events to outbox_held, and returns the place before the first.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_parked_event(slot text, at_place bigint)
+RETURNS TABLE (place bigint, is_last boolean, aggregate_hash bigint, topic text, state text, schema_name name, table_name name,
+               column_names text[], column_types text[], column_texts text[])
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_sort = off SET jit = off
+AS $function$
+  SELECT held.place, false, held.aggregate_hash, topic, state, coalesce(home.nspname, 'public'), coalesce(class.relname, 'outbox'),
+         column_names, column_types, column_texts
+  FROM outbox_home.outbox_held AS held
+  LEFT JOIN pg_class AS class ON class.oid = outbox_table LEFT JOIN pg_namespace AS home ON home.oid = class.relnamespace
+  WHERE slot_name = slot AND held.place = at_place AND state = 'parked' AND at_place = (
+    SELECT oldest.place FROM outbox_home.outbox_held AS oldest
+    WHERE oldest.aggregate_hash BETWEEN held.aggregate_hash AND held.aggregate_hash AND oldest.slot_name || '' = slot
+    ORDER BY oldest.aggregate_hash, oldest.slot_name, oldest.place LIMIT 1) -- as in outbox_cdc_held_among
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_parked_event(text, bigint) IS
+  'Private: a parked event with its columns, in the form of outbox_cdc_held_page, if it is the first held one of its aggregate.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -6121,8 +6159,13 @@ AS $function$
   ) AS waiting (state, text),
   outbox_home.outbox_oldest_held(outbox, waiting.state) AS held
   UNION ALL
+  SELECT reason, format(
+    'Events of %s are held, because a partition of topic "%s" has no leader, or fewer in-sync replicas than min.insync.replicas. They follow in order when it is available.',
+    outbox, topic)
+  FROM outbox_home.outbox_oldest_held(outbox, 'queued'::text) WHERE reason = 'topic_unavailable'
+  UNION ALL
   SELECT 'topic_held', format(
-    'All events of %s for topic "%s" are held, because several have failed with %s. They follow when event %s is retried or discarded.',
+    'All events of %s for topic "%s" are held, because several have failed with %s. They follow when event %s is delivered or discarded.',
     outbox, topic, reason, event_id)
   FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = 'parked' AND holds_topic
   LIMIT 1
@@ -6731,6 +6774,7 @@ AS $function$
     ('function', 'outbox_cdc_confirm_reads', 'text, pg_lsn, oid[], pg_lsn[]'),
     ('function', 'outbox_cdc_copy', 'text, text, bigint, bigint[], bigint[], bigint, boolean[], bytea[]'),
     ('function', 'outbox_cdc_delivered', 'regclass, pg_lsn[], bigint[], uuid[]'),
+    ('function', 'outbox_cdc_failed_events', 'text'),
     ('function', 'outbox_cdc_fallback', 'text, text, integer'),
     ('function', 'outbox_cdc_held_aggregates', 'text, bigint, integer'),
     ('function', 'outbox_cdc_held_among', 'text, bigint[]'),
@@ -6741,6 +6785,7 @@ AS $function$
     ('function', 'outbox_cdc_hold', 'text, uuid, jsonb'),
     ('function', 'outbox_cdc_keep_quarantined', 'text, uuid, jsonb, boolean'),
     ('function', 'outbox_cdc_messages_until', 'text, text, text'),
+    ('function', 'outbox_cdc_parked_event', 'text, bigint'),
     ('function', 'outbox_cdc_probe', 'text, regclass'),
     ('function', 'outbox_cdc_probe_lost', 'text, regclass, text'),
     ('function', 'outbox_cdc_register', 'text, text, boolean, boolean'),
@@ -7920,7 +7965,10 @@ BEGIN
   END IF;
   PERFORM outbox_home.outbox_note_payloads(outbox, 'polling relay'::text, carries_bytes);
   PERFORM outbox_home.outbox_prune_polled_flags(outbox);
-  PERFORM outbox_home.outbox_advance_waiting_bookmark(outbox);
+  IF registered = 'polling' AND pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', outbox::oid::bigint)) THEN
+    PERFORM outbox_home.outbox_advance_flag_bookmark(outbox, shards, shard) FROM outbox_home.outbox_shards WHERE outbox_table = outbox;
+    PERFORM outbox_home.outbox_advance_waiting_bookmark(outbox);
+  END IF;
   RETURN outbox_home.outbox_relay_problem(outbox);
 END
 $function$;
@@ -7943,6 +7991,13 @@ DECLARE
 BEGIN
   IF NOT pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', outbox::oid::bigint)) THEN
     RETURN; -- another task is doing it
+  END IF;
+  PERFORM FROM outbox_home.outbox_fallback
+  WHERE outbox_table = outbox AND lsn >= (
+    SELECT min(outbox_home.outbox_first_flag(outbox, shards, shard)) FROM outbox_home.outbox_shards WHERE outbox_table = outbox)
+  ORDER BY lsn LIMIT 1;
+  IF NOT FOUND THEN
+    RETURN;
   END IF;
   FOR number IN 1 .. max_pages LOOP
     EXECUTE format(
@@ -10610,7 +10665,7 @@ COMMENT ON COLUMN outbox_status.last_publish_error IS 'The cause of the latest p
 COMMENT ON COLUMN outbox_status.quarantined_events IS
   'Events quarantined since outbox_clear_quarantine was last called. A redelivered event counts again.';
 COMMENT ON COLUMN outbox_status.problem_code IS
-  'The kind of problem, for programs; NULL if there is none. Later versions may add codes. One of not_owned, adoption_unfinished, adoption_trigger_missing, adoption_table_replaced, adoption_table_changed, adoption_updates_held, adoption_nothing_waiting, relay_switching, polled_with_slot, slot_retired, slot_missing, slot_temporary, slot_plugin, slot_invalidated, slot_incomplete, slot_in_repair, slot_undecodable, slot_unproven, publication_missing, publication_name, publication_filter, publication_incomplete, publication_unread, heartbeat_unpublished, probe_lost, rows_missed, held_stranded, topic_held, topic_denied and topic_missing.';
+  'The kind of problem, for programs; NULL if there is none. Later versions may add codes. One of not_owned, adoption_unfinished, adoption_trigger_missing, adoption_table_replaced, adoption_table_changed, adoption_updates_held, adoption_nothing_waiting, relay_switching, polled_with_slot, slot_retired, slot_missing, slot_temporary, slot_plugin, slot_invalidated, slot_incomplete, slot_in_repair, slot_undecodable, slot_unproven, publication_missing, publication_name, publication_filter, publication_incomplete, publication_unread, heartbeat_unpublished, probe_lost, rows_missed, held_stranded, topic_held, topic_denied, topic_missing and topic_unavailable.';
 COMMENT ON COLUMN outbox_status.fallback_rows_estimated IS
   'Whether fallback_rows is an estimate, which it is above 10,000. Zero always means none.';
 COMMENT ON COLUMN outbox_status.parked_events_estimated IS 'Whether parked_events is an estimate, which it is above 10,000 under CDC.';

@@ -45,7 +45,6 @@ DECLARE
   first_waiting bigint;
 BEGIN
   IF current_setting('transaction_isolation') <> 'read committed'
-    OR NOT pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', outbox::oid::bigint))
     OR EXISTS (SELECT FROM pg_prepared_xacts WHERE database = current_database()) -- its locks change their holder
   THEN
     RETURN;
@@ -118,6 +117,130 @@ COMMENT ON FUNCTION outbox_waiting_basis(regclass) IS 'Private: the basis of the
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_failed_events(slot text) RETURNS TABLE (place bigint, reason text, attempts integer)
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
+AS $function$
+  SELECT held.place, coalesce(held.reason, ''), held.attempts
+  FROM outbox_home.outbox_registry AS entry, LATERAL (
+    SELECT * FROM outbox_home.outbox_held WHERE outbox_table = entry.outbox_table AND state = 'parked' OFFSET 0) AS held
+  WHERE held.slot_name = slot AND held.is_refused
+  ORDER BY held.place
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_failed_events(text) IS
+  'Private: the events of a slot that were parked after they had failed a task. The relay retries some of them by itself.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE OR REPLACE FUNCTION outbox_cdc_held_outcomes(slot text, places bigint[], outcomes text[], topics text[], reasons text[]) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  sent record;
+BEGIN
+  UPDATE outbox_home.outbox_held AS held
+  SET state = CASE outcome WHEN 'refused' THEN 'parked' ELSE outcome END, topic = given.topic, reason = given.reason,
+      attempts = attempts + (outcome IN ('parked', 'refused'))::integer, last_at = now(), is_refused = outcome = 'refused',
+      first_at = CASE WHEN attempts = 0 THEN now() ELSE first_at END,
+      holds_topic = CASE WHEN outcome <> 'refused' THEN false
+        WHEN held.state = 'parked' THEN held.holds_topic -- an automatic retry has failed
+        ELSE EXISTS (
+        SELECT FROM outbox_home.outbox_held AS other
+        WHERE other.slot_name = slot AND other.state = 'parked' AND other.is_refused AND other.topic = given.topic
+          AND other.last_at > now() - interval '10 minutes') END
+  FROM unnest(places, outcomes, topics, reasons) AS given (place, outcome, topic, reason)
+  WHERE outcome <> 'delivered' AND (held.slot_name, held.place) = (slot, given.place);
+
+  FOR sent IN
+    WITH deleted AS (
+      DELETE FROM outbox_home.outbox_held
+      WHERE slot_name = slot AND place = ANY (ARRAY(SELECT place FROM unnest(places, outcomes) AS given (place, outcome) WHERE outcome = 'delivered'))
+      RETURNING outbox_table, event_id)
+    SELECT outbox_table, array_agg(event_id) AS ids FROM deleted GROUP BY outbox_table
+  LOOP
+    -- The triggers of any other table would run with this function's privileges.
+    IF outbox_home.outbox_entry(sent.outbox_table) IS DISTINCT FROM NULL AND outbox_home.outbox_is_owned(sent.outbox_table) THEN
+      EXECUTE format('UPDATE %s SET published_at = now() WHERE id = ANY ($1) AND num_nulls(published_at) = 1', sent.outbox_table) USING sent.ids;
+    END IF;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_held_outcomes(text, bigint[], text[], text[], text[]) IS
+  'Private: deletes the held events that Kafka has acknowledged and marks their retained rows, and records why others stay.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_parked_event(slot text, at_place bigint)
+RETURNS TABLE (place bigint, is_last boolean, aggregate_hash bigint, topic text, state text, schema_name name, table_name name,
+               column_names text[], column_types text[], column_texts text[])
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_sort = off SET jit = off
+AS $function$
+  SELECT held.place, false, held.aggregate_hash, topic, state, coalesce(home.nspname, 'public'), coalesce(class.relname, 'outbox'),
+         column_names, column_types, column_texts
+  FROM outbox_home.outbox_held AS held
+  LEFT JOIN pg_class AS class ON class.oid = outbox_table LEFT JOIN pg_namespace AS home ON home.oid = class.relnamespace
+  WHERE slot_name = slot AND held.place = at_place AND state = 'parked' AND at_place = (
+    SELECT oldest.place FROM outbox_home.outbox_held AS oldest
+    WHERE oldest.aggregate_hash BETWEEN held.aggregate_hash AND held.aggregate_hash AND oldest.slot_name || '' = slot
+    ORDER BY oldest.aggregate_hash, oldest.slot_name, oldest.place LIMIT 1) -- as in outbox_cdc_held_among
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_parked_event(text, bigint) IS
+  'Private: a parked event with its columns, in the form of outbox_cdc_held_page, if it is the first held one of its aggregate.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE OR REPLACE FUNCTION outbox_held_problem(outbox regclass, OUT code text, OUT message text)
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+  SELECT 'held_stranded', format(
+    'Events of %s are held for slot "%s", but no connector releases them, and later events of their aggregates can pass them. Run OutboxCdcSource with on.violation=park on that slot until they are delivered (docs/operations/undeliverable-events.md).',
+    outbox, known.slot_name)
+  FROM (
+    SELECT slot_name FROM outbox_home.outbox_held_slots
+    WHERE NOT is_served OR slot_name NOT IN (SELECT slot_name FROM outbox_home.outbox_shards WHERE relay IN ('cdc', 'switching')) OFFSET 0) AS known,
+  LATERAL (SELECT FROM outbox_home.outbox_held WHERE slot_name = known.slot_name AND place > 0 AND outbox_table = outbox LIMIT 1) AS held
+  UNION ALL
+  SELECT 'held_stranded', format(
+    'Events of %s were spilled from slot "%s", but no connector sends them, and later events can pass them. Run OutboxCdcSource 0.5.0 or later on that slot until they are delivered (docs/operations/undeliverable-events.md).',
+    outbox, known.slot_name)
+  FROM (
+    SELECT slot_name FROM outbox_home.outbox_spills
+    WHERE NOT is_served OR slot_name NOT IN (SELECT slot_name FROM outbox_home.outbox_shards WHERE relay IN ('cdc', 'switching')) OFFSET 0) AS known,
+  LATERAL (SELECT FROM outbox_home.outbox_held WHERE slot_name = known.slot_name AND place < 0 AND outbox_table = outbox LIMIT 1) AS held
+  UNION ALL
+  SELECT waiting.state, format(waiting.text || ' If the topic is a mistake, correct or discard them by ID; the oldest is %s.', outbox, held.topic, held.event_id)
+  FROM (VALUES
+    ('topic_denied', 'Events of %s are held, because the connector may not write to topic "%s". Grant its producer Write on that topic; they then follow in order.'),
+    ('topic_missing', 'Events of %s are held, because topic "%s" does not exist and nothing creates it. Create it; they then follow in order.')
+  ) AS waiting (state, text),
+  outbox_home.outbox_oldest_held(outbox, waiting.state) AS held
+  UNION ALL
+  SELECT reason, format(
+    'Events of %s are held, because a partition of topic "%s" has no leader, or fewer in-sync replicas than min.insync.replicas. They follow in order when it is available.',
+    outbox, topic)
+  FROM outbox_home.outbox_oldest_held(outbox, 'queued'::text) WHERE reason = 'topic_unavailable'
+  UNION ALL
+  SELECT 'topic_held', format(
+    'All events of %s for topic "%s" are held, because several have failed with %s. They follow when event %s is delivered or discarded.',
+    outbox, topic, reason, event_id)
+  FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = 'parked' AND holds_topic
+  LIMIT 1
+$function$;
+
+COMMENT ON FUNCTION outbox_held_problem(regclass) IS 'Private: part of outbox_status.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- scripts/migration writes the list. It is not a table, because tests truncate tables and a dump can omit their rows.
 -- A signature is the argument types of a routine, or the columns of a table or view.
 CREATE OR REPLACE FUNCTION outbox_installed_objects()
@@ -187,6 +310,7 @@ AS $function$
     ('function', 'outbox_cdc_confirm_reads', 'text, pg_lsn, oid[], pg_lsn[]'),
     ('function', 'outbox_cdc_copy', 'text, text, bigint, bigint[], bigint[], bigint, boolean[], bytea[]'),
     ('function', 'outbox_cdc_delivered', 'regclass, pg_lsn[], bigint[], uuid[]'),
+    ('function', 'outbox_cdc_failed_events', 'text'),
     ('function', 'outbox_cdc_fallback', 'text, text, integer'),
     ('function', 'outbox_cdc_held_aggregates', 'text, bigint, integer'),
     ('function', 'outbox_cdc_held_among', 'text, bigint[]'),
@@ -197,6 +321,7 @@ AS $function$
     ('function', 'outbox_cdc_hold', 'text, uuid, jsonb'),
     ('function', 'outbox_cdc_keep_quarantined', 'text, uuid, jsonb, boolean'),
     ('function', 'outbox_cdc_messages_until', 'text, text, text'),
+    ('function', 'outbox_cdc_parked_event', 'text, bigint'),
     ('function', 'outbox_cdc_probe', 'text, regclass'),
     ('function', 'outbox_cdc_probe_lost', 'text, regclass, text'),
     ('function', 'outbox_cdc_register', 'text, text, boolean, boolean'),
@@ -530,7 +655,10 @@ BEGIN
   END IF;
   PERFORM outbox_home.outbox_note_payloads(outbox, 'polling relay'::text, carries_bytes);
   PERFORM outbox_home.outbox_prune_polled_flags(outbox);
-  PERFORM outbox_home.outbox_advance_waiting_bookmark(outbox);
+  IF registered = 'polling' AND pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', outbox::oid::bigint)) THEN
+    PERFORM outbox_home.outbox_advance_flag_bookmark(outbox, shards, shard) FROM outbox_home.outbox_shards WHERE outbox_table = outbox;
+    PERFORM outbox_home.outbox_advance_waiting_bookmark(outbox);
+  END IF;
   RETURN outbox_home.outbox_relay_problem(outbox);
 END
 $function$;
@@ -540,11 +668,56 @@ COMMENT ON FUNCTION outbox_polling_register(regclass, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- It stops after a page whose rows are all still waiting, and the next call continues behind that page.
+CREATE OR REPLACE FUNCTION outbox_prune_polled_flags(outbox regclass) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
+AS $function$
+DECLARE
+  page CONSTANT integer := 1000;
+  max_pages CONSTANT integer := 300;
+  resumed CONSTANT bigint := outbox_home.outbox_bookmark('polled flags'::text, outbox::oid::text, ''::text, true);
+  after bigint := coalesce(resumed, -9223372036854775807);
+  examined bigint;
+  pruned bigint;
+BEGIN
+  IF NOT pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', outbox::oid::bigint)) THEN
+    RETURN; -- another task is doing it
+  END IF;
+  PERFORM FROM outbox_home.outbox_fallback
+  WHERE outbox_table = outbox AND lsn >= (
+    SELECT min(outbox_home.outbox_first_flag(outbox, shards, shard)) FROM outbox_home.outbox_shards WHERE outbox_table = outbox)
+  ORDER BY lsn LIMIT 1;
+  IF NOT FOUND THEN
+    RETURN;
+  END IF;
+  FOR number IN 1 .. max_pages LOOP
+    EXECUTE format(
+      'WITH page AS (SELECT ctid, position, id FROM %1$s WHERE outbox_table = $1 AND position > $2 ORDER BY position LIMIT $3),
+       pruned AS (
+         DELETE FROM %1$s WHERE ctid = ANY (ARRAY(
+           SELECT ctid FROM page
+           WHERE NOT EXISTS (SELECT FROM %2$s WHERE id = page.id AND position = page.position AND published_at IS NULL OFFSET 0)))
+         RETURNING 1)
+       SELECT count(*), max(position), (SELECT count(*) FROM pruned) FROM page', $name$outbox_home.outbox_fallback$name$, outbox)
+    INTO examined, after, pruned USING outbox, after, page;
+    EXIT WHEN examined < page OR pruned = 0;
+  END LOOP;
+  IF examined = page OR resumed IS NOT NULL THEN
+    PERFORM outbox_home.outbox_set_bookmark('polled flags'::text, outbox::oid::text, ''::text, CASE WHEN examined = page THEN after END::numeric, true);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_prune_polled_flags(regclass) IS 'Private: outbox_prune_flags for a caller that repeats.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- PostgreSQL accepts two routines that differ only in optional arguments, but then rejects calls as ambiguous.
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
-  new_names CONSTANT name[] := '{outbox_advance_waiting_bookmark, outbox_first_waiting, outbox_waiting_basis}';
+  new_names CONSTANT name[] := '{outbox_advance_waiting_bookmark, outbox_cdc_failed_events, outbox_cdc_parked_event, outbox_first_waiting, outbox_waiting_basis}';
   ambiguous text;
 BEGIN
   SET LOCAL search_path = pg_catalog, pg_temp;
@@ -571,8 +744,8 @@ EXECUTE pg_catalog.replace($source$
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
-  new_names CONSTANT name[] := '{outbox_advance_waiting_bookmark, outbox_first_waiting, outbox_waiting_basis}';
-  routines_by_role CONSTANT jsonb := '{"relay": ["outbox_first_waiting"], "poller": ["outbox_first_waiting"], "monitor": ["outbox_first_waiting"], "housekeeper": ["outbox_first_waiting"]}';
+  new_names CONSTANT name[] := '{outbox_advance_waiting_bookmark, outbox_cdc_failed_events, outbox_cdc_parked_event, outbox_first_waiting, outbox_waiting_basis}';
+  routines_by_role CONSTANT jsonb := '{"relay": ["outbox_cdc_failed_events", "outbox_cdc_parked_event", "outbox_first_waiting"], "poller": ["outbox_first_waiting"], "monitor": ["outbox_first_waiting"], "housekeeper": ["outbox_first_waiting"]}';
   -- Whoever may call one of these does the work of that role.
   typical_routine CONSTANT jsonb := '{
     "relay": "outbox_cdc_delivered", "poller": "outbox_polling_register",
@@ -620,3 +793,6 @@ PERFORM pg_catalog.set_config('check_function_bodies', checks_bodies, true);
 END
 $schema$;
 -- scripts/migration has written the lines above.
+
+COMMENT ON COLUMN outbox_status.problem_code IS
+  'The kind of problem, for programs; NULL if there is none. Later versions may add codes. One of not_owned, adoption_unfinished, adoption_trigger_missing, adoption_table_replaced, adoption_table_changed, adoption_updates_held, adoption_nothing_waiting, relay_switching, polled_with_slot, slot_retired, slot_missing, slot_temporary, slot_plugin, slot_invalidated, slot_incomplete, slot_in_repair, slot_undecodable, slot_unproven, publication_missing, publication_name, publication_filter, publication_incomplete, publication_unread, heartbeat_unpublished, probe_lost, rows_missed, held_stranded, topic_held, topic_denied, topic_missing and topic_unavailable.';

@@ -19,7 +19,6 @@ DECLARE
   first_waiting bigint;
 BEGIN
   IF current_setting('transaction_isolation') <> 'read committed'
-    OR NOT pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', outbox::oid::bigint))
     OR EXISTS (SELECT FROM pg_prepared_xacts WHERE database = current_database()) -- its locks change their holder
   THEN
     RETURN;

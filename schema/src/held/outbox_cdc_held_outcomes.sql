@@ -11,10 +11,12 @@ BEGIN
   SET state = CASE outcome WHEN 'refused' THEN 'parked' ELSE outcome END, topic = given.topic, reason = given.reason,
       attempts = attempts + (outcome IN ('parked', 'refused'))::integer, last_at = now(), is_refused = outcome = 'refused',
       first_at = CASE WHEN attempts = 0 THEN now() ELSE first_at END,
-      holds_topic = CASE outcome WHEN 'refused' THEN EXISTS (
+      holds_topic = CASE WHEN outcome <> 'refused' THEN false
+        WHEN held.state = 'parked' THEN held.holds_topic -- an automatic retry has failed
+        ELSE EXISTS (
         SELECT FROM outbox_home.outbox_held AS other
         WHERE other.slot_name = slot AND other.state = 'parked' AND other.is_refused AND other.topic = given.topic
-          AND other.last_at > now() - interval '10 minutes') ELSE false END
+          AND other.last_at > now() - interval '10 minutes') END
   FROM unnest(places, outcomes, topics, reasons) AS given (place, outcome, topic, reason)
   WHERE outcome <> 'delivered' AND (held.slot_name, held.place) = (slot, given.place);
 

@@ -27,8 +27,13 @@ AS $function$
   ) AS waiting (state, text),
   outbox_home.outbox_oldest_held(outbox, waiting.state) AS held
   UNION ALL
+  SELECT reason, format(
+    'Events of %s are held, because a partition of topic "%s" has no leader, or fewer in-sync replicas than min.insync.replicas. They follow in order when it is available.',
+    outbox, topic)
+  FROM outbox_home.outbox_oldest_held(outbox, 'queued'::text) WHERE reason = 'topic_unavailable'
+  UNION ALL
   SELECT 'topic_held', format(
-    'All events of %s for topic "%s" are held, because several have failed with %s. They follow when event %s is retried or discarded.',
+    'All events of %s for topic "%s" are held, because several have failed with %s. They follow when event %s is delivered or discarded.',
     outbox, topic, reason, event_id)
   FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = 'parked' AND holds_topic
   LIMIT 1

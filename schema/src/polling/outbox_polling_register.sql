@@ -14,7 +14,10 @@ BEGIN
   END IF;
   PERFORM outbox_home.outbox_note_payloads(outbox, 'polling relay'::text, carries_bytes);
   PERFORM outbox_home.outbox_prune_polled_flags(outbox);
-  PERFORM outbox_home.outbox_advance_waiting_bookmark(outbox);
+  IF registered = 'polling' AND pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', outbox::oid::bigint)) THEN
+    PERFORM outbox_home.outbox_advance_flag_bookmark(outbox, shards, shard) FROM outbox_home.outbox_shards WHERE outbox_table = outbox;
+    PERFORM outbox_home.outbox_advance_waiting_bookmark(outbox);
+  END IF;
   RETURN outbox_home.outbox_relay_problem(outbox);
 END
 $function$;
@@ -37,6 +40,13 @@ DECLARE
 BEGIN
   IF NOT pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', outbox::oid::bigint)) THEN
     RETURN; -- another task is doing it
+  END IF;
+  PERFORM FROM outbox_home.outbox_fallback
+  WHERE outbox_table = outbox AND lsn >= (
+    SELECT min(outbox_home.outbox_first_flag(outbox, shards, shard)) FROM outbox_home.outbox_shards WHERE outbox_table = outbox)
+  ORDER BY lsn LIMIT 1;
+  IF NOT FOUND THEN
+    RETURN;
   END IF;
   FOR number IN 1 .. max_pages LOOP
     EXECUTE format(

@@ -1,10 +1,16 @@
 package org.outboxconnect.connect;
 
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.delivery.Delivery;
 import org.outboxconnect.relay.internal.engine.Message;
+import org.outboxconnect.relay.internal.engine.Refusal;
 import org.outboxconnect.relay.internal.engine.Sender;
 import org.outboxconnect.relay.store.Event;
 
@@ -23,7 +29,15 @@ record GateSender(Delivery delivery, String table, boolean carriesBytes) impleme
 
   @Override
   public void add(List<Message> messages) {
-    delivery.gate().add(messages.stream().map(this::recordOf).toList());
+    // One answer for each topic, so that no message passes an earlier one.
+    Map<String, Optional<Refusal>> obstacles = new HashMap<>();
+    List<SourceRecord> records = new ArrayList<>(messages.size());
+    for (Message message : messages) {
+      obstacles
+          .computeIfAbsent(message.topic(), delivery::obstacleOf)
+          .ifPresentOrElse(message.receipt()::settle, () -> records.add(recordOf(message)));
+    }
+    delivery.gate().add(records);
   }
 
   private SourceRecord recordOf(Message message) {
@@ -43,6 +57,11 @@ record GateSender(Delivery delivery, String table, boolean carriesBytes) impleme
   @Override
   public boolean admitsTestEvent(Message message) throws InterruptedException {
     return delivery.admitsTestEvent(recordOf(message));
+  }
+
+  @Override
+  public CompletableFuture<Boolean> probe(Message message) {
+    return delivery.probe(recordOf(message));
   }
 
   @Override

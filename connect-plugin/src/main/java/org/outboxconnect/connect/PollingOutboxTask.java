@@ -5,7 +5,6 @@ import static java.util.Objects.requireNonNull;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.connect.errors.ConnectException;
@@ -14,10 +13,12 @@ import org.apache.kafka.connect.source.SourceTask;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.TaskMetrics;
 import org.outboxconnect.connect.internal.delivery.Delivery;
+import org.outboxconnect.connect.internal.delivery.EventSource;
 import org.outboxconnect.connect.internal.delivery.Feedback;
-import org.outboxconnect.connect.internal.delivery.ProducerLink;
 import org.outboxconnect.connect.internal.delivery.RestartChannel;
 import org.outboxconnect.connect.internal.delivery.StoreRestarts;
+import org.outboxconnect.connect.internal.delivery.WorkerSetup;
+import org.outboxconnect.connect.internal.delivery.policy.Observation.Parking;
 import org.outboxconnect.postgresql.internal.PostgresSession;
 import org.outboxconnect.postgresql.internal.PostgresStore;
 import org.outboxconnect.postgresql.internal.Reports;
@@ -47,7 +48,7 @@ public final class PollingOutboxTask extends SourceTask {
   /** Between two attempts to open a session. */
   private static final long PAUSE_MILLIS = 1_000;
 
-  private final ProducerLink.Claim producer = ProducerLink.claimNext();
+  private final WorkerSetup worker = new WorkerSetup();
   private final RelayCounters counters = new RelayCounters();
   private final IdleMarker idleMarker = new IdleMarker(this, this::warnOfRedelivery);
   private final Duration checkInterval;
@@ -102,7 +103,12 @@ public final class PollingOutboxTask extends SourceTask {
   }
 
   private void startDelivery(Map<String, String> settings, Feedback feedback) {
-    delivery = new Delivery(settings, index, context, producer, EventRecord.INSPECTOR, feedback);
+    delivery =
+        worker.start(
+            new WorkerSetup.Task(settings, index, context),
+            EventRecord.INSPECTOR,
+            new Source(),
+            feedback);
     idleMarker.start();
   }
 
@@ -121,26 +127,19 @@ public final class PollingOutboxTask extends SourceTask {
    */
   @Override
   public synchronized @Nullable List<SourceRecord> poll() throws InterruptedException {
-    Delivery started = requireNonNull(delivery);
-    started.reportDropped(dropped -> commitRecord(dropped, null));
     idleMarker.onPoll();
+    List<SourceRecord> records = requireNonNull(delivery).poll();
+    counters.onSent(records.size());
+    return records.isEmpty() ? null : records;
+  }
+
+  private boolean pollEngine() throws InterruptedException {
     try {
       idleMarker.rethrowFailure();
       if (engine == null) {
-        engine = open(started);
+        engine = open(requireNonNull(delivery));
       }
-      List<SourceRecord> records = engine.poll() ? started.gate().release() : List.of();
-      // The gate releases a suspect alone.
-      Optional<Refusal> postponed =
-          records.stream().findFirst().flatMap(started.chain()::postponed);
-      if (postponed.isPresent() && records.size() == 1) {
-        refuse(records.get(0), postponed.get());
-        return null;
-      }
-      counters.onSent(records.size());
-      return records.isEmpty()
-          ? null
-          : started.handOver(records, this::onFatalRefusal, this::onSkip);
+      return engine.poll();
     } catch (StoreException e) {
       closeEngine();
       switch (e.kind()) {
@@ -148,7 +147,7 @@ public final class PollingOutboxTask extends SourceTask {
         case UNUSABLE -> awaitTable(e);
         case PERMANENT -> throw failure(e);
       }
-      return null;
+      return false;
     }
   }
 
@@ -171,44 +170,6 @@ public final class PollingOutboxTask extends SourceTask {
 
   private static ConnectException failure(StoreException cause) {
     return new ConnectException("Cannot relay the outbox: " + cause.getMessage());
-  }
-
-  /**
-   * An exactly-once worker fails the task whatever {@code errors.tolerance} says, so each further
-   * attempt would cost a restart.
-   */
-  private synchronized String onFatalRefusal(SourceRecord record) {
-    if (!toleratesRefusals) {
-      return "[Hint: raise the topic's max.message.bytes (above 1 MiB, also producer.override.max.request.size) and restart the task, or set errors.tolerance=all to park such events]";
-    }
-    try {
-      idleMarker.rethrowFailure();
-      requireNonNull(engine).park(EventRecord.receiptOf(record), Refusal.of(null));
-      return "The event is parked, and the connector restarts the task. [Hint: if this error stays, restart the task]";
-    } catch (StoreException e) {
-      return "The connector restarts the task, which could not park the event: " + e.getMessage();
-    } finally {
-      requireNonNull(delivery).restarts().request();
-    }
-  }
-
-  private void onSkip(SourceRecord record) {
-    refuse(record, requireNonNull(delivery).chain().skipped(record));
-  }
-
-  private void refuse(SourceRecord record, Refusal refusal) {
-    EventRecord.receiptOf(record).settle(refusal);
-    requireNonNull(delivery).settle(record, null);
-  }
-
-  private void parkFailed(SourceRecord record, String cause) {
-    try {
-      idleMarker.rethrowFailure();
-      requireNonNull(engine)
-          .park(EventRecord.receiptOf(record), Refusal.inChain(cause, Refusal.Consequence.PARK));
-    } catch (StoreException e) {
-      LOG.warn("Cannot park the failed event, so the next task sends it again: {}", e.getMessage());
-    }
   }
 
   /** Recreating a table and granting its privileges takes several transactions. */
@@ -244,21 +205,14 @@ public final class PollingOutboxTask extends SourceTask {
    */
   @Override
   public void commitRecord(SourceRecord record, @Nullable RecordMetadata metadata) {
-    Delivery started = requireNonNull(delivery);
-    if (metadata == null && started.isReportedElsewhere(record)) {
-      return;
-    }
-    if (record instanceof EventRecord) {
-      EventRecord.receiptOf(record).settle(metadata == null ? started.refusal(record) : null);
-    }
-    started.settle(record, metadata);
+    requireNonNull(delivery).commitRecord(record, metadata);
   }
 
   @Override
   public void commit() {
     Delivery started = delivery;
     if (started != null) {
-      started.committed();
+      started.commit();
     }
   }
 
@@ -270,15 +224,12 @@ public final class PollingOutboxTask extends SourceTask {
     if (started == null) {
       return;
     }
-    if (toleratesRefusals) {
-      started.restartIfRecordFailedTask(this::parkFailed);
-    }
-    started.close();
+    started.stop();
     if (idleMarker.hasFailed()) {
       closeEngine(); // marking later events would leave only the earlier ones to be resent
     } else if (engine != null) {
       try {
-        engine.finish(!started.restarts().isRequested());
+        engine.finish(!started.hasGivenUp());
       } catch (StoreException e) {
         warnOfRedelivery(e);
       } catch (InterruptedException e) {
@@ -301,5 +252,61 @@ public final class PollingOutboxTask extends SourceTask {
   @Override
   public String version() {
     return PluginVersion.current();
+  }
+
+  /** The engine, as the delivery sees it. */
+  private final class Source implements EventSource {
+
+    @Override
+    public boolean fillGate() throws InterruptedException {
+      return pollEngine();
+    }
+
+    @Override
+    public void settled(
+        SourceRecord record, @Nullable RecordMetadata metadata, @Nullable Refusal refusal) {
+      if (record instanceof EventRecord) {
+        EventRecord.receiptOf(record).settle(refusal);
+      }
+    }
+
+    @Override
+    public boolean resends() {
+      return true;
+    }
+
+    @Override
+    public Parking parkingOf(SourceRecord record) {
+      synchronized (PollingOutboxTask.this) {
+        return engine != null && engine.isParked(EventRecord.receiptOf(record))
+            ? Parking.REPEATED
+            : Parking.TEMPORARY;
+      }
+    }
+
+    @Override
+    public void park(SourceRecord record, String cause, boolean isInChain) {
+      try {
+        idleMarker.rethrowFailure();
+        requireNonNull(engine)
+            .park(
+                EventRecord.receiptOf(record),
+                isInChain ? Refusal.inChain(cause, Refusal.Consequence.PARK) : Refusal.of(null));
+      } catch (StoreException e) {
+        LOG.warn(
+            "Cannot park the failed event, so the next task sends it again: {}", e.getMessage());
+      }
+    }
+
+    /**
+     * An exactly-once worker fails the task whatever {@code errors.tolerance} says, so each further
+     * attempt would cost a restart.
+     */
+    @Override
+    public String remedyAfterRefusal() {
+      return toleratesRefusals
+          ? "The event is parked, and the connector restarts the task. [Hint: if this error stays, restart the task]"
+          : "[Hint: raise the topic's max.message.bytes (above 1 MiB, also producer.override.max.request.size) and restart the task, or set errors.tolerance=all to park such events]";
+    }
   }
 }

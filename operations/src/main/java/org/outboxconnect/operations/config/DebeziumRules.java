@@ -10,6 +10,7 @@ import org.outboxconnect.operations.internal.server.Outbox;
 final class DebeziumRules {
 
   private static final String HEARTBEAT_QUERY = "heartbeat.action.query";
+  private static final long MAX_HEARTBEAT_MILLIS = 20_000;
   private static final Pattern BEAT =
       Pattern.compile("(?i)\\boutbox_beat\\s*\\(\\s*(?:slot\\s*=>\\s*)?(?:'([^']*)')?");
 
@@ -175,6 +176,14 @@ final class DebeziumRules {
     String effect = "while the outbox is idle, the slot retains all WAL of the server";
     Matcher beat = BEAT.matcher(setup.value(HEARTBEAT_QUERY));
     String slot = setup.value("slot.name");
+    String interval = setup.value("heartbeat.interval.ms").strip();
+    if (interval.matches("\\d{1,10}") && Long.parseLong(interval) > MAX_HEARTBEAT_MILLIS) {
+      setup.warn(
+          "heartbeat-slow",
+          "heartbeat.interval.ms",
+          "the status and the monitor measure the delay by heartbeats, so they report a healthy connector as late",
+          "set it to 10000");
+    }
     if (setup.is("heartbeat.interval.ms", "0")) {
       setup.warn(
           "heartbeat-off",

@@ -132,6 +132,7 @@ class OutboxRulesTest {
   @CsvSource({
     "1, ,              EVENTS_PARKED,  outbox_release",
     "0, topic_denied,  PUBLISH_ERRORS, Write on the topic",
+    "0, topic_unavailable, PUBLISH_ERRORS, min.insync.replicas",
     "0, topic_missing, PUBLISH_ERRORS, create the topic",
     "0, topic_held,    PUBLISH_ERRORS, parked list --group",
     "0, held_stranded, NEEDS_REPAIR,   on.violation=park"

@@ -4,16 +4,19 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 import org.outboxconnect.simulation.Schedule.Action;
 
 /**
  * Runs the CDC relay's production classes on one thread, between a database, a worker and a broker
  * in memory. A seed fixes the setup and every step. {@link Ledger} checks the guarantees after each
- * step; when the faults stop, everything has to be delivered, and the tables have to be empty.
+ * step; when the faults stop, everything has to be delivered, and the tables have to be empty. An
+ * operator then resolves only invalid events, and those without an automatic retry.
  */
 final class CdcSimulation {
 
@@ -24,6 +27,7 @@ final class CdcSimulation {
   private static final int MAX_STEPS_TO_DRAIN = 60_000;
 
   private final long seed;
+  private final boolean parks;
   private final Defect defect;
   private final Schedule schedule;
   private final CdcConfig config;
@@ -45,7 +49,7 @@ final class CdcSimulation {
     this.seed = seed;
     this.defect = defect;
     this.schedule = new Schedule(seed);
-    boolean parks = schedule.chance(85);
+    this.parks = schedule.chance(85);
     boolean isExactlyOnce = schedule.chance(30);
     this.config = config(parks, isExactlyOnce);
     this.server =
@@ -62,6 +66,9 @@ final class CdcSimulation {
         "parks: %s, exactly-once: %s, standby: %s, page: %d"
             .formatted(parks, isExactlyOnce, server.standby, pageRows));
     this.writers = new Writers(copies, schedule, ledger, parks);
+    server.retriesParkedEvents = schedule.chance(85);
+    broker.hidesMinInSync = !isExactlyOnce && schedule.chance(30);
+    broker.topicWithLowLimit = worker.hasMetrics && schedule.chance(10) ? "invoice" : null;
     operator.chooseCopyAfter();
     addWork();
     if (seed % SLOT_LOSS_SEEDS == 0) {
@@ -119,7 +126,7 @@ final class CdcSimulation {
     sometimes(15, () -> server.replicate(schedule.between(1, 8)));
     sometimes(15, server::synchronizeSlot);
     sometimes(2, server::checkpoint);
-    sometimes(3, operator::resolveEvent);
+    sometimes(3, schedule.chance(60) ? operator::resolveEvent : operator::resolveEventThatNeedsIt);
     sometimes(3, this::repairTopics);
     sometimes(4, this::recover);
     sometimes(30, operator::continueRecovery);
@@ -154,6 +161,9 @@ final class CdcSimulation {
     inSomeSeeds(40, 3, schedule.noted("end the task's connections", this::disconnect));
     inSomeSeeds(40, 2, () -> breakTopic(Access.DENIED));
     inSomeSeeds(30, 2, () -> breakTopic(Access.MISSING));
+    inSomeSeeds(30, 2, () -> breakTopic(Access.UNAVAILABLE));
+    inSomeSeeds(15, 1, this::denyAllTopics);
+    inSomeSeeds(30, 2, schedule.noted("5 seconds pass", () -> schedule.blockFor(5_000)));
     inSomeSeeds(
         30, 2, () -> worker.chain.set(schedule.oneOf(List.of(MemoryChain.Outage.values()))));
     inSomeSeeds(40, 2, schedule.noted("crash the server", server::crash));
@@ -206,6 +216,12 @@ final class CdcSimulation {
     String topic = schedule.oneOf(Writers.AGGREGATE_TYPES);
     schedule.note("topic " + topic + " is " + access);
     broker.set(topic, access);
+  }
+
+  private void denyAllTopics() {
+    schedule.note("all topics are denied");
+    Writers.AGGREGATE_TYPES.forEach(topic -> broker.set(topic, Access.DENIED));
+    broker.set(new ConnectorModel(config.given()).heartbeatTopic(), Access.DENIED);
   }
 
   private void repairTopics() {
@@ -302,16 +318,34 @@ final class CdcSimulation {
             worker::flushOffsets,
             worker::watch,
             () -> server.replicate(8),
-            operator::resolveEvent,
+            operator::resolveEventThatNeedsIt,
             this::recover,
             this::continueSpill)
         .forEach(work -> actions.add(new Action(1, work)));
-    for (int step = 0;
-        server.slot() == null
-            || server.hasSlotSkipped()
-            || !server.tables().areDrained()
-            || !ledger.outstanding().isEmpty();
-        step++) {
+    if (parks && schedule.chance(20)) {
+      drainBesideUnavailableTopic();
+    }
+    runUntil(
+        () ->
+            server.slot() != null
+                && !server.hasSlotSkipped()
+                && server.tables().areDrained()
+                && ledger.outstanding().isEmpty());
+  }
+
+  private void drainBesideUnavailableTopic() {
+    schedule.note("only topic order stays unavailable");
+    broker.set("order", Access.UNAVAILABLE);
+    writers.commitValidEvent("order");
+    writers.commitValidEvent("invoice");
+    runUntil(
+        () ->
+            ledger.outstanding().stream().allMatch(event -> event.aggregateType().equals("order")));
+    repairTopics();
+  }
+
+  private void runUntil(BooleanSupplier isDone) {
+    for (int step = 0; !isDone.getAsBoolean(); step++) {
       if (step == MAX_STEPS_TO_DRAIN) {
         throw new AssertionError(
             "The relay does not finish, and has not delivered " + ledger.outstanding());

@@ -15,26 +15,37 @@ final class MemoryBroker {
 
   private final Map<String, Access> access = new HashMap<>();
 
+  /** Without DESCRIBE_CONFIGS, an unavailable topic only seems to lack a replica. */
+  boolean hidesMinInSync;
+
+  /** It accepts no batch of several records. Null if there is no such topic. */
+  String topicWithLowLimit;
+
   void set(String topic, Access newAccess) {
     access.put(topic, newAccess);
   }
 
-  /** Returns whether any was denied or missing. */
+  /** Returns whether any was denied, missing or unavailable. */
   boolean repairTopics() {
     boolean wasBroken = !access.isEmpty();
     access.clear();
     return wasBroken;
   }
 
-  boolean isMissing(String topic) {
-    return access.get(topic) == Access.MISSING;
+  boolean is(String topic, Access expected) {
+    return access.get(topic) == expected;
   }
 
   Map<String, TopicFacts> describe(Set<String> topics) {
     Map<String, TopicFacts> facts = new HashMap<>();
-    topics.forEach(
-        topic -> facts.put(topic, new TopicFacts(access.getOrDefault(topic, Access.EXISTS), null)));
+    topics.forEach(topic -> facts.put(topic, describe(topic)));
     return facts;
+  }
+
+  private TopicFacts describe(String topic) {
+    return hidesMinInSync && is(topic, Access.UNAVAILABLE)
+        ? new TopicFacts(Access.EXISTS, null, 2)
+        : new TopicFacts(access.getOrDefault(topic, Access.EXISTS), null);
   }
 
   Optional<Exception> refusal(String topic, Object payload) {

@@ -3,7 +3,7 @@ package org.outboxconnect.simulation;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
-import org.outboxconnect.connect.internal.delivery.Diagnosis.Scope;
+import org.outboxconnect.connect.internal.delivery.policy.Diagnosis;
 
 /** A worker's SMTs and converters. */
 final class MemoryChain {
@@ -16,34 +16,34 @@ final class MemoryChain {
     OF_SMT
   }
 
+  /** False if only the worker knows the plugins, so that every probe passes. */
+  private final boolean canBeCopied;
+
   private Outage outage = Outage.NONE;
-  private boolean hasTaskSeenItWork;
+
+  MemoryChain(boolean canBeCopied) {
+    this.canBeCopied = canBeCopied;
+  }
 
   void set(Outage next) {
     outage = next;
   }
 
-  void startTask() {
-    hasTaskSeenItWork = false;
-  }
-
   boolean passes(SourceRecord record) {
     if (ChangeEvents.isHeartbeat(record)) {
-      hasTaskSeenItWork |= outage != Outage.OF_CONVERTER;
       return outage != Outage.OF_CONVERTER;
     }
-    hasTaskSeenItWork |= outage == Outage.NONE;
     Object row = ChangeInspector.field(record.value(), "after");
     return outage == Outage.NONE
         && !Event.Payload.FAILS_IN_CHAIN.json.equals(ChangeInspector.field(row, "payload"));
   }
 
-  Scope diagnosis() {
-    return outage == Outage.OF_SMT ? Scope.OUTAGE : Scope.UNKNOWN;
-  }
-
-  /** False if no record could pass since the task started. */
-  boolean mayPark() {
-    return hasTaskSeenItWork;
+  Diagnosis diagnose(SourceRecord record) {
+    if (!canBeCopied || passes(record)) {
+      return Diagnosis.UNKNOWN;
+    }
+    return outage == Outage.OF_SMT
+        ? new Diagnosis("ConnectException", Diagnosis.Kind.UNREACHABLE)
+        : new Diagnosis("DataException", Diagnosis.Kind.REPEATED);
   }
 }

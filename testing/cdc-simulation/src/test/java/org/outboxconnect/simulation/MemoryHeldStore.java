@@ -81,6 +81,7 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
               row.topic(),
               row.reason().state(),
               Refusal.NONE,
+              Tables.Failure.NONE,
               row.columns()));
     } else if (mayMove(known.get(), before) && after.held.containsKey(known.get())) {
       after.held.put(sequence, after.held.remove(known.get()).withLsn(row.lsn()));
@@ -127,6 +128,46 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
   }
 
   @Override
+  public boolean canRetry() {
+    return store.server.retriesParkedEvents;
+  }
+
+  @Override
+  public List<Failed> failed() throws SQLException {
+    List<Failed> failed = new ArrayList<>();
+    rows()
+        .forEach(
+            (sequence, row) -> {
+              if (row.refusal() != Refusal.NONE) {
+                failed.add(new Failed(sequence, row.failure().reason(), row.failure().attempts()));
+              }
+            });
+    return failed;
+  }
+
+  @Override
+  public Optional<Row> parked(long sequence) throws SQLException {
+    NavigableMap<Long, HeldRow> rows = rows();
+    return Optional.ofNullable(rows.get(sequence))
+        .filter(row -> row.state() == HeldState.PARKED)
+        .filter(
+            row ->
+                rows.headMap(sequence).values().stream()
+                    .noneMatch(earlier -> earlier.aggregate() == row.aggregate()))
+        .map(
+            row ->
+                new Row(
+                    sequence,
+                    false,
+                    row.aggregate(),
+                    row.topic(),
+                    row.state(),
+                    "public",
+                    "outbox",
+                    row.columns()));
+  }
+
+  @Override
   public void update(List<Update> updates) throws SQLException {
     if (!updates.isEmpty()) {
       store
@@ -150,7 +191,10 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
     store.server.update(
         tables ->
             tables.held.computeIfPresent(
-                sequence, (same, row) -> row.in(HeldState.PARKED, refusal)));
+                sequence,
+                (same, row) ->
+                    row.failedWith(
+                        cause, row.state() == HeldState.PARKED ? row.refusal() : refusal)));
   }
 
   @Override

@@ -4,12 +4,16 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.cdc.SimulatedTask;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
 import org.outboxconnect.connect.internal.cdc.change.Position;
-import org.outboxconnect.connect.internal.delivery.SimulatedDelivery;
+import org.outboxconnect.connect.internal.delivery.ProducerLink;
+import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
 /**
  * A task's producer, and how Connect derives offsets from it. Each topic keeps its order, and an
@@ -39,23 +43,41 @@ final class MemoryProducer {
   private final Schedule schedule;
   private final Ledger ledger;
   private final ChangeInspector inspector;
-  private final SimulatedDelivery delivery;
+  private final ProducerLink link;
   private final boolean isTransactional;
   private final Deque<Sent> records = new ArrayDeque<>();
+  private SimulatedTask task;
+  private int splits;
 
   MemoryProducer(
       MemoryBroker broker,
       Schedule schedule,
       Ledger ledger,
       ChangeInspector inspector,
-      SimulatedDelivery delivery,
+      ProducerLink link,
       boolean isTransactional) {
     this.broker = broker;
     this.schedule = schedule;
     this.ledger = ledger;
     this.inspector = inspector;
-    this.delivery = delivery;
+    this.link = link;
     this.isTransactional = isTransactional;
+  }
+
+  void reportTo(SimulatedTask started) {
+    task = started;
+  }
+
+  String topicOf(SourceRecord record) {
+    return inspector.topic(record);
+  }
+
+  boolean isMissing(SourceRecord record) {
+    return broker.is(topicOf(record), Access.MISSING);
+  }
+
+  boolean isDenied(SourceRecord record) {
+    return broker.is(topicOf(record), Access.DENIED);
   }
 
   void send(SourceRecord record) {
@@ -63,7 +85,7 @@ final class MemoryProducer {
     schedule.note("send " + nameOf(record) + " with offset " + Position.of(record).commitLsn());
   }
 
-  private String nameOf(SourceRecord record) {
+  String nameOf(SourceRecord record) {
     return ChangeEvents.isHeartbeat(record)
         ? "heartbeat"
         : "#" + Event.numberOf(inspector.eventId(record));
@@ -77,16 +99,46 @@ final class MemoryProducer {
     return records.isEmpty();
   }
 
-  boolean isWaitingForTopic() {
-    return records.stream()
-        .anyMatch(sent -> sent.state == State.QUEUED && broker.isMissing(sent.topic));
+  boolean awaitsNothingFromKafka() {
+    State done = isTransactional ? State.APPENDED : State.ACKNOWLEDGED;
+    return records.stream().allMatch(sent -> sent.state == done);
+  }
+
+  double metric(String name) {
+    return switch (name) {
+      case "record-error-total" ->
+          (double) records.stream().filter(sent -> sent.state == State.REFUSED).count();
+      case "batch-split-total" -> splits;
+      case "buffer-available-bytes" -> {
+        // The task's thread reads this while it waits for the outcome of a record.
+        if (schedule.chance(50)) {
+          transmit();
+        }
+        yield 0;
+      }
+      default -> 0;
+    };
   }
 
   /** Lets one topic's next record reach the broker. */
   void transmit() {
     nextOfAnyTopic(State.QUEUED)
-        .filter(sent -> !broker.isMissing(sent.topic))
-        .ifPresent(this::append);
+        .filter(sent -> !broker.is(sent.topic, Access.MISSING))
+        .filter(sent -> !broker.is(sent.topic, Access.UNAVAILABLE))
+        .ifPresent(this::appendUnlessBatchIsTooLarge);
+  }
+
+  /** Before Kafka 4.2, the producer splits such a batch endlessly. */
+  private void appendUnlessBatchIsTooLarge(Sent first) {
+    long batch =
+        records.stream()
+            .filter(sent -> sent.state == State.QUEUED && sent.topic.equals(first.topic))
+            .count();
+    if (batch > 1 && first.topic.equals(broker.topicWithLowLimit)) {
+      splits += 50;
+    } else {
+      append(first);
+    }
   }
 
   private void append(Sent sent) {
@@ -103,9 +155,11 @@ final class MemoryProducer {
     schedule.note(
         "refuse " + nameOf(sent.record) + " with " + refusal.get().getClass().getSimpleName());
     sent.state = State.REFUSED;
-    delivery.refused(refusal.get(), sent.topic);
-    boolean isUnpredictable = !(refusal.get() instanceof RecordTooLargeException);
-    if (isUnpredictable && !isTransactional && !delivery.isAlone()) {
+    link.failed(refusal.get(), sent.topic);
+    boolean isUnpredictable =
+        !(refusal.get() instanceof RecordTooLargeException)
+            && !ChangeEvents.isHeartbeat(sent.record);
+    if (isUnpredictable && !isTransactional && !task.hasRecordAlone()) {
       ledger.refusedUnexpectedly(inspector.eventId(sent.record));
     }
   }
@@ -123,9 +177,14 @@ final class MemoryProducer {
           .ifPresent(
               sent -> {
                 sent.state = State.ACKNOWLEDGED;
-                delivery.acknowledged(sent.record, sent.topic);
+                report(sent);
               });
     }
+  }
+
+  private void report(Sent sent) {
+    task.commitRecord(
+        sent.record, new RecordMetadata(new TopicPartition(sent.topic, 0), 0, 0, 0, 0, 0));
   }
 
   private Optional<Sent> nextOfAnyTopic(State state) {
@@ -154,7 +213,7 @@ final class MemoryProducer {
     for (Sent sent : records) {
       publish(sent);
       sent.state = State.ACKNOWLEDGED;
-      delivery.acknowledged(sent.record, sent.topic);
+      report(sent);
     }
     return takeOffset();
   }

@@ -123,6 +123,9 @@ final class MemoryServer {
     }
   }
 
+  /** False for a schema before V26. */
+  boolean retriesParkedEvents = true;
+
   final Standby standby;
   final MemoryGaps gaps;
 

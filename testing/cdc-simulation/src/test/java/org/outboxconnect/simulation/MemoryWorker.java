@@ -3,8 +3,10 @@ package org.outboxconnect.simulation;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.SourceRecord;
@@ -15,10 +17,16 @@ import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.delivery.SimulatedDelivery;
+import org.outboxconnect.connect.internal.delivery.policy.Diagnosis;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.relay.internal.kafka.TopicFacts;
 
-/** A Connect worker that runs one task after another, and stores their offsets. */
-final class MemoryWorker {
+/**
+ * A Connect worker that runs one task after another, and stores their offsets. A task that Kafka or
+ * the chain has failed stays failed until it has asked for a successor. Only under the policy
+ * {@code fail} does an operator restart it.
+ */
+final class MemoryWorker implements SimulatedDelivery.Worker {
 
   /** Unwinds the calls of a task that has been killed in the middle of them. */
   private static final class Killed extends Error {
@@ -41,31 +49,32 @@ final class MemoryWorker {
     void run() throws InterruptedException;
   }
 
-  /** After this many checks, {@code StallWatch} would restart a task that waits for a topic. */
-  private static final int STALL_CHECKS = 8;
+  private record Delayed(long atNanos, Runnable work) {}
 
-  final MemoryChain chain = new MemoryChain();
+  final MemoryChain chain;
+  final boolean hasMetrics;
 
   private final CdcConfig config;
-  private final ConnectorModel connector;
-  private final ChangeInspector inspector;
+  private final boolean parks;
+  private final MemoryTaskThread.Habits habits;
   private final Supplier<CdcStore> database;
   private final Runnable disconnect;
   private final MemoryBroker broker;
   private final Schedule schedule;
   private final Ledger ledger;
   private final List<SteppedThread> threads = new ArrayList<>();
+  private final List<Delayed> delayed = new ArrayList<>();
   private Position storedOffset = Position.NONE;
-  private String restartRequest;
+  private String restartRequest = "";
   private boolean needsOffsetReset;
-  private SimulatedDelivery delivery;
+  private boolean isFailed;
+  private SimulatedDelivery surroundings;
   private MemoryProducer producer;
+  private MemoryTaskThread thread;
   private SimulatedTask task;
   private boolean interruptsNextBatch;
   private int callsInProgress;
-  private int stalledChecks;
-  private int chainFailures;
-  private SourceRecord failedInChain;
+  private int failures;
 
   /**
    * @param disconnect ends the database connections of a task that is gone
@@ -78,51 +87,78 @@ final class MemoryWorker {
       Schedule schedule,
       Ledger ledger) {
     this.config = config;
-    this.connector = new ConnectorModel(config.given());
-    this.inspector = new ChangeInspector(config.given());
+    this.parks = new ConnectorModel(config.given()).parks();
     this.database = database;
     this.disconnect = disconnect;
     this.broker = broker;
     this.schedule = schedule;
     this.ledger = ledger;
+    this.chain = new MemoryChain(schedule.chance(70));
+    this.hasMetrics = schedule.chance(75);
+    this.habits =
+        new MemoryTaskThread.Habits(
+            schedule.oneOf(List.of(0, 0, 0, 0, 1, 30)), schedule.chance(20), schedule.chance(50));
+    schedule.note(habits + ", metrics: " + hasMetrics);
   }
 
   /** Does what the task's thread does next. */
   void runTaskThread() {
-    if (callsInProgress > 0) {
+    if (callsInProgress > 0 || isFailed) {
       return;
     } else if (task == null) {
       start();
+    } else if (thread.hasBatch()) {
+      run(() -> thread.send(task, surroundings.link));
     } else if (producer.hasFailed()) {
-      stop("Kafka has failed it");
-    } else if (failedInChain != null) {
-      stop("the chain has failed it");
+      fail("Kafka has failed it");
     } else if (config.requiresExactlyOnce() && !producer.isEmpty()) {
       producer
           .commitTransaction()
           .ifPresent(
               offset -> {
-                delivery.endTransaction();
+                task.commitTransaction();
                 store(offset);
               });
+    } else if (interruptsNextBatch) {
+      interruptsNextBatch = false;
+      run(() -> task.pollAndFail(InterruptedPoll::new));
     } else {
-      poll();
+      run(
+          () -> {
+            thread.begin(task.poll());
+            thread.send(task, surroundings.link);
+          });
     }
   }
 
   private void start() {
     schedule.note("start a task");
-    failedInChain = null;
-    chain.startTask();
-    delivery =
-        new SimulatedDelivery(connector, inspector, broker::describe, schedule, restartRequest);
+    Map<String, String> settings = new HashMap<>(config.given());
+    settings.put(SimulatedDelivery.REQUEST_KEY, restartRequest);
+    surroundings = new SimulatedDelivery(this, schedule);
     producer =
         new MemoryProducer(
-            broker, schedule, ledger, inspector, delivery, config.requiresExactlyOnce());
-    task =
-        new SimulatedTask(
-            config, database, () -> storedOffset, this::newThread, schedule, delivery);
-    stalledChecks = 0;
+            broker,
+            schedule,
+            ledger,
+            new ChangeInspector(settings),
+            surroundings.link,
+            config.requiresExactlyOnce());
+    thread = new MemoryTaskThread(habits, chain, producer, schedule);
+    try {
+      task =
+          new SimulatedTask(
+              new CdcConfig(settings),
+              database,
+              () -> storedOffset,
+              this::newThread,
+              schedule,
+              surroundings);
+      producer.reportTo(task);
+    } catch (ConnectException missingTopic) {
+      Ledger.require(!parks, "A task that parks does not start: %s", missingTopic.getMessage());
+      schedule.blockFor(1_000);
+    }
   }
 
   private ExecutorService newThread() {
@@ -131,9 +167,11 @@ final class MemoryWorker {
     return threads.get(threads.size() - 1);
   }
 
-  private void poll() {
+  private void run(TaskCall work) {
     try {
-      call(() -> send(task.poll(this::admit)));
+      call(work);
+    } catch (MemoryTaskThread.Failed failure) {
+      fail(failure.getMessage());
     } catch (Problem.Blocked | InterruptedPoll failure) {
       stop(failure.getMessage());
     } catch (ConnectException failure) {
@@ -145,50 +183,28 @@ final class MemoryWorker {
     }
   }
 
-  private void send(List<SourceRecord> records) {
-    for (SourceRecord record : records) {
-      if (!chain.passes(record)) {
-        schedule.note("the chain fails for " + inspector.eventId(record));
-        failedInChain = record;
-        chainFailures++;
-        return;
-      }
-      producer.send(record);
+  private void fail(String cause) {
+    failures++;
+    // Connect waits for the records in flight, though not for long.
+    for (int left = schedule.oneOf(List.of(0, 20, 20)); left > 0; left--) {
+      transmit();
+      acknowledge();
     }
+    isFailed = parks;
+    stop(cause);
   }
 
-  /** True after every few failures in the chain. */
+  /** True after every few failures. */
   boolean takeLongBackoff() {
-    boolean isLong = chainFailures >= 7;
+    boolean isLong = failures >= 7;
     if (isLong) {
-      chainFailures = 0;
+      failures = 0;
     }
     return isLong;
   }
 
-  private Optional<String> checkChain() {
-    Runnable park =
-        () -> {
-          if (!chain.mayPark()) {
-            throw new AssertionError("An event is parked during an outage");
-          }
-          schedule.note("park it");
-          task.parkRefused(failedInChain, "DataException");
-        };
-    return Optional.ofNullable(failedInChain)
-        .map(record -> delivery.failedInChain(record, chain.diagnosis(), park));
-  }
-
   void interruptNextBatch() {
     interruptsNextBatch = true;
-  }
-
-  private List<SourceRecord> admit(List<SourceRecord> records) {
-    if (interruptsNextBatch && !records.isEmpty()) {
-      interruptsNextBatch = false;
-      throw new InterruptedPoll();
-    }
-    return records;
   }
 
   private void call(TaskCall call) {
@@ -237,23 +253,54 @@ final class MemoryWorker {
     task.commit();
   }
 
-  /** What the task's watchers do once a second. */
+  /** Runs the task's watchers, and delivers its requests. Time passes faster while it waits. */
   void watch() {
-    schedule.blockFor(200);
-    if (task == null || callsInProgress > 0) {
+    schedule.blockFor(isFailed || (task != null && thread.hasBatch()) ? 1_000 : 200);
+    if (callsInProgress > 0) {
       return;
+    } else if (task != null) {
+      int requests = delayed.size();
+      surroundings.runDueJobs();
+      boolean isOnlyRetrying = thread.isRetrying() && producer.awaitsNothingFromKafka();
+      Ledger.require(
+          !isOnlyRetrying || !hasMetrics || delayed.size() == requests,
+          "The task restarts during Connect's retries");
     }
-    if (schedule.chance(30)) {
-      delivery.refreshTopics();
-    }
-    boolean isWaiting = producer.isWaitingForTopic();
-    stalledChecks = isWaiting ? stalledChecks + 1 : 0;
-    Optional<String> request =
-        connector.parks() ? delivery.checkBlocked(isWaiting) : Optional.empty();
-    if (request.isPresent() || stalledChecks > STALL_CHECKS) {
-      restartRequest = request.orElse(null);
-      stop("it waits for a topic");
-    }
+    List<Delayed> due = delayed.stream().filter(each -> each.atNanos <= schedule.nanos()).toList();
+    delayed.removeAll(due);
+    due.forEach(each -> each.work.run());
+  }
+
+  @Override
+  public double metric(String name) {
+    return switch (name) {
+      case "total-records-skipped" -> thread.skippedRecords;
+      case "total-record-errors" -> thread.recordErrors;
+      default -> hasMetrics ? producer.metric(name) : Double.NaN;
+    };
+  }
+
+  @Override
+  public Map<String, TopicFacts> describe(Set<String> topics) {
+    return broker.describe(topics);
+  }
+
+  @Override
+  public Diagnosis diagnose(SourceRecord record) {
+    return chain.diagnose(record);
+  }
+
+  @Override
+  public void schedule(long afterSeconds, Runnable work) {
+    delayed.add(new Delayed(schedule.nanos() + TimeUnit.SECONDS.toNanos(afterSeconds), work));
+  }
+
+  @Override
+  public void restart(String request) {
+    restartRequest = request;
+    isFailed = false;
+    schedule.note("request " + request);
+    stop("the connector restarts it");
   }
 
   /** Ends the task in an orderly way. Its producer may still send some records. */
@@ -266,12 +313,7 @@ final class MemoryWorker {
     threads.clear();
     call(
         () -> {
-          if (connector.parks()) {
-            delivery
-                .checkFailed(task::parkRefused)
-                .or(this::checkChain)
-                .ifPresent(request -> restartRequest = request);
-          }
+          thread.cancelIfBlocked(task, surroundings.link);
           task.stop();
         });
     for (int left = schedule.between(0, 3); left > 0; left--) {
@@ -280,9 +322,11 @@ final class MemoryWorker {
     forgetTask();
   }
 
+  /** Connect also starts the failed tasks of a worker that it has lost. */
   void kill() {
     if (task != null) {
       schedule.note("kill the task");
+      isFailed = false;
       forgetTask();
       if (callsInProgress > 0) {
         throw new Killed();

@@ -1,6 +1,8 @@
 package org.outboxconnect.simulation;
 
 import java.util.List;
+import org.outboxconnect.connect.internal.cdc.store.HeldState;
+import org.outboxconnect.relay.internal.engine.ParkedRetries;
 import org.outboxconnect.simulation.Schedule.Action;
 
 /** Resolves parked events, recovers the slot, clears gaps and changes when writers copy. */
@@ -21,11 +23,27 @@ final class Operator {
     this.ledger = ledger;
   }
 
+  /** Also meddles with events that would have left by themselves. */
   void resolveEvent() {
-    if (commands.stoppedEvents().isEmpty()) {
+    resolveOneOf(commands.stoppedEvents());
+  }
+
+  void resolveEventThatNeedsIt() {
+    resolveOneOf(commands.stoppedEvents().stream().filter(this::needsOperator).toList());
+  }
+
+  private boolean needsOperator(Tables.HeldRow row) {
+    return row.state() == HeldState.PARKED
+        && (!row.columns().texts().contains(Event.Payload.VALID.json)
+            || !server.retriesParkedEvents
+            || row.failure().attempts() > ParkedRetries.MAX_RETRIES);
+  }
+
+  private void resolveOneOf(List<Tables.HeldRow> events) {
+    if (events.isEmpty()) {
       return;
     }
-    String id = schedule.oneOf(commands.stoppedEvents()).id();
+    String id = schedule.oneOf(events).id();
     String event = " #" + Event.numberOf(id);
     schedule.runOneOf(
         List.of(

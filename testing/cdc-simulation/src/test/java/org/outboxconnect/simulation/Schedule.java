@@ -28,6 +28,11 @@ final class Schedule implements Ticker {
   }
 
   @Override
+  public long epochMillis() {
+    return START_MICROS / 1_000 + TimeUnit.NANOSECONDS.toMillis(nanos);
+  }
+
+  @Override
   public long blockFor(long millis) {
     nanos += TimeUnit.MILLISECONDS.toNanos(millis);
     return 0;

@@ -186,6 +186,24 @@ abstract class StoreContractTest {
   }
 
   @Test
+  void should_offer_a_parked_event_for_a_retry_and_count_its_failures() throws Exception {
+    beginSession();
+    HeldStore held = held();
+    held.append(List.of(queued(1, 100, A), queued(2, 200, A), queued(3, 300, B)));
+    held.parkRefused(1, "order", "DataException");
+    held.parkRefused(1, "order", "ConnectException");
+
+    assertThat(held.canRetry()).isTrue();
+    assertThat(held.failed()).containsExactly(new HeldStore.Failed(1, "ConnectException", 2));
+    assertThat(held.operatorChanges(-1).orElseThrow().parkedTopics()).isEmpty();
+    assertThat(held.parked(1).orElseThrow().columns()).isEqualTo(queued(1, 100, A).columns());
+    assertThat(held.parked(3)).as("a queued event").isEmpty();
+
+    held.parkRefused(2, "order", "DataException");
+    assertThat(held.parked(2)).as("behind an earlier event").isEmpty();
+  }
+
+  @Test
   void should_spill_exactly_what_the_slot_would_have_streamed() throws Exception {
     beginSession();
     assertThat(spill()).as("before a connector has offered to send them").isFalse();

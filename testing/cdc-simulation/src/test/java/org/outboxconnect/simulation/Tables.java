@@ -39,23 +39,34 @@ final class Tables {
       String topic,
       HeldState state,
       Refusal refusal,
+      Failure failure,
       HeldStore.Columns columns) {
 
     HeldRow withLsn(long newLsn) {
-      return new HeldRow(id, newLsn, aggregate, topic, state, refusal, columns);
+      return new HeldRow(id, newLsn, aggregate, topic, state, refusal, failure, columns);
     }
 
     HeldRow in(HeldState newState, Refusal newRefusal) {
-      return new HeldRow(id, lsn, aggregate, topic, newState, newRefusal, columns);
+      return new HeldRow(id, lsn, aggregate, topic, newState, newRefusal, Failure.NONE, columns);
+    }
+
+    HeldRow failedWith(String reason, Refusal newRefusal) {
+      Failure next = new Failure(reason, failure.attempts + 1);
+      return new HeldRow(id, lsn, aggregate, topic, HeldState.PARKED, newRefusal, next, columns);
     }
 
     HeldRow withColumns(HeldStore.Columns corrected) {
-      return new HeldRow(id, lsn, aggregate, topic, state, refusal, corrected);
+      return new HeldRow(id, lsn, aggregate, topic, state, refusal, failure, corrected);
     }
 
     boolean isFallbackRow() {
       return lsn == 0;
     }
+  }
+
+  /** Why a held event has failed a task, and how often. */
+  record Failure(String reason, int attempts) {
+    static final Failure NONE = new Failure("", 0);
   }
 
   enum Refusal {

@@ -75,13 +75,12 @@ final class Writers {
 
   /** Only an event that passes tells failing events from an outage. */
   void commitValidEvent() {
+    commitValidEvent(schedule.oneOf(AGGREGATE_TYPES));
+  }
+
+  void commitValidEvent(String type) {
     Event event =
-        new Event(
-            ++lastNumber,
-            schedule.oneOf(AGGREGATE_TYPES),
-            "new" + lastNumber,
-            Event.Mode.RETAINED,
-            Event.Payload.VALID);
+        new Event(++lastNumber, type, "new" + lastNumber, Event.Mode.RETAINED, Event.Payload.VALID);
     MemoryServer.Transaction transaction = server.begin();
     transaction.write(event, server.slot() == null);
     ledger.committed(transaction.commit());

@@ -12,6 +12,7 @@ import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.postgres.Failures;
 import org.outboxconnect.connect.internal.delivery.Receipt;
+import org.outboxconnect.connect.internal.delivery.policy.Observation;
 import org.outboxconnect.relay.internal.engine.Ticker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -146,6 +147,11 @@ final class Relay {
     if (current != null) {
       current.commit();
     }
+  }
+
+  Observation.Parking parkingOf(SourceRecord record) {
+    Session current = session;
+    return current == null ? Observation.Parking.FINAL : current.parkingOf(record);
   }
 
   /** Parks a record that has failed the task. Without a session, the next task fails again. */

@@ -29,6 +29,7 @@ import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
 import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.connect.internal.delivery.Receipt;
+import org.outboxconnect.connect.internal.delivery.policy.Observation;
 import org.outboxconnect.contract.internal.postgresql.PgOutput;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -199,6 +200,10 @@ final class Session implements AutoCloseable {
 
   private void deleteFallbackRows() throws SQLException {
     progress.fallbackRows.add(fallback.deleteDelivered(progress.flags));
+  }
+
+  Observation.Parking parkingOf(SourceRecord record) {
+    return holding == null ? Observation.Parking.FINAL : holding.parkingOf(record);
   }
 
   /** Call it only before {@link #close}. */

@@ -4,8 +4,6 @@ import java.util.AbstractList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
-import java.util.function.IntConsumer;
-import java.util.function.Predicate;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.internal.engine.Refusal;
@@ -17,29 +15,32 @@ import org.outboxconnect.relay.internal.engine.Refusal;
  */
 final class Batch extends AbstractList<SourceRecord> {
 
+  /** Is told on the task's thread how far Connect has got. It can throw to fail the task. */
+  interface Follower {
+    void recordBegins();
+
+    Next recordEnds(SourceRecord record);
+
+    /** The batch ends early, and Connect does not get its last records. */
+    void recordsAreLeft(int count);
+
+    void batchEnds();
+  }
+
+  enum Next {
+    CONTINUE,
+    END_BATCH
+  }
+
   private final List<SourceRecord> records;
-  private final Predicate<SourceRecord> endsAfter;
-  private final Runnable afterSend;
-  private final IntConsumer takeBack;
+  private final Follower follower;
   private volatile @Nullable SourceRecord current;
   private volatile @Nullable Refusal refusal;
-  private boolean split;
+  private boolean isSplit;
 
-  /**
-   * @param endsAfter gets each record that Connect has got past, and can throw
-   * @param afterSend runs after the last record was sent, as the task's only chance to throw its
-   *     own error for a failed send
-   * @param takeBack gets the number of records that are left if the batch ends early
-   */
-  Batch(
-      List<SourceRecord> records,
-      Predicate<SourceRecord> endsAfter,
-      Runnable afterSend,
-      IntConsumer takeBack) {
-    this.endsAfter = endsAfter;
+  Batch(List<SourceRecord> records, Follower follower) {
     this.records = records;
-    this.afterSend = afterSend;
-    this.takeBack = takeBack;
+    this.follower = follower;
   }
 
   /**
@@ -50,11 +51,9 @@ final class Batch extends AbstractList<SourceRecord> {
     refusal = latest;
   }
 
-  /** Whether Connect has interrupted the batch since the previous call. */
-  boolean wasSplit() {
-    boolean was = split;
-    split = false;
-    return was;
+  /** Whether Connect has interrupted the batch. */
+  boolean isSplit() {
+    return isSplit;
   }
 
   /** The record that Connect has taken and not got past. */
@@ -76,7 +75,7 @@ final class Batch extends AbstractList<SourceRecord> {
   @Override
   public List<SourceRecord> subList(int from, int to) {
     current = null;
-    split = true;
+    isSplit = true;
     return new AbstractList<>() {
       @Override
       public SourceRecord get(int index) {
@@ -114,14 +113,15 @@ final class Batch extends AbstractList<SourceRecord> {
         WriterTrace.leave();
         Refusal latest = refusal;
         SourceRecord last = current;
-        if ((last != null && endsAfter.test(last)) || (latest != null && latest.isOutage())) {
-          takeBack.accept(to - taken);
+        Next next = last == null ? Next.CONTINUE : follower.recordEnds(last);
+        if (next == Next.END_BATCH || (latest != null && latest.isOutage())) {
+          follower.recordsAreLeft(to - taken);
           taken = to;
         }
         if (taken < to) {
           return true;
         }
-        afterSend.run();
+        follower.batchEnds();
         current = null;
         return false;
       }
@@ -132,6 +132,7 @@ final class Batch extends AbstractList<SourceRecord> {
           throw new NoSuchElementException();
         }
         SourceRecord record = records.get(taken++);
+        follower.recordBegins();
         current = record;
         return record;
       }

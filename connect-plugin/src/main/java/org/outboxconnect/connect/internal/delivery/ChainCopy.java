@@ -1,22 +1,14 @@
 package org.outboxconnect.connect.internal.delivery;
 
-import java.io.InterruptedIOException;
-import java.net.SocketException;
-import java.net.UnknownHostException;
-import java.net.http.HttpTimeoutException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.Headers;
-import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.header.Header;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.storage.Converter;
@@ -25,35 +17,19 @@ import org.apache.kafka.connect.storage.SimpleHeaderConverter;
 import org.apache.kafka.connect.transforms.Transformation;
 import org.apache.kafka.connect.transforms.predicates.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.connect.internal.delivery.Diagnosis.Scope;
-import org.outboxconnect.contract.internal.Causes;
-import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.Plugin;
-import org.outboxconnect.smt.internal.row.GuardHost;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repeats a failure in new instances of a connector's SMTs and converters, because Connect does not
- * show a task their exceptions. It sends nothing. A converter that only the worker's properties
- * name is unknown to the task, and is left out.
+ * New instances of a connector's SMTs and converters. Connect does not show a task their
+ * exceptions, and a real retry can fail the task. It sends nothing. A converter that only the
+ * worker's properties name is unknown to the task, and is left out.
  */
 final class ChainCopy implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ChainCopy.class);
-  private static final long MAX_MILLIS = 10_000;
-
-  private static final List<Class<?>> OUTAGES =
-      List.of(
-          SocketException.class,
-          UnknownHostException.class,
-          InterruptedIOException.class,
-          HttpTimeoutException.class,
-          TimeoutException.class,
-          RetriableException.class,
-          org.apache.kafka.common.errors.RetriableException.class,
-          LinkageError.class);
 
   /** Returns null for a record that it drops. */
   private interface Step extends BiFunction<SourceRecord, Headers, @Nullable SourceRecord> {}
@@ -62,62 +38,11 @@ final class ChainCopy implements AutoCloseable {
   private final List<Object> plugins = new ArrayList<>();
   private final List<Step> steps = new ArrayList<>();
 
-  private ChainCopy(ConnectorModel connector) {
+  ChainCopy(ConnectorModel connector) {
     this.connector = connector;
   }
 
-  /**
-   * Blocks for at most ten seconds.
-   *
-   * @param delivered an event that has passed the chain before
-   */
-  static Diagnosis diagnose(
-      ConnectorModel connector,
-      EventInspector inspector,
-      SourceRecord failed,
-      @Nullable SourceRecord delivered) {
-    boolean isSameTopic =
-        delivered != null && inspector.topic(delivered).equals(inspector.topic(failed));
-    var result = new AtomicReference<>(new Diagnosis("TimeoutException", Scope.OUTAGE));
-    Runnable repeat =
-        () -> {
-          GuardHost.setForThread(new GuardHost(true, row -> {}, ""));
-          try (ChainCopy copy = new ChainCopy(connector)) {
-            copy.configure();
-            result.set(copy.compare(failed, delivered, isSameTopic));
-          } catch (Exception | LinkageError e) {
-            LOG.warn("Cannot copy the SMTs and converters to name a failure: {}", causeOf(e));
-            result.set(isOutage(e) ? new Diagnosis(causeOf(e), Scope.OUTAGE) : Diagnosis.UNKNOWN);
-          }
-        };
-    Daemons.runAndWait("outbox-diagnosis", repeat, MAX_MILLIS);
-    return Objects.requireNonNull(result.get());
-  }
-
-  private Diagnosis compare(
-      SourceRecord failed, @Nullable SourceRecord delivered, boolean isSameTopic) {
-    // In this order, so that the end of an outage cannot look like the event's fault.
-    boolean othersFail = delivered != null && failureOf(delivered).isPresent();
-    // Twice, because a plugin can hide a broken connection behind an exception of its own.
-    Throwable error = failureOf(failed).flatMap(first -> failureOf(failed)).orElse(null);
-    if (error == null) {
-      return Diagnosis.UNKNOWN;
-    } else if (othersFail || (isOutage(error) && !isSameTopic)) {
-      return new Diagnosis(causeOf(error), Scope.OUTAGE);
-    }
-    boolean isProven = delivered != null && !isOutage(error);
-    return new Diagnosis(causeOf(error), isProven ? Scope.EVENT : Scope.UNKNOWN);
-  }
-
-  private static boolean isOutage(Throwable error) {
-    return Causes.of(error).anyMatch(e -> OUTAGES.stream().anyMatch(type -> type.isInstance(e)));
-  }
-
-  private static String causeOf(Throwable error) {
-    return Diagnosis.nameOf(Causes.root(error));
-  }
-
-  private Optional<Throwable> failureOf(SourceRecord given) {
+  Optional<Throwable> failureOf(SourceRecord given) {
     Headers headers = new ProducerRecord<>("", "").headers();
     try {
       SourceRecord record = given;
@@ -130,7 +55,7 @@ final class ChainCopy implements AutoCloseable {
     }
   }
 
-  private void configure() throws ReflectiveOperationException {
+  void configure() throws ReflectiveOperationException {
     for (Plugin smt : connector.transforms()) {
       addSmt(smt);
     }
@@ -229,7 +154,7 @@ final class ChainCopy implements AutoCloseable {
           enter(open).close();
         }
       } catch (Exception e) {
-        LOG.debug("Cannot close the copy of {}: {}", plugin.getClass(), causeOf(e));
+        LOG.debug("Cannot close the copy of {}: {}", plugin.getClass(), e.getClass().getName());
       }
     }
   }

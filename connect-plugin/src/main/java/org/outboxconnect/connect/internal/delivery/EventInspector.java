@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.delivery.policy.Suspects;
 
 /** Describes a relay's records as they are before the SMTs. */
 public interface EventInspector {
@@ -26,6 +27,11 @@ public interface EventInspector {
 
   /** For messages. */
   String eventId(SourceRecord record);
+
+  /** For the policy. */
+  default Suspects.Event nameOf(SourceRecord record) {
+    return new Suspects.Event(topic(record), eventId(record));
+  }
 
   /** For messages. */
   default String describe(SourceRecord record) {

@@ -18,7 +18,7 @@ public final class Feedback {
   private final Consumer<RestartRequest> restarts;
   private final AtomicLong refusals = new AtomicLong();
 
-  private Feedback(
+  Feedback(
       Consumer<String> errors,
       Consumer<@Nullable String> quarantined,
       Runnable write,

@@ -1,14 +1,12 @@
 package org.outboxconnect.connect.internal.delivery;
 
 import java.util.Map;
-import java.util.Set;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.internal.engine.Refusal;
 import org.outboxconnect.relay.internal.kafka.TopicAdmin;
-import org.outboxconnect.relay.internal.kafka.TopicFacts;
 
 /**
  * What {@code OutboxInterceptor} learns from a task's producer. Connect gives a task no access to
@@ -22,12 +20,12 @@ public final class ProducerLink implements AutoCloseable {
   private static final ThreadLocal<@Nullable Exception> LAST_ERROR = new ThreadLocal<>();
 
   /** A task's claim on the next producer that is created on the thread of its constructor. */
-  public static final class Claim {
+  static final class Claim {
     private volatile @Nullable ProducerLink link;
 
     private Claim() {}
 
-    /** Ask when the task starts. Null if its producer has no {@code OutboxInterceptor}. */
+    /** Null until the task starts, and if its producer has no {@code OutboxInterceptor}. */
     @Nullable ProducerLink link() {
       return link;
     }
@@ -41,7 +39,7 @@ public final class ProducerLink implements AutoCloseable {
   private final String clientId;
   private final TopicAdmin topics;
   private final boolean compresses;
-  private boolean hasSent;
+  private volatile boolean hasSent;
   private volatile boolean isClosed;
   private volatile @Nullable String lastTopic;
   private volatile @Nullable Refused refused;
@@ -55,8 +53,7 @@ public final class ProducerLink implements AutoCloseable {
     topics = new TopicAdmin(producerSettings, clientId);
   }
 
-  /** Call it in a task's constructor. */
-  public static Claim claimNext() {
+  static Claim claimNext() {
     Claim claim = new Claim();
     OPEN_CLAIM.set(claim);
     return claim;
@@ -79,52 +76,45 @@ public final class ProducerLink implements AutoCloseable {
     hasSent = true;
   }
 
-  /** Whether a record has reached the producer since the previous call. For the task's thread. */
-  boolean takeSent() {
-    boolean was = hasSent;
+  void recordBegins() {
     hasSent = false;
-    return was;
   }
 
-  /** Asks Kafka about the topic of the last record. Without an answer, it is not missing. */
-  boolean isLastTopicMissing() {
-    String topic = lastTopic;
-    return topic != null && ask(topic) == TopicFacts.Access.MISSING;
+  /** Whether the record that Connect has taken last has reached the producer. */
+  boolean hasSentRecord() {
+    return hasSent;
   }
 
-  TopicFacts.Access ask(String topic) {
-    try {
-      return topics.facts(Set.of(topic)).getOrDefault(topic, TopicFacts.UNKNOWN).access();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return TopicFacts.Access.UNKNOWN;
-    }
+  /** The topic of the last record that has reached the producer. */
+  @Nullable String lastTopic() {
+    return lastTopic;
   }
 
   /** Takes the error of a send, on the thread that runs the send's callback. */
   public void failed(Exception error, @Nullable String topic) {
+    Unexplained waiting = unexplained;
+    if (waiting != null && waiting.thread.equals(Thread.currentThread())) {
+      unexplained = null;
+      waiting.refusal.explain(error);
+      return;
+    }
     if (topic != null
         && refused == null
         && (error instanceof TopicAuthorizationException || !Refusal.of(error).isOutage())) {
       refused = new Refused(topic, Refusal.of(error));
     }
-    Unexplained waiting = unexplained;
-    if (waiting != null && waiting.thread.equals(Thread.currentThread())) {
-      unexplained = null;
-      waiting.refusal.explain(error);
-    } else {
-      LAST_ERROR.set(error);
-      unreported = error;
-    }
+    LAST_ERROR.set(error);
+    unreported = error;
   }
 
   /**
-   * Call it from {@code commitRecord}. The producer's thread calls interceptors before the
-   * callback. If {@code send} itself fails, it calls them afterwards.
+   * Takes the error that {@code commitRecord} is about. The producer's thread calls interceptors
+   * before the callback. If {@code send} itself fails, it calls them afterwards.
    */
-  Refusal refusal(boolean isTaskThread) {
+  Refusal takeRefusal(boolean isTaskThread) {
     if (!isTaskThread) {
       unreported = null;
+      refused = null;
       return Refusal.of(LAST_ERROR.get());
     }
     Refusal refusal = new Refusal(false); // stays unexplained if an SMT dropped the record
@@ -132,9 +122,8 @@ public final class ProducerLink implements AutoCloseable {
     return refusal;
   }
 
-  /** Call it before each batch: its errors do not explain records that were dropped earlier. */
-  void beginBatch() {
-    hasSent = false;
+  /** The errors of a new batch do not explain records that were dropped earlier. */
+  void batchBegins() {
     unexplained = null;
   }
 
@@ -151,7 +140,7 @@ public final class ProducerLink implements AutoCloseable {
         && Refusal.of(error).isOutage();
   }
 
-  /** The first one. The other records of its batch fail with errors of their own. */
+  /** The first that fails the task. The other records of its batch have errors of their own. */
   @Nullable Refused refused() {
     return refused;
   }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * setting.
  *
  * @param atMillis makes each request a new configuration, which is what restarts a task
- * @param topics the stalled ones, separated by commas
+ * @param topics items that are separated by commas; see {@link HistoryText}
  * @param windows the most bytes in flight, by topic
  */
 record RestartRequest(Reason reason, long atMillis, String topics, Map<String, Long> windows) {
@@ -22,7 +22,7 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
   static final RestartRequest NONE = new RestartRequest(Reason.NEW_PRODUCER, 0, "", Map.of());
 
   /** A notification has at most 8,000 bytes. */
-  private static final int MAX_WINDOW_CHARACTERS = 6_000;
+  private static final int MAX_WINDOW_CHARACTERS = 3_500;
 
   /** Without a dollar sign, which Connect would hand to a config provider. */
   private static final Pattern FORM =
@@ -31,19 +31,14 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
 
   private static final Pattern WINDOW = Pattern.compile("([\\w.-]+)=(\\d{1,9})");
 
+  /** Tasks write only the first two. The others are those of 0.6.0 and earlier. */
   enum Reason {
-    /** The producer splits batches endlessly, or its transaction has failed. */
     NEW_PRODUCER,
-    /** Kafka is reachable, and does not acknowledge. */
+    METRICS,
     STALLED,
-    /** The successor is to hold the topic or to fail, which this task's blocked thread cannot. */
     MISSING_TOPIC,
-    /** The topic has refused one of several records, which the successor is to find. */
     REFUSED,
-    /** A record has failed before it reached Kafka. In place of topics, it has {@link Suspects}. */
-    FAILED,
-    /** The producer's metrics have disappeared. */
-    METRICS
+    FAILED
   }
 
   /** Returns {@link #NONE} for anything but the result of {@link #text}. */
@@ -79,10 +74,5 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
         + " "
         + list.substring(0, list.lastIndexOf(',', MAX_WINDOW_CHARACTERS) + 1)
         + ";";
-  }
-
-  /** The setting stays until the connector restarts, so a reason counts only for a while. */
-  boolean isRecent(Reason expected, long nowMillis, long maxAgeMillis) {
-    return reason == expected && nowMillis - atMillis < maxAgeMillis;
   }
 }

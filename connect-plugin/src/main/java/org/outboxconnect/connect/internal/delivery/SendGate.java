@@ -17,6 +17,7 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.delivery.TopicLimits.Shape;
+import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
  * A queue between the records that a task has read and those that it returns from {@code poll}.
@@ -39,6 +40,9 @@ public final class SendGate {
     /** How many records were added before it. */
     final long number;
 
+    /** The number of the poll that has released it. */
+    long poll;
+
     boolean settled;
 
     Entry(SourceRecord record, long number, Shape shape) {
@@ -52,6 +56,7 @@ public final class SendGate {
   private final TopicLimits limits;
   private final Set<String> quarantineTopics;
   private final boolean enabled;
+  private final Ticker ticker;
 
   private final Deque<Entry> waiting = new ArrayDeque<>();
 
@@ -76,7 +81,9 @@ public final class SendGate {
       EventInspector inspector,
       Map<String, Long> windows,
       Set<String> quarantineTopics,
-      boolean enabled) {
+      boolean enabled,
+      Ticker ticker) {
+    this.ticker = ticker;
     this.inspector = inspector;
     this.limits = new TopicLimits(windows);
     this.quarantineTopics = quarantineTopics;
@@ -84,13 +91,14 @@ public final class SendGate {
   }
 
   /** See {@link TopicLimits#assumeNothing}. */
-  synchronized void assumeNothing(TopicWatch facts, String refusing) {
-    limits.assumeNothing(facts, refusing);
+  synchronized void assumeNothing(TopicWatch facts) {
+    limits.assumeNothing(facts);
   }
 
-  /** Also sends these records alone. */
-  synchronized void isolate(Suspects suspects) {
-    isSuspect = suspects::contains;
+  /** Also sends these records alone, and the next ones of topics that have refused a record. */
+  synchronized void isolate(Predicate<SourceRecord> suspects, List<String> refusingTopics) {
+    isSuspect = suspects;
+    limits.distrust(refusingTopics);
   }
 
   /** Appends records to the queue. The caller must not change the list afterwards. */
@@ -126,7 +134,7 @@ public final class SendGate {
   }
 
   /**
-   * Call it at the start of each poll.
+   * Begins the next poll.
    *
    * @return the records that are still in flight although their transaction has ended
    */
@@ -151,14 +159,15 @@ public final class SendGate {
   }
 
   /** Takes the records that can be sent now from the head of the queue. */
-  public synchronized List<SourceRecord> release() {
+  synchronized List<SourceRecord> release() {
     // The end of the first poll shows whether the worker uses transactions.
     boolean isLimited = enabled && (transactional || polls == 1);
-    long maxBytes = isLimited ? budget.bytes(System.nanoTime()) : Long.MAX_VALUE;
+    long maxBytes = isLimited ? budget.bytes(ticker.nanos()) : Long.MAX_VALUE;
     long bytes = 0;
     List<SourceRecord> records = new ArrayList<>();
     while (alone == null && bytes < maxBytes && mayReleaseFirst()) {
       Entry entry = waiting.removeFirst();
+      entry.poll = polls;
       records.add(entry.record);
       bytes += entry.shape.size() + OVERHEAD;
       alone = enabled && inFlight.isEmpty() && isDoubtful(entry) ? entry : null;
@@ -200,7 +209,7 @@ public final class SendGate {
   }
 
   /**
-   * Call it from {@code commitRecord}.
+   * Ends a record's time in flight.
    *
    * @param metadata null if Kafka refused the record, or an SMT dropped it
    */
@@ -222,16 +231,16 @@ public final class SendGate {
   }
 
   /** Whether the record was released, and is not settled. */
-  public synchronized boolean isInFlight(SourceRecord record) {
+  synchronized boolean isInFlight(SourceRecord record) {
     return byRecord.containsKey(record);
   }
 
-  /** Call it after a refusal: the topic's limit may have been lowered. */
+  /** Forgets what a topic has accepted, because its limit may have been lowered. */
   public synchronized void forgetAcceptedSize(String topic) {
     limits.forgetAccepted(topic);
   }
 
-  /** Call it when an exactly-once worker has committed a transaction. */
+  /** Notes that an exactly-once worker has committed a transaction. */
   synchronized void endTransaction() {
     transactionEnded = true;
   }
@@ -249,6 +258,10 @@ public final class SendGate {
   /** The first of the records in flight, unless the gate is disabled. */
   synchronized @Nullable SourceRecord oldest() {
     return inFlight.isEmpty() || !enabled ? null : inFlight.getFirst().record;
+  }
+
+  synchronized boolean isOldestOfLastPoll() {
+    return !inFlight.isEmpty() && inFlight.getFirst().poll == polls;
   }
 
   /** Whether Connect may still owe the outcome of dropped records. */

@@ -1,6 +1,7 @@
 package org.outboxconnect.connect.internal.delivery;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
@@ -49,8 +50,10 @@ final class TopicLimits {
   private final Map<String, Accepted> accepted = new HashMap<>();
   private final Map<String, Long> windowUsed = new HashMap<>();
   private volatile @Nullable TopicWatch watch;
-  private String suspectTopic = "";
-  private int suspects;
+  private volatile boolean hasRefusingTopics;
+
+  /** How many more records of a topic are sent alone. */
+  private final Map<String, Integer> refusing = new HashMap<>();
 
   /**
    * @param windows the most bytes in flight, by topic
@@ -59,15 +62,15 @@ final class TopicLimits {
     this.windows = windows;
   }
 
-  /**
-   * Assumes nothing about any topic, so that a task which parks can always name the culprit.
-   *
-   * @param refusing a topic that has refused one of several records in flight, or empty
-   */
-  void assumeNothing(TopicWatch facts, String refusing) {
+  /** Assumes nothing about any topic, so that a task which parks can always name the culprit. */
+  void assumeNothing(TopicWatch facts) {
     watch = facts;
-    suspectTopic = refusing;
-    suspects = SUSPECTS;
+  }
+
+  /** These topics have refused one of several records in flight, which has yet to be found. */
+  void distrust(List<String> topics) {
+    topics.forEach(topic -> refusing.put(topic, SUSPECTS));
+    hasRefusingTopics = !topics.isEmpty();
   }
 
   /** Thread-safe. */
@@ -77,7 +80,12 @@ final class TopicLimits {
     Long timestamp = inspector.timestamp(record);
     long age = timestamp == null ? 0 : System.currentTimeMillis() - timestamp;
     boolean matters =
-        watch != null || size > SMALL || isKeyless || timestamp != null || !windows.isEmpty();
+        watch != null
+            || hasRefusingTopics
+            || size > SMALL
+            || isKeyless
+            || timestamp != null
+            || !windows.isEmpty();
     return new Shape(matters ? inspector.topic(record) : null, size, isKeyless, age);
   }
 
@@ -89,11 +97,13 @@ final class TopicLimits {
     }
     Accepted so = accepted.getOrDefault(topic, NOTHING);
     TopicWatch facts = watch;
-    if (shape.size > Math.max(SMALL, so.size) || (shape.isKeyless && !so.keyless)) {
+    if (shape.size > Math.max(SMALL, so.size)
+        || (shape.isKeyless && !so.keyless)
+        || refusing.containsKey(topic)) {
       return true;
     } else if (facts == null) {
       return isUnusualTime(shape, so);
-    } else if (so == NOTHING || (suspects > 0 && topic.equals(suspectTopic))) {
+    } else if (so == NOTHING) {
       return true;
     }
     Settings settings = facts.settings(topic);
@@ -111,7 +121,7 @@ final class TopicLimits {
     return Math.abs(shape.ageMillis) > Math.max(RECENT_MILLIS, 2 * proven);
   }
 
-  /** Call it for a record that was sent alone. */
+  /** Learns from a record that was sent alone. */
   void accepted(Shape shape) {
     if (shape.topic == null) {
       return;
@@ -123,7 +133,7 @@ final class TopicLimits {
     so.keyless |= shape.isKeyless;
     so.ageMillis = Math.max(so.ageMillis, shape.ageMillis);
     so.leadMillis = Math.max(so.leadMillis, -shape.ageMillis);
-    suspects -= suspects > 0 && shape.topic.equals(suspectTopic) ? 1 : 0;
+    refusing.computeIfPresent(shape.topic, (topic, left) -> left > 1 ? left - 1 : null);
   }
 
   void forgetAccepted(String topic) {

@@ -2,15 +2,18 @@ package org.outboxconnect.connect.internal.delivery;
 
 import java.util.Collection;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.delivery.policy.History;
 import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.contract.internal.Utf8;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.records.internal.guard.ExistingTopics;
 import org.outboxconnect.records.internal.guard.Rule;
 import org.outboxconnect.records.internal.guard.Violation;
@@ -37,7 +40,15 @@ public final class TopicWatch implements ExistingTopics.Source {
   /** The most by which the worker's clock is assumed to differ from the broker's. */
   private static final long SKEW_MILLIS = 60_000;
 
-  private record Known(TopicFacts facts, long askedNanos, boolean hasExisted) {}
+  /** How long a stall stands in for {@code min.insync.replicas}, which an operator may lower. */
+  private static final long STALL_EVIDENCE_MILLIS = 300_000;
+
+  /**
+   * Kafka's last answer.
+   *
+   * @param access what the task concludes from that answer, the previous one and the history
+   */
+  private record Known(TopicFacts facts, Access access, long askedNanos, boolean hasExisted) {}
 
   /** Asks Kafka with the producer's login. */
   interface Describer {
@@ -45,7 +56,9 @@ public final class TopicWatch implements ExistingTopics.Source {
     Map<String, TopicFacts> facts(Set<String> topics) throws InterruptedException;
   }
 
-  private final ExistingTopics.Source admin;
+  private final @Nullable ProducerLink link;
+  private final History history;
+  private final Deliveries deliveries;
   private final Describer describer;
   private final Ticker ticker;
   private final boolean predicts;
@@ -60,22 +73,23 @@ public final class TopicWatch implements ExistingTopics.Source {
   /**
    * Does not connect yet.
    *
-   * @param predicts whether records reach the producer as the rules see them
-   * @param onChange gets each topic whose facts have changed
+   * @param onChange gets each topic whose settings or access have changed
    */
   TopicWatch(
-      ProducerLink link,
-      Describer describer,
-      Ticker ticker,
-      boolean predicts,
+      ConnectorModel connector,
+      Surroundings outside,
+      History history,
+      Deliveries deliveries,
       Consumer<String> onChange) {
-    this.describer = describer;
-    this.ticker = ticker;
+    this.link = outside.worker().link;
+    this.describer = outside.describer();
+    this.ticker = outside.ticker();
+    this.history = history;
+    this.deliveries = deliveries;
     this.expiredNanos = ticker.nanos();
     this.silentUntilNanos = ticker.nanos();
-    this.admin = link.topics();
-    this.compresses = link.compresses();
-    this.predicts = predicts;
+    this.compresses = link != null && link.compresses();
+    this.predicts = !connector.isPolling() && connector.isPredictable();
     this.onChange = onChange;
   }
 
@@ -83,7 +97,7 @@ public final class TopicWatch implements ExistingTopics.Source {
    * A missing topic counts as such only after {@link #notCreated}, because a send may create it.
    */
   public Access access(String topic) {
-    Access access = facts(topic).access();
+    Access access = known(topic).access;
     return access == Access.MISSING && !notCreated.contains(topic) ? Access.UNKNOWN : access;
   }
 
@@ -92,30 +106,31 @@ public final class TopicWatch implements ExistingTopics.Source {
     notCreated.addAll(topics);
   }
 
-  /** How often a topic has stopped being denied or missing. */
+  /** How often a topic has stopped being denied, missing or unavailable. */
   public long returns() {
     return returns.get();
   }
 
-  /** Call it when an operator may have changed a topic. */
+  /** Distrusts the earlier answers, because an operator may have changed a topic. */
   public void expire() {
     expiredNanos = ticker.nanos();
   }
 
   @Override
   public Set<String> names() {
-    return admin.names();
+    return link == null ? Set.of() : link.topics().names();
   }
 
   @Override
   public boolean lacksPartition(String topic, int partition) {
-    return admin.lacksPartition(topic, partition);
+    return link != null && link.topics().lacksPartition(topic, partition);
   }
 
   @Override
   public @Nullable Violation refusal(
       String topic, PayloadFormat format, String value, Envelope.@Nullable Original original) {
-    if (!predicts || refusal(topic, facts(topic).settings(), format, value, original) == null) {
+    if (!predicts
+        || refusal(topic, known(topic).facts.settings(), format, value, original) == null) {
       return null;
     }
     Known last = known.get(topic);
@@ -124,7 +139,7 @@ public final class TopicWatch implements ExistingTopics.Source {
             && last.askedNanos - expiredNanos > 0
             && ticker.nanos() - last.askedNanos < FRESH_NANOS;
     return refusal(
-        topic, (isFresh ? facts(topic) : ask(topic)).settings(), format, value, original);
+        topic, (isFresh ? known(topic).facts : ask(topic)).settings(), format, value, original);
   }
 
   /** Counts only the value's bytes, so that it never predicts a refusal that would not happen. */
@@ -179,12 +194,20 @@ public final class TopicWatch implements ExistingTopics.Source {
 
   boolean hasExisted(String topic) {
     Known last = known.get(topic);
-    return last != null && last.hasExisted;
+    return (last != null && last.hasExisted) || deliveries.hasDeliveredTo(topic);
   }
 
-  private TopicFacts facts(String topic) {
+  private Known known(String topic) {
     Known last = known.get(topic);
-    return last == null ? ask(topic) : last.facts;
+    if (last != null) {
+      return last;
+    }
+    var unused = ask(topic);
+    return known.getOrDefault(topic, unknown());
+  }
+
+  private Known unknown() {
+    return new Known(TopicFacts.UNKNOWN, Access.UNKNOWN, expiredNanos, false);
   }
 
   /** Kafka's current answer, or its last one. */
@@ -193,27 +216,30 @@ public final class TopicWatch implements ExistingTopics.Source {
       known.clear();
       returns.incrementAndGet(); // the held topics have to be described again
     }
-    known.putIfAbsent(topic, new Known(TopicFacts.UNKNOWN, expiredNanos, false));
+    known.putIfAbsent(topic, unknown());
     if (ticker.nanos() - silentUntilNanos >= 0) {
-      describe(Set.of(topic));
+      var unused = describe(Set.of(topic));
     }
-    return known.getOrDefault(topic, new Known(TopicFacts.UNKNOWN, 0, false)).facts;
+    return known.getOrDefault(topic, unknown()).facts;
   }
 
   void refresh() {
     if (!known.isEmpty()) {
-      describe(Set.copyOf(known.keySet()));
+      var unused = describe(Set.copyOf(known.keySet()));
     }
   }
 
-  private void describe(Set<String> topics) {
+  /** Kafka's current answers, without the topics about which it gives none. */
+  Map<String, TopicFacts> describe(Set<String> topics) {
     long askedNanos = ticker.nanos();
     try {
       Map<String, TopicFacts> answers = describer.facts(topics);
       silentUntilNanos = ticker.nanos() + (answers.isEmpty() ? SILENCE_NANOS : 0);
       answers.forEach((topic, facts) -> update(topic, facts, askedNanos));
+      return answers;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+      return Map.of();
     }
   }
 
@@ -222,17 +248,35 @@ public final class TopicWatch implements ExistingTopics.Source {
     if (last == null || askedNanos - last.askedNanos < 0) {
       return;
     }
-    boolean exists = facts.access() == Access.EXISTS;
+    boolean exists = facts.access() == Access.EXISTS || facts.access() == Access.UNAVAILABLE;
     Access before = access(topic);
-    known.put(topic, new Known(facts, askedNanos, exists || last.hasExisted));
+    known.put(
+        topic,
+        new Known(facts, conclude(topic, facts, last), askedNanos, exists || last.hasExisted));
     if (exists) {
       notCreated.remove(topic);
     }
-    if ((before == Access.DENIED || before == Access.MISSING) && before != access(topic)) {
+    if (before != Access.EXISTS && before != Access.UNKNOWN && before != access(topic)) {
       returns.incrementAndGet();
     }
-    if (last.hasExisted && !facts.equals(last.facts)) {
+    if (last.hasExisted && (!exists || !Objects.equals(facts.settings(), last.facts.settings()))) {
       onChange.accept(topic);
     }
+  }
+
+  private Access conclude(String topic, TopicFacts facts, Known last) {
+    if (facts.access() == Access.UNAVAILABLE && last.facts.access() == Access.EXISTS) {
+      return last.access; // one such answer can come from the middle of an election
+    }
+    return hasStalledWith(topic, facts.fewestInSync()) ? Access.UNAVAILABLE : facts.access();
+  }
+
+  /** Without the topic's settings, only a stall shows that these replicas are too few. */
+  private boolean hasStalledWith(String topic, int fewestInSync) {
+    History.Note note = history.topics().get(topic);
+    return fewestInSync > 0
+        && note != null
+        && fewestInSync <= note.fewestInSync()
+        && ticker.epochMillis() - note.atMillis() < STALL_EVIDENCE_MILLIS;
   }
 }

@@ -37,7 +37,7 @@ public final class WriterTrace {
 
   private WriterTrace() {}
 
-  /** Call it on the task's thread. It has no effect on a worker without OpenTelemetry. */
+  /** Makes the calling thread a task's. It has no effect on a worker without OpenTelemetry. */
   static void start() {
     stop();
     WriterTrace trace = new WriterTrace();
@@ -53,7 +53,7 @@ public final class WriterTrace {
     }
   }
 
-  /** Call it with a record's final headers. It has no effect on the threads of other connectors. */
+  /** Takes a record's final headers. It has no effect on the threads of other connectors. */
   public static void enter(Headers headers) {
     WriterTrace trace = OF_TASK.get();
     if (trace == null) {
@@ -72,7 +72,7 @@ public final class WriterTrace {
     }
   }
 
-  /** Call it after the send, so that the task's own queries stay out of the writer's trace. */
+  /** Keeps the task's own queries, which follow the send, out of the writer's trace. */
   static void leave() {
     WriterTrace trace = OF_TASK.get();
     while (trace != null && !trace.scopes.isEmpty()) {

@@ -46,6 +46,21 @@ class StatusReportsIT {
   }
 
   @Test
+  void should_report_progress_despite_a_heartbeat_interval_of_five_minutes() throws Exception {
+    try (CdcDatabase database = new CdcDatabase();
+        DrivenCdcTask task =
+            new DrivenCdcTask(database.settings("heartbeat.interval.ms", "300000"))) {
+      task.confirms = false;
+      task.await(0);
+      String start = now(database);
+
+      task.pollUntil(() -> isDeliveredUntil(database, start));
+
+      assertThat(database.status("relay_delay < '30 s'")).isEqualTo("t");
+    }
+  }
+
+  @Test
   void should_count_quarantined_events_by_outbox_and_deliver_while_the_report_fails()
       throws Exception {
     String counts = "SELECT quarantined_events FROM outbox_status ORDER BY outbox_table";

@@ -8,6 +8,25 @@ import org.apache.kafka.connect.source.SourceRecord;
 /** Records whose value is their size. */
 final class FakeEvents implements EventInspector {
 
+  /** Of a worker that skips nothing. */
+  record Follower(SendGate gate) implements Batch.Follower {
+    @Override
+    public void recordBegins() {}
+
+    @Override
+    public Batch.Next recordEnds(SourceRecord record) {
+      return Batch.Next.CONTINUE;
+    }
+
+    @Override
+    public void recordsAreLeft(int count) {
+      gate.takeBack(count);
+    }
+
+    @Override
+    public void batchEnds() {}
+  }
+
   static SourceRecord event(String topic, long size) {
     return new SourceRecord(Map.of(), Map.of(), topic, null, size);
   }

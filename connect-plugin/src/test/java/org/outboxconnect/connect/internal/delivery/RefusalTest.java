@@ -30,9 +30,9 @@ class RefusalTest {
     try (ProducerLink link = ProducerLink.register(Map.of("client.id", "test"))) {
       link.failed(error.exception(), "t");
       assertThat(link.hasFailedInOutage()).as("without commitRecord").isEqualTo(isOutage);
-      assertThat(link.refusal(false).isOutage()).as("from the broker").isEqualTo(isOutage);
+      assertThat(link.takeRefusal(false).isOutage()).as("from the broker").isEqualTo(isOutage);
 
-      Refusal inSend = link.refusal(true);
+      Refusal inSend = link.takeRefusal(true);
       link.failed(error.exception(), "t");
       assertThat(inSend.isOutage()).as("from send").isEqualTo(isOutage);
       assertThat(link.hasFailedInOutage()).isFalse();

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -20,6 +19,7 @@ import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.relay.internal.engine.Refusal;
+import org.outboxconnect.relay.internal.engine.Ticker;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class SendGateTest {
@@ -27,7 +27,7 @@ class SendGateTest {
   private SendGate gate = gate(Map.of(), true);
 
   private static SendGate gate(Map<String, Long> windows, boolean enabled) {
-    return new SendGate(new FakeEvents(), windows, Set.of("quarantine"), enabled);
+    return new SendGate(new FakeEvents(), windows, Set.of("quarantine"), enabled, Ticker.SYSTEM);
   }
 
   @Test
@@ -130,13 +130,9 @@ class SendGateTest {
     add("t", 5_000, 10);
     gate.beginPoll();
     SourceRecord dropped = releaseOne();
-    ConnectWorker worker = new ConnectWorker(null, Map.of(), 0);
-    worker.beginPoll();
 
-    CompletableFuture.runAsync(() -> worker.committed(gate), work -> new Thread(work).start())
-        .get();
-    assertThat(gate.beginPoll()).as("after an at-least-once offset commit").isEmpty();
-    worker.committed(gate);
+    assertThat(gate.beginPoll()).isEmpty();
+    gate.endTransaction();
     assertThat(gate.beginPoll()).containsExactly(dropped);
   }
 
@@ -174,7 +170,7 @@ class SendGateTest {
   @Test
   void should_take_back_the_rest_of_a_batch_when_an_outage_begins() {
     add("t", 1, 2, 3);
-    Batch batch = new Batch(gate.release(), record -> false, () -> {}, gate::takeBack);
+    Batch batch = new Batch(gate.release(), new FakeEvents.Follower(gate));
 
     for (SourceRecord record : batch) {
       batch.refused(Refusal.of(new TopicAuthorizationException("denied")));

@@ -54,7 +54,7 @@ class ChainFailuresIT {
 
     @ParameterizedTest
     @ValueSource(strings = {CDC, POLLING})
-    void should_park_the_event_for_which_an_smt_throws_and_nothing_in_its_outage(String preset)
+    void should_park_the_event_for_which_an_smt_throws_and_resume_after_its_outage(String preset)
         throws Exception {
       write(type, "'a'", 1, 1, "valid");
       write(type, "'a'", 2, 2, "rejected");
@@ -65,17 +65,30 @@ class ChainFailuresIT {
       assertThat(delivered(type, 2)).containsExactly(1, 4);
 
       Files.createFile(folder.resolve("outage"));
-      pipeline.run("UPDATE outbox_registry SET publish_errors = 0");
       write(type, "'b'", 5, 6, "valid");
       write(other, "'b'", 7, 7, "valid");
-      parking.await(
-          "publish_errors >= 4 AND publish_error LIKE '%Retriable%' FROM outbox_registry");
+      awaitParked("NumberFormatException", "RetriableException", "RetriableException");
       Files.delete(folder.resolve("outage"));
 
-      assertThat(delivered(type, 4)).containsExactly(1, 4, 5, 6);
       assertThat(delivered(other, 1)).containsExactly(7);
+      assertThat(delivered(type, 3)).startsWith(1, 4, 5);
+      parking.await("count(*) = 1 FROM " + PARKED);
       pipeline.run("SELECT outbox_discard(array_agg(event_id)) FROM " + PARKED);
-      assertThat(delivered(type, 5)).containsExactly(1, 4, 5, 6, 3);
+      assertThat(delivered(type, 5)).containsSubsequence(1, 3).containsSubsequence(4, 5, 6);
+    }
+
+    /** The retries take longer than a stall. */
+    @ParameterizedTest
+    @ValueSource(strings = {CDC, POLLING})
+    void should_park_an_event_that_outlasts_the_retries_of_connect(String preset) throws Exception {
+      write(type, "'a'", 1, 1, "slow");
+      write(type, "'a'", 2, 2, "valid");
+      write(type, "'b'", 3, 3, "valid");
+      pipeline.rest().create(withSmt(preset).with("errors.retry.timeout", "26000"));
+
+      awaitParked("RetriableException");
+      assertThat(delivered(type, 1)).containsExactly(3);
+      parking.await("publish_errors > 0 AND publish_error !~ 'brokers' FROM outbox_registry");
     }
 
     ConnectorFile connector(String preset) {
@@ -102,7 +115,7 @@ class ChainFailuresIT {
 
     void awaitParked(String... reasons) throws SQLException {
       parking.await("count(*) >= %d FROM %s".formatted(reasons.length, PARKED));
-      assertThat(pipeline.texts("SELECT reason FROM " + PARKED)).containsExactly(reasons);
+      assertThat(pipeline.texts("SELECT reason FROM " + PARKED)).containsExactlyInAnyOrder(reasons);
     }
 
     /** In the order of their first delivery. */
@@ -181,14 +194,13 @@ class ChainFailuresIT {
         assertThat(parking.taskStarts() - starts).isLessThanOrEqualTo(4);
 
         registry.checksCompatibility = false;
-        pipeline.run("SELECT outbox_release()");
         assertThat(delivered(type, 300)).containsSubsequence(3, 1, 2);
       }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {CDC, POLLING})
-    void should_park_nothing_while_the_registry_is_unreachable(String preset) throws Exception {
+    void should_resume_in_order_after_the_registry_was_unreachable(String preset) throws Exception {
       try (MockRegistry registry = new MockRegistry()) {
         registry.dropsConnections = true;
         write(type, "'a'", 1, 50, "valid");

@@ -2,7 +2,6 @@ package org.outboxconnect.it.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -14,10 +13,11 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.it.cdc.Parking.Refusal;
 import org.outboxconnect.stack.connect.ConnectCluster;
-import org.outboxconnect.stack.process.Wait;
 
 /** A broker with ACLs that keep the worker from writing to one topic. */
 @Tag("extended")
@@ -110,35 +110,55 @@ class DeniedTopicIT {
   }
 
   @Test
-  void should_not_suspect_a_polled_event_when_connect_may_not_describe_its_topic()
-      throws Exception {
+  void should_hold_a_polled_topic_that_connect_may_not_describe() throws Exception {
     TopicFaults faults = new TopicFaults(PIPELINE);
     PIPELINE.stack().broker().createTopic("Secret.polled", 1);
     try (Admin admin = faults.admin();
-        TopicReader secret = PIPELINE.reader("Secret.polled")) {
+        TopicReader secret = PIPELINE.reader("Secret.polled");
+        TopicReader known = PIPELINE.reader("Known.polled")) {
       Acls.deny(admin, "Secret.polled", AclOperation.ALL);
-      String name = faults.polling().name();
       PIPELINE.create(faults.polling());
       faults.append("Secret", "a", 1, 2, 10);
+      faults.append("Known", "a", 1, 1, 10);
 
-      Wait.require(
-          "a failed task without a session",
-          Duration.ofMinutes(2),
-          () ->
-              PIPELINE.rest().status(name).failed()
-                  && PIPELINE
-                      .texts(
-                          "SELECT 1 FROM pg_stat_activity WHERE application_name ~ '^outbox-polling( |$)' AND pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory')")
-                      .isEmpty());
+      known.await(1);
+      PIPELINE.awaitStatus(
+          "parked_events = 0 AND last_publish_error ~ 'Secret.polled.*Authorization'");
 
-      assertThat(PIPELINE.rest().status(name).traces()).contains("Secret.polled");
-      assertThat(
-              PIPELINE.texts(
-                  "SELECT 1 FROM outbox_status WHERE parked_events > 0 OR last_publish_error ~ 'parked only if'"))
-          .isEmpty();
       Acls.allowAll(admin);
-      PIPELINE.rest().restartTask(name, 0);
       assertThat(TopicFaults.numbers(secret, 2)).hasSize(2).isSorted();
+    }
+  }
+
+  @ParameterizedTest(name = "exactly-once: {0}")
+  @ValueSource(booleans = {false, true})
+  void should_resume_after_the_event_and_heartbeat_topics_were_denied(boolean isExactlyOnce)
+      throws Exception {
+    TopicFaults faults = new TopicFaults(PIPELINE);
+    String type = "Locked" + isExactlyOnce;
+    Map<String, String> settings =
+        Map.of("exactly.once.source.support", isExactlyOnce ? "enabled" : "disabled");
+    try (Admin admin = faults.admin();
+        FurtherWorker worker = new FurtherWorker(PIPELINE, "locked-" + isExactlyOnce, settings);
+        ConnectCluster cluster = worker.start();
+        TopicReader reader = PIPELINE.reader(type + ".events")) {
+      cluster
+          .rest()
+          .create(
+              new Parking(PIPELINE)
+                  .connector(isExactlyOnce ? "outbox-cdc-exactly-once.json" : "outbox-cdc.json")
+                  .with("database.password", CdcPipeline.PASSWORD));
+      faults.append(type, "a", 1, 1, 10);
+      reader.await(1);
+
+      Acls.deny(admin, "__debezium-heartbeat.outbox", AclOperation.ALL);
+      Acls.deny(admin, type + ".events", AclOperation.ALL);
+      // A successor fails differently, because Connect first describes each topic.
+      PIPELINE.awaitStatus("publish_errors >= 2 AND last_publish_error ~ 'heartbeat.outbox'");
+      faults.append(type, "a", 2, 10, 10);
+      Acls.allowAll(admin);
+
+      Parking.requireInOrder(reader, Parking.numbers(1, 10));
     }
   }
 

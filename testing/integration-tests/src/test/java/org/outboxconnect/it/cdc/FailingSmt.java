@@ -16,21 +16,27 @@ import org.apache.kafka.connect.connector.ConnectRecord;
 import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.transforms.Transformation;
 
-/** A user's SMT that fails for some words, and for every event while the file "outage" exists. */
+/**
+ * A user's SMT that fails for some words, and for every event while the file "outage" exists. With
+ * the setting "topic", it fails only for that topic.
+ */
 public final class FailingSmt<R extends ConnectRecord<R>> implements Transformation<R> {
 
   private static final AtomicInteger FLAKY_CALLS = new AtomicInteger();
 
   private Path outage;
+  private Object topic;
 
   @Override
   public void configure(Map<String, ?> settings) {
     outage = Path.of(String.valueOf(settings.get("outage")));
+    topic = settings.get("topic");
   }
 
   @Override
   public R apply(R record) {
-    if (!(record.value() instanceof String value)) {
+    if (!(record.value() instanceof String value)
+        || (topic != null && !topic.equals(record.topic()))) {
       return record;
     } else if (Files.exists(outage) || value.contains("slow")) {
       hangWhileOutageIsFolder();

@@ -120,7 +120,10 @@ public final class TopicFaults {
     }
   }
 
-  /** If nothing creates the topic, the task fails with its name, and a restart loses nothing. */
+  /**
+   * If nothing creates the topic, CDC with the policy {@code fail} fails with its name, and a
+   * restart loses nothing. Polling holds the topic, and resumes by itself.
+   */
   void requireFailureThatNamesMissingTopic(ConnectorFile cdc) throws Exception {
     createLimitedTopics("Missing");
     pipeline.stack().broker().createTopic("__debezium-heartbeat.missing", 1);
@@ -132,14 +135,10 @@ public final class TopicFaults {
     append("Missing", "a", 2, 3, 10);
 
     assertThat(pipeline.awaitFailure()).contains("Missing.events", "does not exist");
-    Wait.require(
-        "polling to fail", CdcPipeline.GENEROUS, () -> pipeline.rest().status(POLLING).failed());
-    assertThat(pipeline.rest().status(POLLING).traces())
-        .contains("Missing.polled", "does not exist");
+    pipeline.awaitStatus("last_publish_error ~ 'Cannot send to.*Missing.polled.*does not exist'");
 
     createLimitedTopics("Missing");
     pipeline.rest().restart(CdcPipeline.CONNECTOR);
-    pipeline.rest().restart(POLLING);
     for (String suffix : SUFFIXES) {
       try (TopicReader reader = pipeline.reader("Missing" + suffix)) {
         assertThat(numbers(reader, 3)).endsWith(2, 3);

@@ -75,7 +75,7 @@ class TopicFaultsIT {
   }
 
   @Nested
-  @Tag("soak") // in CI: StallWatchTest, and RefusedRecordsIT with a missing topic
+  @Tag("soak") // in CI: StallsTest, and RefusedRecordsIT with a missing topic
   class Without_topic_creation {
 
     @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();

@@ -27,6 +27,7 @@ public final class CdcConfig {
   public static final String PUBLICATION = "publication.name";
   static final String MAX_BACKOFF = "retriable.restart.connector.wait.ms";
   static final String HEARTBEAT_INTERVAL = "heartbeat.interval.ms";
+  private static final int MAX_HEARTBEAT_MILLIS = 10_000;
   public static final String FAST_PATH = "fast.path.enabled";
   public static final String DEBEZIUM_CONNECTOR =
       "io.debezium.connector.postgresql.PostgresConnector";
@@ -108,7 +109,7 @@ public final class CdcConfig {
         ConfigDef.Type.INT,
         5_000,
         Range.atLeast(100),
-        "How often the connector repeats its checks and writes a heartbeat row.");
+        "How often the connector repeats its checks and writes a heartbeat row. A value above 10000 counts as 10000, because the status, the alerts and the safety copies measure the delay by heartbeats.");
     tuning.add(
         STATUS_INTERVAL,
         ConfigDef.Type.INT,
@@ -254,7 +255,7 @@ public final class CdcConfig {
   }
 
   public Duration heartbeatInterval() {
-    return Duration.ofMillis(parsed.getInt(HEARTBEAT_INTERVAL));
+    return Duration.ofMillis(Math.min(parsed.getInt(HEARTBEAT_INTERVAL), MAX_HEARTBEAT_MILLIS));
   }
 
   public Duration maxBackoff() {

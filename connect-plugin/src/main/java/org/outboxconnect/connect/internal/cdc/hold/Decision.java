@@ -13,6 +13,12 @@ sealed interface Decision {
   /** An earlier event is held, so this one has to be. That is not worth a line in the log. */
   Hold QUEUE = new Hold(new HeldStore.HoldReason(HeldState.QUEUED, null), "");
 
+  /** Earlier releases know no state for this, so it is a queued event with a reason. */
+  Hold AWAIT_PARTITION =
+      new Hold(
+          new HeldStore.HoldReason(HeldState.QUEUED, "topic_unavailable"),
+          "a partition of its topic has no leader, or too few in-sync replicas. [Hint: check the brokers, and the topic's min.insync.replicas]");
+
   /** It goes to the gate. */
   record Send() implements Decision {}
 

@@ -74,6 +74,11 @@ final class HeldTable {
     return found.isPresent();
   }
 
+  /** Makes the next {@link #hasChanged} true. */
+  void forgetChanges() {
+    changes = new HeldStore.OperatorChanges(-1, changes.missingTopics(), changes.parkedTopics());
+  }
+
   /** As {@link #hasChanged} last saw them. */
   HeldStore.OperatorChanges changes() {
     return changes;

@@ -3,6 +3,7 @@ package org.outboxconnect.connect.internal.cdc.hold;
 import static java.util.Objects.requireNonNull;
 
 import java.sql.SQLException;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -51,7 +52,7 @@ final class HeldTables {
     for (String installation : findings.activeInstallations()) {
       if (!byInstallation.containsKey(installation)) {
         HeldTable table = new HeldTable(store.takeHeld(installation, session));
-        byInstallation.put(installation, new Release(table, columns, parking));
+        byInstallation.put(installation, new Release(table, columns, parking, ticker));
         nextCheckNanos = ticker.nanos();
       }
     }
@@ -81,6 +82,10 @@ final class HeldTables {
 
   Optional<Release> passInProgress() {
     return byInstallation.values().stream().filter(Release::isInPass).findFirst();
+  }
+
+  Collection<Release> all() {
+    return byInstallation.values();
   }
 
   /** The table of each of these events' aggregates that has held events. */

@@ -15,6 +15,7 @@ import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.connect.internal.cdc.store.SlotStore;
 import org.outboxconnect.connect.internal.delivery.Receipt;
+import org.outboxconnect.connect.internal.delivery.policy.Observation;
 import org.outboxconnect.relay.internal.engine.Ticker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -135,7 +136,19 @@ public final class Holding {
     if (pass.isPresent() && hasCaughtUp && isReleaseTurn()) {
       return release(pass.get(), merge.previous());
     }
-    return read(merge, findings);
+    List<SourceRecord> retry = pass.isEmpty() && hasCaughtUp ? retry(merge.previous()) : List.of();
+    return retry.isEmpty() ? read(merge, findings) : retry;
+  }
+
+  private List<SourceRecord> retry(Position offset) throws SQLException {
+    for (Release release : tables.all()) {
+      List<SourceRecord> page = release.nextRetry(offset);
+      if (!page.isEmpty()) {
+        state = new PageUnsent(release);
+        return page;
+      }
+    }
+    return List.of();
   }
 
   /** Takes the receipt for the records that {@link #next} has returned. */
@@ -219,6 +232,16 @@ public final class Holding {
 
   private boolean isNewHeartbeat(SourceRecord record) {
     return ChangeEvents.isHeartbeat(record) && Position.of(record).lsn() >= walEndAtStart;
+  }
+
+  /** What parking would mean for a record in flight. */
+  public Observation.Parking parkingOf(SourceRecord record) {
+    if (state instanceof Releasing releasing && releasing.release.isRetrying(record)) {
+      return Observation.Parking.REPEATED;
+    }
+    return tables.all().stream().allMatch(release -> release.table.store.canRetry())
+        ? Observation.Parking.TEMPORARY
+        : Observation.Parking.FINAL;
   }
 
   /**

@@ -4,7 +4,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import org.outboxconnect.connect.internal.cdc.store.HeldState;
-import org.outboxconnect.connect.internal.delivery.Suspects;
+import org.outboxconnect.connect.internal.delivery.Delivery;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,12 +18,12 @@ public final class Parking {
   public record Counters(LongAdder held, LongAdder released, LongAdder parked) {}
 
   final Triage triage;
-  final Suspects suspects;
+  final Delivery delivery;
   final Counters counters;
   private final Set<String> logged = new HashSet<>();
 
-  public Parking(Triage triage, Suspects suspects, Counters counters) {
-    this.suspects = suspects;
+  public Parking(Triage triage, Delivery delivery, Counters counters) {
+    this.delivery = delivery;
     this.triage = triage;
     this.counters = counters;
   }

@@ -12,6 +12,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.connect.internal.delivery.Receipt;
+import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
  * Sends the events of a {@link HeldTable} that can leave. A pass reads the table once, in order,
@@ -29,11 +30,12 @@ final class Release {
     AT_LAST_PAGE
   }
 
-  private record Sent(long sequence, SourceRecord record, String topic) {}
+  record Sent(long sequence, SourceRecord record, String topic) {}
 
   final HeldTable table;
   private final HeldColumns columns;
   private final Parking parking;
+  private final Retries retries;
 
   /** A session begins with a pass, because anything may have changed before it. */
   private Pass pass = Pass.READING;
@@ -41,7 +43,11 @@ final class Release {
   private long cursor;
   private List<Sent> inFlight = List.of();
 
-  Release(HeldTable table, HeldColumns columns, Parking parking) {
+  /** Whether the page in flight is the automatic retry of a parked event. */
+  private boolean isRetry;
+
+  Release(HeldTable table, HeldColumns columns, Parking parking, Ticker ticker) {
+    this.retries = new Retries(table.store, columns, parking, ticker);
     this.table = table;
     this.columns = columns;
     this.parking = parking;
@@ -75,10 +81,23 @@ final class Release {
       pass = Pass.AT_LAST_PAGE;
     }
     inFlight = sent;
+    isRetry = false;
     if (sent.isEmpty()) {
       endPassIfAtLastPage();
     }
     return sent.stream().map(Sent::record).toList();
+  }
+
+  /** Between two passes: a parked event that has passed its probe, as a page of its own. */
+  List<SourceRecord> nextRetry(Position offset) throws SQLException {
+    inFlight = retries.next(offset).stream().toList();
+    isRetry = !inFlight.isEmpty();
+    return inFlight.stream().map(Sent::record).toList();
+  }
+
+  @SuppressWarnings("ReferenceEquality") // two records can be equal
+  boolean isRetrying(SourceRecord record) {
+    return isRetry && inFlight.stream().anyMatch(sent -> sent.record == record);
   }
 
   /** Empty if the event stays. If its reason is another one now, that is added to the updates. */
@@ -116,6 +135,9 @@ final class Release {
   /** Call it when Kafka has acknowledged the page in flight. */
   void deletePage() throws SQLException {
     delete(inFlight);
+    if (isRetry) {
+      table.forgetChanges(); // as after an operator's retry, a pass finds the events that follow
+    }
     endPassIfAtLastPage();
   }
 
@@ -135,6 +157,7 @@ final class Release {
     if (pass == Pass.AT_LAST_PAGE) {
       pass = Pass.NONE;
       table.loadAggregates();
+      retries.reloadAfterPass();
     }
   }
 

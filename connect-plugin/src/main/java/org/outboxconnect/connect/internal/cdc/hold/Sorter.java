@@ -99,7 +99,7 @@ final class Sorter {
       Triage.Event event, Map<Long, HeldTable> heldAggregates, boolean isPassAhead) {
     if (!heldAggregates.isEmpty() && heldAggregates.containsKey(event.aggregateHash())) {
       return Decision.QUEUE;
-    } else if (isPassAhead && parking.suspects.isPremature(event.record())) {
+    } else if (isPassAhead && parking.delivery.isPremature(event.record())) {
       return Decision.QUEUE;
     }
     return triage.decide(event);

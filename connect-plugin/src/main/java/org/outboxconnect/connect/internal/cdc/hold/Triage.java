@@ -138,6 +138,20 @@ public final class Triage {
 
   /** Decides about an event as if its aggregate had no held one. */
   Decision decide(Event event) {
+    Decision decision = decideParked(event);
+    boolean isTopicParked =
+        !parkedTopics.isEmpty() && !isTestEvent(event) && parkedTopics.contains(topicOf(event));
+    return decision instanceof Decision.Send && isTopicParked ? Decision.QUEUE : decision;
+  }
+
+  private static boolean isTestEvent(Event event) {
+    return event.row != null && TopicNaming.TEST_TYPE.equals(event.row.textIfAny(AGGREGATE_TYPE));
+  }
+
+  /**
+   * The same for the automatic retry of a parked event, which may be the one that holds its topic.
+   */
+  Decision decideParked(Event event) {
     if (event.row == null) {
       return NO_EVENT;
     } else if (!formats.isCarried(event.change)) {
@@ -148,11 +162,10 @@ public final class Triage {
         rules.brokenBy(event.row, PayloadMarker.inRecord(headers), new RecordHeaders(headers));
     if (violation != null) {
       return Decision.park(violation);
-    } else if (TopicNaming.TEST_TYPE.equals(event.row.textIfAny(AGGREGATE_TYPE))) {
+    } else if (isTestEvent(event)) {
       return Decision.SEND; // if its topic is unavailable, it is skipped and reported instead
     }
-    String topic = topicOf(event);
-    return switch (topics.access(topic)) {
+    return switch (topics.access(topicOf(event))) {
       case DENIED ->
           Decision.awaitTopic(
               HeldState.TOPIC_DENIED,
@@ -160,7 +173,8 @@ public final class Triage {
       case MISSING ->
           Decision.awaitTopic(
               HeldState.TOPIC_MISSING, "its topic does not exist. [Hint: create it]");
-      case EXISTS, UNKNOWN -> parkedTopics.contains(topic) ? Decision.QUEUE : Decision.SEND;
+      case UNAVAILABLE -> Decision.AWAIT_PARTITION;
+      case EXISTS, UNKNOWN -> Decision.SEND;
     };
   }
 }

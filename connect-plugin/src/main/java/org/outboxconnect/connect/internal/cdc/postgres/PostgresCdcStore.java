@@ -153,7 +153,8 @@ public final class PostgresCdcStore implements CdcStore {
         "SELECT " + installation + ".outbox_cdc_held_begin(?::text, ?::uuid)",
         config.slot(),
         session);
-    return new PostgresHeldStore(database, installation, config.slot(), session);
+    boolean canRetry = database.installationsWith("outbox_cdc_parked_event").contains(installation);
+    return new PostgresHeldStore(database, installation, config.slot(), session, canRetry);
   }
 
   @Override

@@ -14,7 +14,8 @@ import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.contract.internal.postgresql.PgOutput;
 
 /** The functions of one installation's {@code outbox_held}, where a sequence number is a place. */
-record PostgresHeldStore(CdcConnection database, String installation, String slot, String session)
+record PostgresHeldStore(
+    CdcConnection database, String installation, String slot, String session, boolean canRetry)
     implements HeldStore {
 
   private static final int PAGE_ROWS = 1_024;
@@ -112,22 +113,45 @@ record PostgresHeldStore(CdcConnection database, String installation, String slo
   public List<Row> page(long afterSequence) throws SQLException {
     return database.query(
         "SELECT * FROM " + installation + ".outbox_cdc_held_page(?::text, ?, ?, ?)",
-        row ->
-            new Row(
-                row.getLong(1),
-                row.getBoolean(2),
-                row.getLong(3),
-                row.getString(4),
-                HeldState.valueOf(row.getString(5).toUpperCase(Locale.ROOT)),
-                row.getString(6),
-                row.getString(7),
-                row.getArray(8) == null
-                    ? null
-                    : new Columns(texts(row, 8), texts(row, 9), new ArrayList<>(texts(row, 10)))),
+        PostgresHeldStore::rowOf,
         slot,
         afterSequence,
         PAGE_ROWS,
         PAGE_BYTES);
+  }
+
+  @Override
+  public List<Failed> failed() throws SQLException {
+    return database.query(
+        "SELECT * FROM " + installation + ".outbox_cdc_failed_events(?::text)",
+        row -> new Failed(row.getLong(1), row.getString(2), row.getInt(3)),
+        slot);
+  }
+
+  @Override
+  public Optional<Row> parked(long sequence) throws SQLException {
+    return database
+        .query(
+            "SELECT * FROM " + installation + ".outbox_cdc_parked_event(?::text, ?::bigint)",
+            PostgresHeldStore::rowOf,
+            slot,
+            sequence)
+        .stream()
+        .findFirst();
+  }
+
+  private static Row rowOf(ResultSet row) throws SQLException {
+    return new Row(
+        row.getLong(1),
+        row.getBoolean(2),
+        row.getLong(3),
+        row.getString(4),
+        HeldState.valueOf(row.getString(5).toUpperCase(Locale.ROOT)),
+        row.getString(6),
+        row.getString(7),
+        row.getArray(8) == null
+            ? null
+            : new Columns(texts(row, 8), texts(row, 9), new ArrayList<>(texts(row, 10))));
   }
 
   @Override

@@ -28,7 +28,7 @@ public interface HeldStore {
   /**
    * Why an event is held.
    *
-   * @param rule what a parked event has violated
+   * @param rule what a parked event has violated, or why a queued one waits
    */
   record HoldReason(HeldState state, @Nullable String rule) {}
 
@@ -75,6 +75,24 @@ public interface HeldStore {
    */
   record OperatorChanges(long count, List<String> missingTopics, List<String> parkedTopics) {}
 
+  /**
+   * An event that was parked after it had failed a task.
+   *
+   * @param attempts how often it has done that since an operator last retried it
+   */
+  record Failed(long sequence, String reason, int attempts) {}
+
+  /** Whether the schema has the next two calls. Without them, only an operator retries an event. */
+  boolean canRetry();
+
+  /** All such events. */
+  List<Failed> failed() throws SQLException;
+
+  /**
+   * A parked event with its columns, unless it is gone or an earlier one of its aggregate waits.
+   */
+  Optional<Row> parked(long sequence) throws SQLException;
+
   /** Passes on each aggregate that has rows. */
   void forEachAggregate(LongConsumer action) throws SQLException;
 
@@ -99,7 +117,7 @@ public interface HeldStore {
 
   void update(List<Update> updates) throws SQLException;
 
-  /** Parks an event that Kafka has refused. The second of a topic also holds that topic. */
+  /** Parks an event that has failed the task. The second of a topic also holds that topic. */
   void parkRefused(long sequence, String topic, String cause) throws SQLException;
 
   /** Deletes acknowledged events, and marks their retained rows. */

@@ -3,6 +3,7 @@ package org.outboxconnect.schema.internal;
 import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,7 +55,8 @@ public record OutboxProblem(String code, String text) {
 
   /** Whether the relay works, and holds only the events of a topic that it cannot write to. */
   public boolean isAboutTopic() {
-    return code.equals("topic_denied") || code.equals("topic_missing") || code.equals("topic_held");
+    return List.of("topic_denied", "topic_missing", "topic_unavailable", "topic_held")
+        .contains(code);
   }
 
   /** What to do about fallback rows that wait, in the form of {@link #remedy}. */
@@ -101,6 +103,8 @@ public record OutboxProblem(String code, String text) {
           "find the cause with `outboxctl parked list --group`, then retry or discard its events (docs/operations/undeliverable-events.md#repair-by-cause)";
       case "topic_denied" ->
           "grant the connector's producer Write on the topic that the problem names; the connector needs no restart";
+      case "topic_unavailable" ->
+          "bring back the brokers of the topic that the problem names, or lower its min.insync.replicas; the connector needs no restart";
       case "topic_missing" ->
           "create the topic that the problem names; the connector needs no restart";
       default -> needsRecovery() ? "run `outboxctl recover`" : "do what the problem says";

@@ -2,6 +2,7 @@ package org.outboxconnect.relay.internal.engine;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.outboxconnect.contract.internal.TopicNaming;
 import org.outboxconnect.records.internal.guard.Rule;
@@ -67,6 +68,15 @@ final class Dispatch {
       }
     }
     sender.add(sendable);
+  }
+
+  /** A row that has become invalid passes, so that {@link #send} parks it for that. */
+  CompletableFuture<Boolean> probe(EventRow row) {
+    boolean isValid =
+        row.invalidField() == null
+            && !row.isTooLarge()
+            && messages.violation(row, sender.carriesBytes()) == null;
+    return isValid ? sender.probe(messages.of(row)) : CompletableFuture.completedFuture(true);
   }
 
   private boolean parksAsInvalid(EventRow row) throws StoreException {

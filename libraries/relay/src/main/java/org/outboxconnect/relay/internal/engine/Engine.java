@@ -153,6 +153,11 @@ public final class Engine implements AutoCloseable {
     dispatch.refused(receipt.event(), receipt.topic(), refusal, Refusal.Consequence.PARK);
   }
 
+  /** Whether the event was parked when it was sent, as in an automatic retry. */
+  public boolean isParked(Outcomes.Receipt receipt) {
+    return held.isParked(receipt.event());
+  }
+
   /**
    * Nothing is sent or held before the store has confirmed that the session still owned the buckets
    * when it read the rows, and that they are durable.
@@ -171,7 +176,8 @@ public final class Engine implements AutoCloseable {
       held.refresh(buckets.owned(), true);
       return;
     }
-    List<EventRow> rows = new ArrayList<>(held.beginAttempts(batch.retries()));
+    List<EventRow> rows =
+        new ArrayList<>(held.beginAttempts(held.probeParked(batch.retries(), dispatch::probe)));
     batch.retries().stream()
         .filter(row -> probes.contains(row.event()))
         .sorted(Comparator.comparingInt(row -> probes.indexOf(row.event())))

@@ -9,7 +9,11 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.records.internal.guard.Rule;
 import org.outboxconnect.relay.RelayListener;
@@ -47,6 +51,7 @@ public final class HeldEvents {
     private int attempts;
     private int uncountedAttempts;
     private State state;
+    private String reason = "";
     private boolean isInFlight;
     private long nextAttemptNanos = time.nanos();
 
@@ -77,11 +82,13 @@ public final class HeldEvents {
   private final NavigableMap<Event, Held> held = new TreeMap<>(Event.ORDER);
   private final Map<String, Long> firstOfAggregate = new HashMap<>();
   private final List<Event> added = new ArrayList<>();
+  private final ParkedRetries<Event> retries;
   private final Ticker time;
   private long nextRefreshNanos;
 
   HeldEvents(StoreSession session, RelaySettings settings, RelayListener listener, Ticker time) {
     this.time = time;
+    this.retries = new ParkedRetries<>(time);
     this.nextRefreshNanos = time.nanos();
     this.listener = listener;
     this.session = session;
@@ -132,6 +139,7 @@ public final class HeldEvents {
    * @param now whether to read in any case
    */
   void refresh(Set<Integer> buckets, boolean now) throws StoreException {
+    retries.collectProbes();
     if (!now && (held.isEmpty() || time.nanos() - nextRefreshNanos < 0)) {
       return;
     }
@@ -141,7 +149,10 @@ public final class HeldEvents {
       stored.add(parked.event());
       Held known = held.get(parked.event());
       if (known == null || (parked.state() == State.RELEASED && !known.isInFlight)) {
-        hold(heldAs(parked));
+        Held one = heldAs(parked);
+        one.reason = parked.reason();
+        hold(one);
+        scheduleRetry(one);
       }
     }
     if (held.values().removeIf(one -> !one.isInFlight && !stored.contains(one.event))) {
@@ -163,6 +174,17 @@ public final class HeldEvents {
         : new Held(parked.event(), parked.attempts(), parked.state());
   }
 
+  /**
+   * A failure that the host could repeat parks an event at once, and any other after all attempts.
+   */
+  private void scheduleRetry(Held one) {
+    retries.remove(one.event);
+    if (one.state == State.PARKED) {
+      int attemptsBeforeParking = one.reason.equals(Refusal.UNKNOWN_IN_CHAIN) ? maxAttempts : 1;
+      retries.add(one.event, one.reason, one.attempts - attemptsBeforeParking);
+    }
+  }
+
   private void hold(Held one) {
     boolean isNew = held.put(one.event, one) == null;
     if (isNew) {
@@ -181,6 +203,7 @@ public final class HeldEvents {
   /** Reads skip the events that have waited, so without the rescan a new one would come first. */
   private void resumeAggregates() {
     session.rescan();
+    retries.retain(held::containsKey);
     firstOfAggregate.clear();
     if (laterEventsWait) {
       held.values()
@@ -189,20 +212,42 @@ public final class HeldEvents {
     }
   }
 
-  /** Those that are to be sent again now: if later events wait, each when its turn has come. */
+  /**
+   * Those that are to be sent again or probed now: if later events wait, each when its turn has
+   * come.
+   */
   List<Event> due(InFlight inFlight, Outages outages) {
-    return held.values().stream()
-        .filter(Held::isDue)
-        .map(one -> one.event)
-        .filter(event -> !outages.suspends(event))
-        .filter(
-            event ->
-                !laterEventsWait
+    Predicate<Event> hasTurn =
+        event ->
+            !outages.suspends(event)
+                && (!laterEventsWait
                     || (!holdsBack(event)
                         && session.hasReached(event)
-                        && !inFlight.hasEarlier(event)))
-        .limit(MAX_RETRIES)
-        .toList();
+                        && !inFlight.hasEarlier(event)));
+    Stream<Event> retrying =
+        held.values().stream().filter(Held::isDue).map(one -> one.event).filter(hasTurn);
+    List<Event> parked = retries.due(event -> !inFlight.contains(event) && hasTurn.test(event));
+    return Stream.concat(retrying.limit(MAX_RETRIES), parked.stream()).toList();
+  }
+
+  /** Whether it is parked, which it stays during an automatic retry. */
+  boolean isParked(Event event) {
+    Held one = held.get(event);
+    return one != null && one.state == State.PARKED;
+  }
+
+  /** Probes those of the due rows that are parked and have not passed, and returns the others. */
+  List<EventRow> probeParked(
+      List<EventRow> due, Function<EventRow, CompletableFuture<Boolean>> probe) {
+    List<EventRow> others = new ArrayList<>();
+    for (EventRow row : due) {
+      if (isParked(row.event()) && !retries.hasPassed(row.event())) {
+        retries.probing(row.event(), probe.apply(row));
+      } else {
+        others.add(row);
+      }
+    }
+    return others;
   }
 
   /** Counts an attempt for each of these, and returns those that have one left. */
@@ -212,8 +257,11 @@ public final class HeldEvents {
       Held one = held.get(row.event());
       if (one == null) {
         continue;
-      }
-      if (one.attempts >= maxAttempts) {
+      } else if (one.state == State.PARKED) { // such a retry is counted when it fails
+        retries.postpone(one.event);
+        begun.add(row);
+        continue;
+      } else if (one.attempts >= maxAttempts) {
         park(one, REFUSED, "The relay stopped or crashed during every attempt");
         continue;
       }
@@ -244,8 +292,8 @@ public final class HeldEvents {
   /** An outage has prevented the event's attempt, which therefore does not count. */
   void interrupted(Event event) throws StoreException {
     Held one = held.get(event);
-    if (one != null) {
-      one.isInFlight = false;
+    withdrawn(event);
+    if (one != null && one.state != State.PARKED) {
       one.attempts = Math.max(0, one.attempts - 1);
       one.nextAttemptNanos = time.nanos();
       save(one, REFUSED);
@@ -257,6 +305,10 @@ public final class HeldEvents {
       throws StoreException {
     Held one = heldOrNew(event, 1, State.RETRYING);
     one.isInFlight = false;
+    if (one.state == State.PARKED) {
+      retryFailed(one, reason);
+      return;
+    }
     one.backOff();
     if (consequence == Consequence.RETRY) {
       one.attempts = Math.max(0, one.attempts - 1);
@@ -267,6 +319,14 @@ public final class HeldEvents {
     } else {
       park(one, reason, details);
     }
+  }
+
+  /** The first exception's name stays, because it tells how many of the attempts were retries. */
+  private void retryFailed(Held one, String reason) throws StoreException {
+    one.attempts++;
+    one.reason = Refusal.isReasonInChain(reason) ? one.reason : reason;
+    save(one, one.reason);
+    scheduleRetry(one);
   }
 
   private Held heldOrNew(Event event, int attempts, State state) {
@@ -287,7 +347,9 @@ public final class HeldEvents {
   /** The reason is short, so that operators can choose by it; the log has the rest. */
   private void park(Held one, String reason, String details) throws StoreException {
     one.state = State.PARKED;
+    one.reason = reason;
     save(one, reason);
+    scheduleRetry(one);
     listener.onParked();
     LOG.warn(
         "Parked {}, reason [{}]: {}. {} [Hint: fix the cause, then run outboxctl parked retry --outbox {} {} with the database's --url; parked discard drops the event]",

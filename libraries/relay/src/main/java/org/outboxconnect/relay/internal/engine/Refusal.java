@@ -1,5 +1,6 @@
 package org.outboxconnect.relay.internal.engine;
 
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.apache.kafka.common.InvalidRecordException;
@@ -20,6 +21,18 @@ public final class Refusal {
   /** The record was not at fault, and may be sent again at once. */
   public static final Refusal CANCELLED = new Refusal(false);
 
+  /** The reason of an event whose exception in an SMT or a converter is not known. */
+  public static final String UNKNOWN_IN_CHAIN = "chain-failure";
+
+  private static final List<Class<?>> ERRORS_OF_RECORD =
+      List.of(
+          RecordTooLargeException.class,
+          RecordBatchTooLargeException.class,
+          InvalidRecordException.class,
+          CorruptRecordException.class,
+          InvalidTimestampException.class,
+          InvalidTopicException.class);
+
   /** What the engine does with the event. */
   public enum Consequence {
     /** It waits with all others of its topic or partition. */
@@ -32,7 +45,8 @@ public final class Refusal {
   }
 
   private final Consequence byDefault;
-  private final @Nullable String chainCause;
+  private final @Nullable String statedCause;
+  private final boolean isInChain;
   private volatile @Nullable Exception error;
   private Partition partition = Partition.ALL;
 
@@ -42,17 +56,34 @@ public final class Refusal {
    * @param isOutageByDefault the verdict as long as the producer's error is unknown
    */
   public Refusal(boolean isOutageByDefault) {
-    this(isOutageByDefault ? Consequence.SUSPEND_TOPIC : Consequence.COUNT_ATTEMPT, null);
+    this(isOutageByDefault ? Consequence.SUSPEND_TOPIC : Consequence.COUNT_ATTEMPT, null, false);
   }
 
-  private Refusal(Consequence byDefault, @Nullable String chainCause) {
+  private Refusal(Consequence byDefault, @Nullable String statedCause, boolean isInChain) {
     this.byDefault = byDefault;
-    this.chainCause = chainCause;
+    this.statedCause = statedCause;
+    this.isInChain = isInChain;
   }
 
   /** Creates it for the exception of an SMT or a converter, by its name. */
   public static Refusal inChain(String cause, Consequence consequence) {
-    return new Refusal(consequence, cause);
+    return new Refusal(consequence, cause, true);
+  }
+
+  /** Creates it for a record that is not sent, because of what Kafka says about its topic. */
+  public static Refusal ofTopic(String cause) {
+    return new Refusal(Consequence.SUSPEND_TOPIC, cause, false);
+  }
+
+  /**
+   * Whether the stored reason of a parked event stands for a failure in an SMT or a converter.
+   * Rules have names in lower case, and Kafka refuses a record with one of a few exceptions.
+   */
+  static boolean isReasonInChain(String reason) {
+    boolean isException = !reason.isEmpty() && Character.isUpperCase(reason.charAt(0));
+    return reason.equals(UNKNOWN_IN_CHAIN)
+        || (isException
+            && ERRORS_OF_RECORD.stream().noneMatch(type -> type.getSimpleName().equals(reason)));
   }
 
   /** Creates it with the producer's error, if that is known. */
@@ -93,7 +124,7 @@ public final class Refusal {
   }
 
   boolean isInChain() {
-    return chainCause != null;
+    return isInChain;
   }
 
   /** What an operator should look at during an outage. */
@@ -104,12 +135,7 @@ public final class Refusal {
   }
 
   private static boolean concernsRecord(Exception error) {
-    return error instanceof RecordTooLargeException
-        || error instanceof RecordBatchTooLargeException
-        || error instanceof InvalidRecordException
-        || error instanceof CorruptRecordException
-        || error instanceof InvalidTimestampException
-        || error instanceof InvalidTopicException;
+    return ERRORS_OF_RECORD.stream().anyMatch(type -> type.isInstance(error));
   }
 
   boolean isExplained() {
@@ -120,7 +146,7 @@ public final class Refusal {
   public String cause() {
     Exception known = error;
     return known == null
-        ? Objects.requireNonNullElse(chainCause, "the worker's log has the cause")
+        ? Objects.requireNonNullElse(statedCause, "the worker's log has the cause")
         : missingClass(known).orElse(known.getClass().getSimpleName());
   }
 

@@ -1,6 +1,7 @@
 package org.outboxconnect.relay.internal.engine;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.store.Event;
@@ -35,6 +36,11 @@ public interface Sender {
   /** False skips the test event of outboxctl, which the sender then reports. */
   default boolean admitsTestEvent(Message message) throws InterruptedException {
     return true;
+  }
+
+  /** Completes with whether the message passes the host's SMTs and converters. It sends nothing. */
+  default CompletableFuture<Boolean> probe(Message message) {
+    return CompletableFuture.completedFuture(true);
   }
 
   /** The ID of the Kafka cluster; null if it is not known. */

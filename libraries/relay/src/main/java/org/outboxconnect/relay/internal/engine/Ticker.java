@@ -6,6 +6,11 @@ public interface Ticker {
 
   long nanos();
 
+  /** The time of day, for what another process compares with its own. */
+  default long epochMillis() {
+    return System.currentTimeMillis();
+  }
+
   /** How long to block for a wait of this length. A simulation advances its time instead. */
   default long blockFor(long millis) {
     return millis;

@@ -124,7 +124,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     }
     for (var topic : cluster.admin().facts(literals).entrySet()) {
       TopicFacts.Access access = topic.getValue().access();
-      if (access != TopicFacts.Access.EXISTS) {
+      if (access == TopicFacts.Access.DENIED || access == TopicFacts.Access.MISSING) {
         List<String> others = names().stream().filter(name -> !listed.matches(name)).toList();
         LOG.warn(
             "The listed topic [{}] does not exist{}. If the name is wrong, sends to the right one bypass the outbox. [Hint: {}check outbox.kafka.topics or explicit.topics; the relay creates a new topic with its first record]",

@@ -4,9 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -116,20 +114,24 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
   /** Omits the topics about which Kafka does not answer. Any thread may call it. */
   public Map<String, TopicFacts> facts(Set<String> topics) throws InterruptedException {
     Map<String, TopicFacts> facts = new HashMap<>();
-    List<ConfigResource> readable = new ArrayList<>();
+    Map<ConfigResource, TopicDescription> readable = new HashMap<>();
     try {
       var options =
           new DescribeTopicsOptions().includeAuthorizedOperations(true).timeoutMs(TIMEOUT_MILLIS);
       for (var topic : admin().describeTopics(topics, options).topicNameValues().entrySet()) {
         try {
+          TopicDescription description = await(topic.getValue());
           Set<AclOperation> allowed =
-              requireNonNullElse(await(topic.getValue()).authorizedOperations(), Set.of());
+              requireNonNullElse(description.authorizedOperations(), Set.of());
           // Not every implementation of the protocol reports operations.
           boolean isDenied =
               allowed.contains(AclOperation.DESCRIBE) && !allowed.contains(AclOperation.WRITE);
-          facts.put(topic.getKey(), new TopicFacts(isDenied ? Access.DENIED : Access.EXISTS, null));
+          facts.put(
+              topic.getKey(),
+              isDenied ? new TopicFacts(Access.DENIED, null) : TopicFacts.of(description, null));
           if (!isDenied && allowed.contains(AclOperation.DESCRIBE_CONFIGS)) {
-            readable.add(new ConfigResource(ConfigResource.Type.TOPIC, topic.getKey()));
+            readable.put(
+                new ConfigResource(ConfigResource.Type.TOPIC, topic.getKey()), description);
           }
         } catch (ExecutionException e) {
           if (e.getCause() instanceof TopicAuthorizationException) {
@@ -146,14 +148,15 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
     return facts;
   }
 
-  private void addSettings(List<ConfigResource> topics, Map<String, TopicFacts> facts)
+  private void addSettings(
+      Map<ConfigResource, TopicDescription> topics, Map<String, TopicFacts> facts)
       throws InterruptedException {
     var options = new DescribeConfigsOptions().timeoutMs(TIMEOUT_MILLIS);
-    for (var topic : admin().describeConfigs(topics, options).values().entrySet()) {
+    for (var topic : admin().describeConfigs(topics.keySet(), options).values().entrySet()) {
       try {
         facts.put(
             topic.getKey().name(),
-            new TopicFacts(Access.EXISTS, TopicFacts.Settings.of(await(topic.getValue()))));
+            TopicFacts.of(requireNonNull(topics.get(topic.getKey())), await(topic.getValue())));
       } catch (ExecutionException e) {
         LOG.debug("Cannot read the settings of [{}]: {}", topic.getKey().name(), e.getMessage());
       }

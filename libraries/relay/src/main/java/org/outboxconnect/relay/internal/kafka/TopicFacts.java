@@ -2,17 +2,50 @@ package org.outboxconnect.relay.internal.kafka;
 
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.TopicDescription;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What Kafka has told a producer's login about a topic.
  *
  * @param settings null if the login may not read them
+ * @param fewestInSync among the partitions that lack a replica, if the settings do not tell whether
+ *     that is enough; otherwise 0
  */
-public record TopicFacts(Access access, @Nullable Settings settings) {
+public record TopicFacts(Access access, @Nullable Settings settings, int fewestInSync) {
 
   /** Kafka has not answered. */
   public static final TopicFacts UNKNOWN = new TopicFacts(Access.UNKNOWN, null);
+
+  /** Without a doubt about the replicas. */
+  public TopicFacts(Access access, @Nullable Settings settings) {
+    this(access, settings, 0);
+  }
+
+  /**
+   * Of a topic that the login may write to.
+   *
+   * @param config null if the login may not read it
+   */
+  static TopicFacts of(TopicDescription topic, @Nullable Config config) {
+    Settings settings = config == null ? null : Settings.of(config);
+    // Recent brokers ask for no more replicas than a partition has, so only missing ones count.
+    int fewestInSync =
+        topic.partitions().stream()
+            .filter(partition -> partition.isr().size() < partition.replicas().size())
+            .mapToInt(partition -> partition.isr().size())
+            .min()
+            .orElse(Integer.MAX_VALUE);
+    boolean lacksLeader =
+        topic.partitions().stream()
+            .anyMatch(partition -> partition.leader() == null || partition.leader().id() < 0);
+    if (lacksLeader
+        || (config != null && fewestInSync < Settings.number(config, "min.insync.replicas", 1))) {
+      return new TopicFacts(Access.UNAVAILABLE, settings);
+    }
+    boolean isDoubtful = config == null && fewestInSync < Integer.MAX_VALUE;
+    return new TopicFacts(Access.EXISTS, settings, isDoubtful ? fewestInSync : 0);
+  }
 
   /** Whether the login can write to the topic. */
   public enum Access {
@@ -20,7 +53,9 @@ public record TopicFacts(Access access, @Nullable Settings settings) {
     /** Nothing speaks against it. */
     EXISTS,
     DENIED,
-    MISSING
+    MISSING,
+    /** A partition has no leader, or too few in-sync replicas. */
+    UNAVAILABLE
   }
 
   /**

@@ -159,7 +159,7 @@ final class MemoryStore {
     @Override
     public void park(Parked entry, String reason) throws StoreException {
       requireLease();
-      parked.put(entry.event(), entry);
+      parked.put(entry.event(), new Parked(entry.event(), entry.attempts(), entry.state(), reason));
     }
 
     @Override

@@ -3,23 +3,21 @@ package org.outboxconnect.connect.internal.cdc;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
+import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
-import org.outboxconnect.connect.internal.cdc.change.PayloadFormats;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
-import org.outboxconnect.connect.internal.cdc.hold.Parking;
-import org.outboxconnect.connect.internal.cdc.hold.Triage;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
+import org.outboxconnect.connect.internal.delivery.Delivery;
 import org.outboxconnect.connect.internal.delivery.SimulatedDelivery;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
-/** Stands in for {@link CdcTask}: the same {@link Relay}, with what a simulation supplies. */
+/** Stands in for {@link CdcTask}: the same relay and delivery, with what a simulation supplies. */
 public final class SimulatedTask {
 
-  private final SimulatedDelivery delivery;
+  private final RelaySource source;
+  private final Delivery delivery;
   private final Relay relay;
 
   public SimulatedTask(
@@ -28,52 +26,60 @@ public final class SimulatedTask {
       Supplier<Position> storedOffset,
       Supplier<ExecutorService> threads,
       Ticker ticker,
-      SimulatedDelivery delivery) {
-    ConnectorModel connector = new ConnectorModel(config.given());
+      SimulatedDelivery surroundings) {
     Progress progress = new Progress();
-    Triage triage =
-        new Triage(
-            connector,
-            delivery.topics,
-            new ChangeInspector(config.given()),
-            new PayloadFormats(config.given(), config.sendTimes()));
-    this.delivery = delivery;
+    this.source = new RelaySource(config);
+    this.delivery =
+        surroundings.start(new ConnectorModel(config.given()), source.inspector, source);
     this.relay =
-        new Relay(
+        source.start(
+            delivery,
             new TaskServices(
                 config,
                 database::get,
                 storedOffset,
                 name -> threads.get(),
                 ticker,
-                delivery.gate,
+                delivery.gate(),
                 progress,
-                connector.parks()
-                    ? new Parking(triage, delivery.suspects, progress.parking)
-                    : null));
+                source.parking(delivery, progress.parking)));
   }
 
-  /** The admission is the last code that can fail before the gate has the records. */
-  public List<SourceRecord> poll(UnaryOperator<List<SourceRecord>> admission)
-      throws InterruptedException {
-    delivery.beginPoll();
-    if (!delivery.gate.awaitOpen(0)) {
-      return List.of();
-    } else if (delivery.gate.isEmpty()) {
-      relay.fillGate(admission::apply);
+  public List<SourceRecord> poll() throws InterruptedException {
+    return delivery.poll();
+  }
+
+  /** Reads records, and fails at the last moment before the gate would have them. */
+  public void pollAndFail(Supplier<RuntimeException> failure) throws InterruptedException {
+    if (delivery.gate().awaitOpen(0) && delivery.gate().isEmpty()) {
+      relay.fillGate(
+          records -> {
+            if (records.isEmpty()) {
+              return records;
+            }
+            throw failure.get();
+          });
     }
-    return delivery.gate.release();
+  }
+
+  public boolean hasRecordAlone() {
+    return SimulatedDelivery.hasRecordAlone(delivery);
+  }
+
+  public void commitRecord(SourceRecord record, RecordMetadata metadata) {
+    delivery.commitRecord(record, metadata);
+  }
+
+  public void commitTransaction() {
+    delivery.commit();
   }
 
   public void commit() {
-    relay.commit();
-  }
-
-  public void parkRefused(SourceRecord record, String cause) {
-    relay.parkRefused(record, cause);
+    source.commit();
   }
 
   public void stop() {
-    relay.close();
+    delivery.stop();
+    source.close();
   }
 }

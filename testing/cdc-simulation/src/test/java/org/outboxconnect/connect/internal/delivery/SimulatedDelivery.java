@@ -1,102 +1,116 @@
 package org.outboxconnect.connect.internal.delivery;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
-import java.util.function.Function;
-import org.apache.kafka.clients.producer.RecordMetadata;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.delivery.policy.Diagnosis;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.relay.internal.engine.Ticker;
 import org.outboxconnect.relay.internal.kafka.TopicFacts;
 
-/** The production classes of {@link Delivery}, without its threads and its producer's metrics. */
-public final class SimulatedDelivery {
+/** Stands in for {@link WorkerSetup}: the same {@link Delivery}, in a simulation's surroundings. */
+public final class SimulatedDelivery implements Surroundings.Timers, ChainProbe {
 
-  public final SendGate gate;
-  public final TopicWatch topics;
-  public final Suspects suspects;
-  private final ProducerLink link = ProducerLink.register(Map.of());
-  private final Culprits culprits;
+  public static final String REQUEST_KEY = RestartRequest.KEY;
+
+  /** What the simulation supplies. */
+  public interface Worker {
+    /** Of the producer or the task; NaN if there is none. */
+    double metric(String name);
+
+    Map<String, TopicFacts> describe(Set<String> topics);
+
+    Diagnosis diagnose(SourceRecord record);
+
+    /** Runs work later, even if the task has ended by then. */
+    void schedule(long afterSeconds, Runnable work);
+
+    void restart(String request);
+  }
+
+  private final class Job {
+    final long seconds;
+    final Runnable work;
+    long lastNanos = ticker.nanos();
+
+    Job(long seconds, Runnable work) {
+      this.seconds = seconds;
+      this.work = work;
+    }
+  }
+
+  /** What the producer's interceptor gets. */
+  public final ProducerLink link = ProducerLink.register(Map.of());
+
+  private final Worker worker;
   private final Ticker ticker;
+  private final List<Job> jobs = new ArrayList<>();
+  private final List<Runnable> probes = new ArrayList<>();
 
-  /**
-   * @param restartRequest what an earlier task has left for its successors, or null
-   */
-  public SimulatedDelivery(
-      ConnectorModel connector,
-      EventInspector inspector,
-      Function<Set<String>, Map<String, TopicFacts>> broker,
-      Ticker ticker,
-      String restartRequest) {
+  public SimulatedDelivery(Worker worker, Ticker ticker) {
+    this.worker = worker;
     this.ticker = ticker;
-    this.gate = new SendGate(inspector, Map.of(), Set.of(), true);
-    this.topics = new TopicWatch(link, broker::apply, ticker, true, gate::forgetAcceptedSize);
-    this.culprits = new Culprits(gate, inspector, link, topics, connector.heartbeatTopic());
-    this.suspects =
-        new Suspects(
-            inspector,
-            connector.heartbeatTopic(),
-            RestartRequest.parse(restartRequest),
-            nowMillis());
-    gate.isolate(suspects);
-    if (connector.parks()) {
-      culprits.after(RestartRequest.parse(restartRequest), nowMillis());
+  }
+
+  public Delivery start(ConnectorModel connector, EventInspector inspector, EventSource source) {
+    return new Delivery(
+        connector,
+        inspector,
+        source,
+        new Surroundings(
+            new ConnectWorker(link, worker::metric, worker::metric),
+            worker::describe,
+            () -> CompletableFuture.completedFuture("reachable"),
+            this,
+            new Feedback(
+                error -> {}, table -> {}, () -> {}, request -> worker.restart(request.text())),
+            ticker,
+            this));
+  }
+
+  public static boolean hasRecordAlone(Delivery delivery) {
+    return delivery.gate().alone() != null;
+  }
+
+  /** Does what the task's background threads have to do by now. */
+  public void runDueJobs() {
+    probes.forEach(Runnable::run);
+    probes.clear();
+    for (Job job : jobs) {
+      if (ticker.nanos() - job.lastNanos >= TimeUnit.SECONDS.toNanos(job.seconds)) {
+        job.lastNanos = ticker.nanos();
+        job.work.run();
+      }
     }
   }
 
-  private long nowMillis() {
-    return TimeUnit.NANOSECONDS.toMillis(ticker.nanos());
+  @Override
+  public Diagnosis diagnose(SourceRecord record) {
+    return worker.diagnose(record);
   }
 
-  public void beginPoll() {
-    gate.beginPoll();
+  @Override
+  public CompletableFuture<Boolean> mayPass(SourceRecord record) {
+    return CompletableFuture.supplyAsync(
+        () -> diagnose(record).kind() == Diagnosis.Kind.NOT_REPEATED, probes::add);
   }
 
-  public boolean isAlone() {
-    return gate.alone() != null;
+  @Override
+  public void repeat(long seconds, Runnable work) {
+    jobs.add(new Job(seconds, work));
   }
 
-  public void acknowledged(SourceRecord record, String topic) {
-    suspects.delivered(record);
-    gate.settle(record, new RecordMetadata(new TopicPartition(topic, 0), 0, 0, 0, 0, 0));
+  @Override
+  public void once(long afterSeconds, Runnable work) {
+    worker.schedule(afterSeconds, work);
   }
 
-  public void refused(Exception error, String topic) {
-    link.failed(error, topic);
-  }
-
-  public void endTransaction() {
-    gate.endTransaction();
-  }
-
-  public void refreshTopics() {
-    topics.refresh();
-  }
-
-  /** A request to restart, if a missing topic has blocked the task for long enough. */
-  public Optional<String> checkBlocked(boolean isWaitingForTopic) {
-    return culprits.ofBlockedTask(() -> isWaitingForTopic).map(this::request);
-  }
-
-  /** A request to restart, if Kafka has failed the task. */
-  public Optional<String> checkFailed(BiConsumer<SourceRecord, String> park) {
-    return culprits.ofFailedTask(null, park).map(this::request);
-  }
-
-  /** The request to restart after the chain has failed the task. */
-  public String failedInChain(SourceRecord record, Diagnosis.Scope scope, Runnable park) {
-    Suspects.Verdict verdict = suspects.failed(record, isAlone(), scope);
-    if (verdict.parks()) {
-      park.run();
-    }
-    return request(new Culprits.Found(RestartRequest.Reason.FAILED, verdict.note()));
-  }
-
-  private String request(Culprits.Found found) {
-    return new RestartRequest(found.reason(), nowMillis(), found.topic(), Map.of()).text();
+  @Override
+  public void close() {
+    jobs.clear();
   }
 }

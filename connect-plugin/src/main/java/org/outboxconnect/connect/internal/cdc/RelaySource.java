@@ -1,0 +1,152 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import static java.util.Objects.requireNonNull;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
+import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
+import org.outboxconnect.connect.internal.cdc.change.PayloadFormats;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.config.Problem;
+import org.outboxconnect.connect.internal.cdc.config.Remedies;
+import org.outboxconnect.connect.internal.cdc.hold.Parking;
+import org.outboxconnect.connect.internal.cdc.hold.Triage;
+import org.outboxconnect.connect.internal.delivery.Delivery;
+import org.outboxconnect.connect.internal.delivery.EventSource;
+import org.outboxconnect.connect.internal.delivery.TopicWatch;
+import org.outboxconnect.connect.internal.delivery.policy.Observation;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.relay.internal.engine.Refusal;
+
+/** A {@link Relay}, as its task's {@link Delivery} sees it. */
+final class RelaySource implements EventSource {
+
+  private static final long GATE_WAIT_MILLIS = 200;
+
+  private record Running(Delivery delivery, TaskServices services, Relay relay) {}
+
+  final ChangeInspector inspector;
+  private final ConnectorModel connector;
+  private final PayloadFormats formats;
+  private final Remedies remedies;
+  private final boolean parks;
+  private final boolean mayReroute;
+  private volatile @Nullable String rerouted;
+  private volatile @Nullable Running running;
+
+  RelaySource(CdcConfig config) {
+    this.connector = new ConnectorModel(config.given());
+    this.inspector = new ChangeInspector(config.given());
+    this.formats = new PayloadFormats(config.given(), config.sendTimes());
+    this.remedies = new Remedies(connector);
+    this.parks = connector.parks();
+    this.mayReroute = parks && !connector.hasOnlyKnownSmts();
+  }
+
+  /** Null unless the policy is {@code park}. */
+  @Nullable Parking parking(Delivery delivery, Parking.Counters counters) {
+    if (!parks) {
+      return null;
+    }
+    TopicWatch topics =
+        delivery
+            .topics()
+            .orElseThrow(
+                () ->
+                    new Problem.Blocked(
+                        new Problem(
+                            connector.ruleKey("on.violation"),
+                            "park needs OutboxInterceptor, which the task's producer has not loaded",
+                            "list it in producer.override.interceptor.classes")));
+    return new Parking(new Triage(connector, topics, inspector, formats), delivery, counters);
+  }
+
+  /** Returns the relay, which has not connected yet. */
+  Relay start(Delivery delivery, TaskServices services) {
+    Relay relay = new Relay(services);
+    running = new Running(delivery, services, relay);
+    return relay;
+  }
+
+  @Override
+  public boolean fillGate() throws InterruptedException {
+    Running task = running;
+    if (rerouted != null) {
+      throw new ConnectException(rerouted);
+    } else if (task == null
+        || !task.services.gate().awaitOpen(task.services.ticker().blockFor(GATE_WAIT_MILLIS))) {
+      return false;
+    } else if (task.services.gate().isEmpty()) {
+      task.relay.fillGate(records -> admit(records, task.delivery));
+    }
+    return true;
+  }
+
+  /** Omits a test event that would block all others. */
+  private List<SourceRecord> admit(List<SourceRecord> records, Delivery delivery)
+      throws InterruptedException {
+    List<SourceRecord> admitted = new ArrayList<>(records.size());
+    for (SourceRecord record : records) {
+      if (!ChangeInspector.isTestEvent(record) || delivery.admitsTestEvent(record)) {
+        admitted.add(record);
+      }
+    }
+    if (!parks) { // otherwise the rules have needed that earlier
+      admitted.forEach(formats::note);
+    }
+    return admitted;
+  }
+
+  /** The relay learns of outcomes from the gate's receipts. */
+  @Override
+  public void settled(
+      SourceRecord record, @Nullable RecordMetadata metadata, @Nullable Refusal refusal) {
+    if (mayReroute
+        && metadata != null
+        && !ChangeEvents.isHeartbeat(record)
+        && !metadata.topic().equals(inspector.topic(record))) {
+      rerouted = remedies.rerouted(inspector.describe(record), metadata.topic());
+    }
+  }
+
+  @Override
+  public boolean resends() {
+    return false;
+  }
+
+  @Override
+  public Observation.Parking parkingOf(SourceRecord record) {
+    return requireNonNull(running).relay.parkingOf(record);
+  }
+
+  @Override
+  public void park(SourceRecord record, String cause, boolean isInChain) {
+    requireNonNull(running).relay.parkRefused(record, cause);
+  }
+
+  @Override
+  public String remedyAfterRefusal() {
+    return remedies.afterRefusal();
+  }
+
+  /** Connect has stored offsets. Any thread may call it. */
+  void commit() {
+    Running task = running;
+    if (task != null) {
+      task.relay.commit();
+    }
+  }
+
+  void close() {
+    Running task = running;
+    running = null;
+    if (task != null) {
+      task.relay.close();
+    }
+  }
+}

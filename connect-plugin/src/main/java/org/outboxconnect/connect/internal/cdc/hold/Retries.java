@@ -1,0 +1,80 @@
+package org.outboxconnect.connect.internal.cdc.hold;
+
+import static java.util.Objects.requireNonNull;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+import org.outboxconnect.relay.internal.engine.ParkedRetries;
+import org.outboxconnect.relay.internal.engine.Ticker;
+
+/**
+ * Probes the events of one table that are parked for a failure in an SMT or a converter, and finds
+ * those to send again. An event stays parked until Kafka has it, so its alert does not flap.
+ */
+final class Retries {
+
+  private final HeldStore store;
+  private final HeldColumns columns;
+  private final Parking parking;
+  private final ParkedRetries<Long> schedule;
+
+  Retries(HeldStore store, HeldColumns columns, Parking parking, Ticker ticker) {
+    this.store = store;
+    this.columns = columns;
+    this.parking = parking;
+    this.schedule = new ParkedRetries<>(ticker);
+  }
+
+  /** Only a new session or an operator changes these events, and both start a pass. */
+  void reloadAfterPass() throws SQLException {
+    if (!store.canRetry()) {
+      return;
+    }
+    List<HeldStore.Failed> failed = store.failed();
+    Set<Long> sequences =
+        failed.stream().map(HeldStore.Failed::sequence).collect(Collectors.toSet());
+    schedule.retain(sequences::contains);
+    failed.forEach(event -> schedule.add(event.sequence(), event.reason(), event.attempts() - 1));
+  }
+
+  /** Starts the probes that are due, and takes an event that has passed its probe. */
+  Optional<Release.Sent> next(Position offset) throws SQLException {
+    schedule.collectProbes();
+    for (long sequence : schedule.due(any -> true)) {
+      boolean hasPassed = schedule.hasPassed(sequence);
+      schedule.postpone(sequence);
+      Optional<Release.Sent> event = read(sequence, offset);
+      if (event.isPresent() && hasPassed) {
+        return event;
+      } else if (event.isPresent()) {
+        schedule.probing(sequence, parking.delivery.probe(event.get().record()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Empty if anything but the SMTs and converters keeps it from being sent. */
+  private Optional<Release.Sent> read(long sequence, Position offset) throws SQLException {
+    HeldStore.Row row = store.parked(sequence).orElse(null);
+    HeldStore.Columns stored = row == null ? null : row.columns();
+    if (row == null || stored == null || !stored.isEvent()) {
+      return Optional.empty();
+    }
+    try {
+      SourceRecord change = columns.change(row.schema(), row.table(), stored, offset);
+      parking.triage.note(change);
+      Triage.Event event = requireNonNull(parking.triage.eventOf(change));
+      return parking.triage.decideParked(event) instanceof Decision.Send
+          ? Optional.of(new Release.Sent(sequence, change, parking.triage.topicOf(event)))
+          : Optional.empty();
+    } catch (RuntimeException changedTableOrSettings) {
+      return Optional.empty(); // it stays parked, and an operator's retry reports the cause
+    }
+  }
+}

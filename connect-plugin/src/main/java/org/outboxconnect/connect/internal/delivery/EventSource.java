@@ -1,0 +1,38 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.delivery.policy.Observation.Parking;
+import org.outboxconnect.relay.internal.engine.Refusal;
+
+/** What a {@link Delivery} needs from the relay whose records it sends. */
+public interface EventSource {
+
+  /** Adds records to the gate, and returns whether that may release some. It can wait briefly. */
+  boolean fillGate() throws InterruptedException;
+
+  /**
+   * Takes a record's outcome, before the gate can release a later one. Any thread may call it.
+   *
+   * @param metadata null if the record has not reached Kafka
+   * @param refusal why it has not, if the relay {@link #resends}
+   */
+  void settled(SourceRecord record, @Nullable RecordMetadata metadata, @Nullable Refusal refusal);
+
+  /** Whether the relay itself sends a record again that has not reached Kafka, as polling does. */
+  boolean resends();
+
+  /** What parking would mean for the record's event. */
+  Parking parkingOf(SourceRecord record);
+
+  /**
+   * Parks the event at which the task has failed. If it cannot, the successor fails again.
+   *
+   * @param isInChain false if Kafka has refused it
+   */
+  void park(SourceRecord record, String cause, boolean isInChain);
+
+  /** The end of the error message about a record that Kafka has refused while it was alone. */
+  String remedyAfterRefusal();
+}

@@ -1,0 +1,137 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.outboxconnect.connect.internal.delivery.RestartRequest.Reason;
+import org.outboxconnect.connect.internal.delivery.policy.History;
+import org.outboxconnect.connect.internal.delivery.policy.History.Fault;
+import org.outboxconnect.connect.internal.delivery.policy.History.Note;
+import org.outboxconnect.connect.internal.delivery.policy.History.Origin;
+import org.outboxconnect.connect.internal.delivery.policy.Suspects;
+
+/**
+ * Converts between a {@link History} and a {@link RestartRequest}.
+ *
+ * <p>During an upgrade, a connector and its tasks can be of different releases. So the history
+ * takes the place of the topics in a request whose topics earlier tasks ignore, and which earlier
+ * connectors pass on unchanged. Its items are separated by commas: {@code history}, the failures,
+ * and then {@code suspect-TOPIC-EVENT} or {@code FAULT-MILLIS-REPLICAS-TOPIC}.
+ */
+final class HistoryText {
+
+  private static final Pattern START = Pattern.compile("history,(\\d{1,2})(?=,|$)");
+  private static final Pattern SUSPECT = Pattern.compile("suspect-(\\w+)-(\\w+)");
+  private static final Pattern NOTE =
+      Pattern.compile("(STALLED|UNWRITABLE|MISSING|BLOCKING|REFUSING)-(\\d{1,18})-(\\d{1,4})-(.+)");
+
+  /** The failures, a diagnosis and pairs of hashes, as 0.6.0 wrote them. */
+  private static final Pattern RELEASED_SUSPECTS = Pattern.compile("\\d{1,2},[A-Z]+(,\\w+,\\w+)*");
+
+  /** The request stays until the connector restarts, so its suspects count only for a while. */
+  private static final long SUSPECT_MILLIS = 600_000;
+
+  private static final int MAX_SUSPECTS = 50;
+
+  /** With the windows, the request has to fit a notification. */
+  private static final int MAX_CHARACTERS = 3_500;
+
+  private HistoryText() {}
+
+  /** The oldest notes are left out if there are too many. */
+  static RestartRequest write(History history, long nowMillis) {
+    List<String> items = new ArrayList<>();
+    history.suspects().byTopic().entrySet().stream()
+        .limit(MAX_SUSPECTS)
+        .forEach(each -> items.add("suspect-" + each.getKey() + "-" + each.getValue()));
+    history.topics().entrySet().stream()
+        .filter(each -> each.getKey().matches("[\\w.-]+"))
+        .sorted(Comparator.comparingLong(each -> -each.getValue().atMillis()))
+        .forEach(each -> items.add(itemOf(each.getKey(), each.getValue())));
+    StringBuilder text = new StringBuilder("history,").append(history.failures());
+    for (String item : items) {
+      if (text.length() + item.length() < MAX_CHARACTERS) {
+        text.append(',').append(item);
+      }
+    }
+    Reason reason = history.origin() == Origin.METRICS ? Reason.METRICS : Reason.NEW_PRODUCER;
+    return new RestartRequest(reason, nowMillis, text.toString(), history.windows());
+  }
+
+  private static String itemOf(String topic, Note note) {
+    return note.fault() + "-" + note.atMillis() + "-" + note.fewestInSync() + "-" + topic;
+  }
+
+  static History read(RestartRequest request, long nowMillis) {
+    if (request.equals(RestartRequest.NONE)) {
+      return History.NONE;
+    }
+    Parts parts = new Parts();
+    Matcher start = START.matcher(request.topics());
+    if (start.lookingAt()) {
+      parts.failures = Integer.parseInt(start.group(1));
+      request.topicList().forEach(parts::addItem);
+    } else {
+      parts.addReleased(request);
+    }
+    boolean isRecent = nowMillis - request.atMillis() < SUSPECT_MILLIS;
+    return new History(
+        request.reason() == Reason.METRICS ? Origin.METRICS : Origin.FAULT,
+        request.windows(),
+        parts.notes,
+        isRecent ? new Suspects(parts.suspects) : Suspects.NONE,
+        isRecent ? parts.failures : 0);
+  }
+
+  private static final class Parts {
+    final Map<String, Note> notes = new HashMap<>();
+    final Map<String, String> suspects = new HashMap<>();
+    int failures;
+
+    void addItem(String item) {
+      Matcher suspect = SUSPECT.matcher(item);
+      Matcher note = NOTE.matcher(item);
+      if (suspect.matches()) {
+        suspects.put(suspect.group(1), suspect.group(2));
+      } else if (note.matches()) {
+        notes.put(
+            note.group(4),
+            new Note(
+                Fault.valueOf(note.group(1)),
+                Long.parseLong(note.group(2)),
+                Integer.parseInt(note.group(3))));
+      }
+    }
+
+    /** Up to 0.6.0, a request had only its own reason. */
+    void addReleased(RestartRequest request) {
+      switch (request.reason()) {
+        case STALLED -> addNotes(request, Fault.STALLED);
+        case MISSING_TOPIC -> addNotes(request, Fault.MISSING);
+        case REFUSED -> addNotes(request, Fault.REFUSING);
+        case FAILED -> addReleasedSuspects(request);
+        case NEW_PRODUCER, METRICS -> {}
+      }
+    }
+
+    private void addNotes(RestartRequest request, Fault fault) {
+      request
+          .topicList()
+          .forEach(topic -> notes.put(topic, new Note(fault, request.atMillis(), 0)));
+    }
+
+    private void addReleasedSuspects(RestartRequest request) {
+      if (RELEASED_SUSPECTS.matcher(request.topics()).matches()) {
+        List<String> items = request.topicList();
+        failures = Integer.parseInt(items.get(0));
+        for (int i = 2; i < items.size(); i += 2) {
+          suspects.put(items.get(i), items.get(i + 1));
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,187 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.delivery.policy.Diagnosis;
+import org.outboxconnect.connect.internal.delivery.policy.Observation;
+import org.outboxconnect.connect.internal.delivery.policy.Suspects;
+import org.outboxconnect.connect.internal.delivery.policy.Verdict.Action;
+import org.outboxconnect.relay.internal.engine.Refusal;
+import org.outboxconnect.relay.internal.engine.Refusal.Consequence;
+import org.outboxconnect.relay.internal.engine.Ticker;
+
+/** Hands the records of a poll to Connect, and follows each until it has an outcome. */
+final class Sending implements Batch.Follower {
+
+  /** Connect waits 5 seconds for a task to stop. */
+  private static final long OUTCOME_NANOS = TimeUnit.SECONDS.toNanos(4);
+
+  private static final String OUTAGE_HINT =
+      "The event is not the cause. [Hint: check the producer's ACLs and credentials, and the brokers; then restart the task if it is still failed]";
+
+  private final SendGate gate;
+  private final EventInspector inspector;
+  private final EventSource source;
+  private final Supervisor supervisor;
+  private final Deliveries deliveries;
+  private final ConnectWorker worker;
+  private final ChainProbe chain;
+  private final Ticker ticker;
+  private final long startNanos;
+
+  /** The producer's errors before a record that is sent alone; otherwise NaN. */
+  private double errorsBefore = Double.NaN;
+
+  private volatile ProducerLink.@Nullable Refused refusedAlone;
+
+  Sending(
+      SendGate gate,
+      EventInspector inspector,
+      EventSource source,
+      Supervisor supervisor,
+      Deliveries deliveries,
+      Surroundings outside) {
+    this.gate = gate;
+    this.inspector = inspector;
+    this.source = source;
+    this.supervisor = supervisor;
+    this.deliveries = deliveries;
+    this.worker = outside.worker();
+    this.chain = outside.chain();
+    this.ticker = outside.ticker();
+    this.startNanos = ticker.nanos();
+  }
+
+  /** Returns the result of a poll, for records that the gate has just released. */
+  List<SourceRecord> handOver(List<SourceRecord> released) {
+    if (released.isEmpty()) {
+      return released;
+    }
+    SourceRecord alone = gate.alone();
+    Action action = alone != null && source.resends() ? beforeSending(alone) : Action.NONE;
+    if (alone != null && action != Action.NONE) {
+      settle(alone, null, Refusal.inChain(Diagnosis.UNKNOWN.cause(), consequenceOf(action)));
+      return List.of();
+    }
+    errorsBefore = alone == null ? Double.NaN : worker.metrics.errors();
+    Batch batch = new Batch(released, this);
+    worker.pollEnds(batch);
+    return batch;
+  }
+
+  /** The gate releases a suspect alone. */
+  private Action beforeSending(SourceRecord alone) {
+    long seconds = TimeUnit.NANOSECONDS.toSeconds(ticker.nanos() - startNanos);
+    return supervisor
+        .decide(
+            new Observation.SuspectIsNext(inspector.nameOf(alone), seconds, deliveries.passed()))
+        .action();
+  }
+
+  private static Consequence consequenceOf(Action action) {
+    return switch (action) {
+      case NONE, RETRY -> Consequence.RETRY;
+      case RETRY_AND_COUNT -> Consequence.COUNT_ATTEMPT;
+      case HOLD_TOPIC -> Consequence.SUSPEND_TOPIC;
+      case PARK -> Consequence.PARK;
+    };
+  }
+
+  @Override
+  public void recordBegins() {
+    worker.recordBegins();
+  }
+
+  @Override
+  public Batch.Next recordEnds(SourceRecord record) {
+    worker.recordEnds();
+    if (!worker.isSkipping()) {
+      return Batch.Next.CONTINUE;
+    } else if (!source.resends()) {
+      // The offset of the next record would let the slot pass this one.
+      throw new ConnectException(
+          "An SMT or a converter threw a RetriableException for %s, which this version of Connect would drop. The event is not lost. [Hint: set errors.log.enable=true to see the exception; restart the task if it stays failed]"
+              .formatted(inspector.describe(record)));
+    }
+    settle(record, null, afterSkip(record));
+    return Batch.Next.END_BATCH;
+  }
+
+  private Refusal afterSkip(SourceRecord record) {
+    if (worker.hasClosedProducer()) {
+      return Refusal.CANCELLED;
+    }
+    Suspects.Event event = inspector.nameOf(record);
+    Diagnosis diagnosis = chain.diagnose(record);
+    // An automatic retry of a parked event has to count, whatever the rest of its topic does.
+    if (source.parkingOf(record) == Observation.Parking.REPEATED) {
+      return Refusal.inChain(diagnosis.cause(), Consequence.PARK);
+    }
+    Action action = supervisor.decide(deliveries.addSkipped(event, diagnosis)).action();
+    if (action == Action.HOLD_TOPIC) {
+      deliveries.forgetSkipped(event.topic());
+    }
+    return Refusal.inChain(diagnosis.cause(), consequenceOf(action));
+  }
+
+  @Override
+  public void recordsAreLeft(int count) {
+    gate.takeBack(count);
+  }
+
+  /** This is the task's only chance to throw an error that names the refused event. */
+  @Override
+  public void batchEnds() {
+    SourceRecord alone = gate.alone();
+    if (alone == null || Double.isNaN(errorsBefore) || !awaitRefusal()) {
+      return;
+    }
+    Refusal refusal = worker.link == null ? new Refusal(false) : worker.link.fatal();
+    refusedAlone = new ProducerLink.Refused(inspector.topic(alone), refusal);
+    throw new ConnectException(
+        "Kafka refused %s: %s. %s"
+            .formatted(
+                inspector.describe(alone),
+                refusal.cause(),
+                refusal.isOutage() ? OUTAGE_HINT : source.remedyAfterRefusal()));
+  }
+
+  /**
+   * The producer frees a record's buffer after its callback, so a reported outcome is in by then.
+   */
+  private boolean awaitRefusal() {
+    long deadline = ticker.nanos() + OUTCOME_NANOS;
+    try {
+      while (!gate.awaitOutcome(ticker.blockFor(2)) && ticker.nanos() - deadline < 0) {
+        if (worker.metrics.isIdle()) {
+          return worker.metrics.errors() > errorsBefore && gate.alone() != null;
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    return false;
+  }
+
+  ProducerLink.@Nullable Refused refusedAlone() {
+    return refusedAlone;
+  }
+
+  /** Connect reports a record in flight without metadata. A skipped one is settled at its end. */
+  void unsent(SourceRecord record) {
+    worker.recordIsUnsent();
+    if (!worker.isSkipping()) {
+      boolean isSmall = inspector.size(record) <= TopicLimits.SMALL;
+      settle(record, null, source.resends() ? worker.takeRefusal(isSmall) : null);
+    }
+  }
+
+  void settle(SourceRecord record, @Nullable RecordMetadata metadata, @Nullable Refusal refusal) {
+    source.settled(record, metadata, refusal);
+    gate.settle(record, metadata);
+  }
+}

@@ -1,0 +1,194 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.delivery.policy.Observation;
+import org.outboxconnect.connect.internal.delivery.policy.Observation.TopicInFlight;
+import org.outboxconnect.relay.internal.engine.Ticker;
+import org.outboxconnect.relay.internal.kafka.TopicFacts;
+import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
+
+/**
+ * Measures for how long the oldest record has been in the producer, and asks Kafka why. It counts a
+ * long wait as a publish error, and decides nothing. Neither the pause that a quota imposes nor the
+ * time that a record spends in the SMTs and converters is a stall. For one thread at a time.
+ */
+@SuppressWarnings("ReferenceEquality") // a record that is sent again is equal
+final class StallMeter {
+
+  private static final int SLOW_SECONDS = 5;
+  private static final int FIRST_ERROR_SECONDS = 20;
+  private static final int SECONDS_PER_ERROR = 60;
+
+  /** The time since something began, and whether it is long enough for another publish error. */
+  private final class Wait {
+    final long beganNanos = ticker.nanos();
+    long nextErrorSeconds = FIRST_ERROR_SECONDS;
+
+    long seconds() {
+      return TimeUnit.NANOSECONDS.toSeconds(ticker.nanos() - beganNanos);
+    }
+
+    void reportIfDue(String format, String subject) {
+      if (seconds() >= nextErrorSeconds) {
+        outside.feedback().error(format.formatted(subject, seconds()));
+        nextErrorSeconds += SECONDS_PER_ERROR;
+      }
+    }
+  }
+
+  private final SendGate gate;
+  private final EventInspector inspector;
+  private final TopicWatch topics;
+  private final Surroundings outside;
+  private final ConnectWorker worker;
+  private final Ticker ticker;
+  private final Throttle throttle;
+
+  private @Nullable SourceRecord oldest;
+  private @Nullable SourceRecord unfinished;
+  private Wait inProducer;
+  private Wait inChain;
+  private Wait healthy;
+  private Wait steady;
+  private Wait probing;
+  private double splitsBefore;
+  private Map<String, TopicFacts> answers = Map.of();
+  private @Nullable CompletableFuture<?> probe;
+  private volatile boolean isSlow;
+
+  StallMeter(SendGate gate, EventInspector inspector, TopicWatch topics, Surroundings outside) {
+    this.gate = gate;
+    this.inspector = inspector;
+    this.topics = topics;
+    this.outside = outside;
+    this.worker = outside.worker();
+    this.ticker = outside.ticker();
+    this.throttle = new Throttle(worker.metrics);
+    this.inProducer = new Wait();
+    this.inChain = new Wait();
+    this.healthy = new Wait();
+    this.steady = new Wait();
+    this.probing = new Wait();
+  }
+
+  /** Takes the next of the measurements, which are about a second apart. */
+  Observation measure() {
+    SourceRecord oldestBefore = oldest;
+    SourceRecord unfinishedBefore = unfinished;
+    SourceRecord waiting = gate.hasTransactionEnded() ? null : gate.oldest();
+    SourceRecord current = worker.unfinished();
+    oldest = waiting;
+    unfinished = current;
+    if (current != null && current == unfinishedBefore && !worker.hasReachedProducer()) {
+      inChain.reportIfDue(
+          "Connect has not passed %s to the producer in %s seconds. It is waiting for an SMT, a converter or the creation of the topic, or retrying one of them. Set errors.log.enable=true to see an exception.",
+          inspector.describe(current));
+      healthy = new Wait();
+      return withoutStall();
+    }
+    inChain = new Wait();
+    // In a transaction, the oldest record waits until Connect has sent the rest of its poll.
+    boolean isPollAdvancing = current != unfinishedBefore && gate.isOldestOfLastPoll();
+    if (waiting == null
+        || waiting != oldestBefore
+        || isPollAdvancing
+        || throttle.isPausing(TimeUnit.NANOSECONDS.toMillis(ticker.nanos()))) {
+      return withoutStall();
+    }
+    healthy = new Wait();
+    return stallOf(waiting, current != null && current == unfinishedBefore);
+  }
+
+  private Observation withoutStall() {
+    inProducer = new Wait();
+    steady = new Wait();
+    isSlow = false;
+    probe = probe == null || probe.isDone() ? null : probe; // its answer would be outdated
+    splitsBefore = worker.metrics.batchSplits();
+    return Double.isNaN(splitsBefore)
+        ? new Observation.MetricsMissing(healthy.seconds())
+        : Observation.NOTHING;
+  }
+
+  private Observation stallOf(SourceRecord waiting, boolean isThreadBlocked) {
+    String topic = inspector.topic(waiting);
+    isSlow = inProducer.seconds() >= SLOW_SECONDS && inProducer.seconds() < FIRST_ERROR_SECONDS;
+    inProducer.reportIfDue(
+        "Kafka has not acknowledged a record for topic [%s] in %s seconds. Check the brokers, and that the topic exists and its partitions have a leader and enough in-sync replicas.",
+        topic);
+    Map<String, Long> bytes = new TreeMap<>(gate.bytesInFlight());
+    bytes.putIfAbsent(topic, 0L);
+    String blockedIn = isThreadBlocked && worker.link != null ? worker.link.lastTopic() : null;
+    askKafka(bytes.keySet(), blockedIn);
+
+    Map<String, TopicInFlight> inFlight = new TreeMap<>();
+    bytes.forEach((name, sent) -> inFlight.put(name, describe(name, sent)));
+    return new Observation.Stall(
+        inspector.nameOf(waiting),
+        inProducer.seconds(),
+        steady.seconds(),
+        worker.metrics.batchSplits() - splitsBefore,
+        inFlight,
+        awaitedTopic(topic, blockedIn),
+        gate.isTransactional());
+  }
+
+  /** Describing the topics would block for a long time while the brokers are unreachable. */
+  private void askKafka(Set<String> inFlight, @Nullable String blockedIn) {
+    CompletableFuture<?> last = probe;
+    if (last != null && !last.isDone()) {
+      steady = probing.seconds() >= SLOW_SECONDS ? new Wait() : steady;
+      return;
+    }
+    Map<String, TopicFacts> before = answers;
+    boolean hasAnswered = last != null && !last.isCompletedExceptionally();
+    if (hasAnswered) {
+      Set<String> names = new HashSet<>(inFlight);
+      if (blockedIn != null) {
+        names.add(blockedIn);
+      }
+      answers = topics.describe(names);
+    }
+    // Healthy topics come and go, so only the others count.
+    if (!hasAnswered || !faultsIn(answers).equals(faultsIn(before))) {
+      steady = new Wait();
+    }
+    probe = outside.probeKafka().get();
+    probing = new Wait();
+  }
+
+  private static Map<String, Access> faultsIn(Map<String, TopicFacts> facts) {
+    Map<String, Access> faults = new TreeMap<>();
+    facts.forEach((topic, each) -> faults.put(topic, each.access()));
+    faults.values().removeIf(access -> access == Access.EXISTS);
+    return faults;
+  }
+
+  private TopicInFlight describe(String topic, long bytes) {
+    TopicFacts facts = answers.getOrDefault(topic, TopicFacts.UNKNOWN);
+    return new TopicInFlight(bytes, facts.access(), facts.fewestInSync(), topics.hasExisted(topic));
+  }
+
+  /** An offline partition does not block the thread, because its topic is in the metadata. */
+  private @Nullable String awaitedTopic(String ofOldest, @Nullable String blockedIn) {
+    if (worker.link == null) {
+      return worker.isWaitingForMetadata() ? ofOldest : null;
+    }
+    boolean isMissing =
+        blockedIn != null
+            && answers.getOrDefault(blockedIn, TopicFacts.UNKNOWN).access() == Access.MISSING;
+    return isMissing ? blockedIn : null;
+  }
+
+  /** Whether a record has waited for several seconds, but no error is counted yet. Thread-safe. */
+  boolean isSlow() {
+    return isSlow;
+  }
+}

@@ -1,0 +1,33 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.outboxconnect.relay.internal.engine.Ticker;
+
+/**
+ * All that a {@link Delivery} needs from outside. {@link WorkerSetup} supplies the worker's; a
+ * simulation supplies its own.
+ *
+ * @param describer answers nothing if the producer has no {@code OutboxInterceptor}
+ * @param probeKafka completes normally once the brokers have answered
+ */
+record Surroundings(
+    ConnectWorker worker,
+    TopicWatch.Describer describer,
+    Supplier<CompletableFuture<?>> probeKafka,
+    ChainProbe chain,
+    Feedback feedback,
+    Ticker ticker,
+    Timers timers) {
+
+  /** Runs work in the background. */
+  interface Timers {
+    /** Until it is closed. */
+    void repeat(long seconds, Runnable work);
+
+    /** Also after it is closed. */
+    void once(long afterSeconds, Runnable work);
+
+    void close();
+  }
+}

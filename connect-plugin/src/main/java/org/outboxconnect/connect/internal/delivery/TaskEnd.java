@@ -1,0 +1,130 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import java.util.Optional;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.delivery.policy.Diagnosis;
+import org.outboxconnect.connect.internal.delivery.policy.Observation;
+import org.outboxconnect.connect.internal.delivery.policy.Observation.Passed;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
+
+/** Infers why a task is stopping, because Connect stops a failed task like any other. */
+record TaskEnd(
+    ConnectorModel connector,
+    SendGate gate,
+    EventInspector inspector,
+    TopicWatch topics,
+    Surroundings outside) {
+
+  /**
+   * What has failed the task.
+   *
+   * @param record null unless the observation is about one
+   */
+  record Cause(Observation observation, @Nullable SourceRecord record) {
+    static final Cause NONE = new Cause(Observation.NOTHING, null);
+  }
+
+  /**
+   * Asks Kafka, and tries the failed record again, so it can block.
+   *
+   * @param refusedAlone the refusal that the task has turned into its own error, if any
+   */
+  Cause find(ProducerLink.@Nullable Refused refusedAlone, Passed passed, EventSource source) {
+    ConnectWorker worker = outside.worker();
+    ProducerLink link = worker.link;
+    ProducerLink.Refused refused = link == null ? refusedAlone : link.refused();
+    SourceRecord unfinished = worker.unfinished();
+    if (refused != null) {
+      return ofRefusal(refused);
+    } else if (link == null) {
+      return Cause.NONE;
+    } else if (link.hasFailedInOutage()) {
+      return new Cause(new Observation.Outage(), null);
+    }
+    Exception ofProducer = link.ownFailure();
+    if (unfinished == null
+        || worker.hasClosedProducer()
+        || (link.hasFailed() && ofProducer == null)) {
+      return Cause.NONE;
+    }
+    Diagnosis diagnosis =
+        ofProducer == null
+            ? outside.chain().diagnose(unfinished)
+            : Diagnosis.of(ofProducer, Diagnosis.Kind.NOT_REPEATED);
+    return new Cause(atRecord(unfinished, diagnosis, passed, source), unfinished);
+  }
+
+  private Cause ofRefusal(ProducerLink.Refused refused) {
+    if (refused.refusal().isOutage()) {
+      boolean isRecognizable = gate.bytesInFlight().containsKey(refused.topic());
+      return new Cause(
+          ofTopic(refused.topic(), isRecognizable).orElseGet(Observation.Outage::new), null);
+    }
+    SourceRecord alone = gate.alone();
+    return new Cause(
+        new Observation.RecordRefused(refused.topic(), refused.refusal().cause(), alone != null),
+        alone);
+  }
+
+  @SuppressWarnings("ReferenceEquality") // two records can be equal
+  private Observation atRecord(
+      SourceRecord record, Diagnosis diagnosis, Passed passed, EventSource source) {
+    // Connect also fails at a record whose topic it cannot describe or create.
+    if (diagnosis.equals(Diagnosis.UNKNOWN) && !outside.worker().hasFatalChainError()) {
+      // A CDC task that parks fails if an SMT chooses another topic.
+      boolean isRecognizable = !source.resends() || connector.transforms().isEmpty();
+      Optional<Observation> ofTopic = ofTopic(inspector.topic(record), isRecognizable);
+      if (ofTopic.isPresent()) {
+        return ofTopic.get();
+      }
+    }
+    if (!source.resends() && connector.heartbeatTopic().equals(record.topic())) {
+      return new Observation.FailedAtHeartbeat(diagnosis);
+    }
+    return new Observation.FailedAtEvent(
+        inspector.nameOf(record),
+        diagnosis,
+        gate.oldest() == record,
+        passed,
+        source.parkingOf(record));
+  }
+
+  private Optional<Observation> ofTopic(String topic, boolean isRecognizable) {
+    Access access = topics.ask(topic).access();
+    return access == Access.DENIED || access == Access.MISSING
+        ? Optional.of(
+            new Observation.TopicRefused(topic, access, topics.hasExisted(topic), isRecognizable))
+        : Optional.empty();
+  }
+
+  /**
+   * The publish error of a task that has failed and asks for no successor.
+   *
+   * @param isSlow whether a record has waited for several seconds
+   */
+  Optional<String> describeFailure(boolean isSlow) {
+    ConnectWorker worker = outside.worker();
+    SourceRecord oldest = gate.oldest();
+    SourceRecord unfinished = worker.unfinished();
+    boolean hasErrors = worker.metrics.errors() > outside.feedback().refusals();
+    boolean isOutage = hasErrors && worker.link != null && worker.link.refused() == null;
+    if (oldest != null && hasErrors && !isOutage) {
+      return Optional.of(
+          "Kafka rejected a record, which failed the task. The oldest unacknowledged record is %s%s. The task's status in Kafka Connect has the cause."
+              .formatted(
+                  inspector.describe(oldest),
+                  gate.alone() == null ? ", which need not be the rejected one" : ""));
+    } else if (oldest != null && (isOutage || isSlow)) {
+      // A worker that loses its group coordinator stops its tasks before a stall would count.
+      return Optional.of(
+          "The task stopped while Kafka was not acknowledging records. Check the brokers and the producer's credentials: a worker that cannot reach Kafka stops its tasks.");
+    } else if (unfinished != null && !worker.hasClosedProducer()) {
+      return Optional.of(
+          "The task failed at event [%s], in OutboxGuard, another SMT, a converter or the producer. The task's status in Kafka Connect has the cause."
+              .formatted(inspector.eventId(unfinished)));
+    }
+    return Optional.empty();
+  }
+}

@@ -1,0 +1,123 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.connect.source.SourceTaskContext;
+import org.outboxconnect.contract.internal.Daemons;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.records.internal.guard.ExistingTopics;
+import org.outboxconnect.relay.internal.engine.Ticker;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Connects a task's {@link Delivery} to a real worker. A task creates it in its constructor, on the
+ * thread that then creates the task's producer.
+ */
+public final class WorkerSetup {
+
+  private static final Logger LOG = LoggerFactory.getLogger(WorkerSetup.class);
+
+  private final ProducerLink.Claim claim = ProducerLink.claimNext();
+
+  /**
+   * The task's place in its worker.
+   *
+   * @param index among the connector's tasks
+   */
+  public record Task(Map<String, String> settings, int index, SourceTaskContext context) {}
+
+  /** Starts the delivery, and prepares the calling thread as the task's. */
+  public Delivery start(
+      Task task, EventInspector inspector, EventSource source, Feedback feedback) {
+    ConnectorModel connector = new ConnectorModel(task.settings);
+    ProducerLink link = claim.link();
+    Threads threads = new Threads(connector.setting("name", ""));
+    Delivery delivery =
+        new Delivery(
+            connector,
+            inspector,
+            source,
+            new Surroundings(
+                observe(task),
+                topics -> link == null ? Map.of() : link.topics().facts(topics),
+                () -> CompletableFuture.runAsync(() -> probeKafka(task.context), threads.watchers),
+                new ChainCopies(connector, threads.probes),
+                feedback,
+                Ticker.SYSTEM,
+                threads));
+    if (link == null) {
+      ExistingTopics.setForThread(null);
+    } else {
+      boolean predicts = !connector.onViolation().equals("fail");
+      ExistingTopics.setForThread(predicts ? delivery.topics().orElseThrow() : link.topics());
+    }
+    WriterTrace.start();
+    return delivery;
+  }
+
+  private ConnectWorker observe(Task task) {
+    // If the worker has one ID for all producers, the metrics under it may be another task's.
+    String clientId = ProducerMetrics.clientId(task.settings, task.index);
+    ProducerLink link = claim.link();
+    ConnectWorker worker =
+        new ConnectWorker(
+            link,
+            ProducerMetrics.ofClient(clientId),
+            ProducerMetrics.ofBean(
+                "kafka.connect:type=task-error-metrics,task=" + task.index + ",connector=",
+                String.valueOf(task.settings.get("name"))));
+    if (!worker.hadMetrics) {
+      LOG.warn(
+          "Producer [{}] has no JMX metrics of its own, so the task detects stalls later, mistakes a quota's long pause for one, and may not count a refused event as a publish error. [Hint: add org.apache.kafka.common.metrics.JmxReporter to the worker's producer.metric.reporters, and do not set its producer.client.id]",
+          link == null ? clientId : link.clientId());
+    }
+    if (!worker.countsSkipped) {
+      LOG.warn(
+          "The worker has no JMX metrics, so the task mistakes an event that Connect skips after an exception for a filtered one. [Hint: add org.apache.kafka.common.metrics.JmxReporter to the worker's metric.reporters]");
+    }
+    return worker;
+  }
+
+  /** Returns once the brokers have answered: Connect first reads its offsets topic to the end. */
+  private static void probeKafka(SourceTaskContext context) {
+    context.offsetStorageReader().offset(Map.of("outbox", "probe"));
+  }
+
+  /** None starts before it has work. */
+  private static final class Threads implements Surroundings.Timers {
+    final ScheduledExecutorService watchers;
+    final ExecutorService probes;
+
+    Threads(String connector) {
+      // Each repeated job and the probe of Kafka can block during an outage.
+      watchers =
+          Executors.newScheduledThreadPool(4, Daemons.named("outbox-stall-watch-" + connector));
+      probes = Executors.newSingleThreadExecutor(Daemons.named("outbox-probes-" + connector));
+    }
+
+    @Override
+    public void repeat(long seconds, Runnable work) {
+      var unused =
+          watchers.scheduleWithFixedDelay(
+              Daemons.repeatable(work), seconds, seconds, TimeUnit.SECONDS);
+    }
+
+    @Override
+    public void once(long afterSeconds, Runnable work) {
+      CompletableFuture.delayedExecutor(afterSeconds, TimeUnit.SECONDS).execute(work);
+    }
+
+    @Override
+    public void close() {
+      watchers.shutdownNow();
+      probes.shutdownNow();
+      ExistingTopics.setForThread(null);
+      WriterTrace.stop();
+    }
+  }
+}

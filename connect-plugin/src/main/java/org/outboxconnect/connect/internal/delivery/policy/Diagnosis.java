@@ -1,0 +1,34 @@
+package org.outboxconnect.connect.internal.delivery.policy;
+
+import org.outboxconnect.relay.internal.engine.Refusal;
+
+/**
+ * What a copy of a connector's SMTs and converters shows about a failure in them.
+ *
+ * @param cause only the exception's name, because its message can quote the event
+ */
+public record Diagnosis(String cause, Kind kind) {
+
+  public static final Diagnosis UNKNOWN =
+      new Diagnosis(Refusal.UNKNOWN_IN_CHAIN, Kind.NOT_REPEATED);
+
+  /** How the copy has behaved. */
+  public enum Kind {
+    /** It passes the event, or cannot be created. So a probe cannot tell when the fault ends. */
+    NOT_REPEATED,
+    /** It fails too. */
+    REPEATED,
+    /** It fails too, with a timeout, a network error or a {@code RetriableException}. */
+    UNREACHABLE
+  }
+
+  /** With the simple name of an exception's class as the cause. */
+  public static Diagnosis of(Throwable error, Kind kind) {
+    String name = error.getClass().getName().replaceAll(".*[.$](?=\\D)", "");
+    return new Diagnosis(name.substring(0, Math.min(name.length(), 60)), kind);
+  }
+
+  boolean canBeProbed() {
+    return kind != Kind.NOT_REPEATED;
+  }
+}

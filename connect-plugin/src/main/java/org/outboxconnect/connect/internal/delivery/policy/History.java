@@ -1,0 +1,106 @@
+package org.outboxconnect.connect.internal.delivery.policy;
+
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * What the earlier tasks of a connector have found. Each restart that a task requests passes all of
+ * it on, whatever its cause.
+ *
+ * @param windows the most bytes in flight, by topic
+ * @param topics the latest fault of each topic that has had one
+ * @param failures how many tasks in a row have failed without delivering or parking an event
+ */
+public record History(
+    Origin origin,
+    Map<String, Long> windows,
+    Map<String, Note> topics,
+    Suspects suspects,
+    int failures) {
+
+  public static final History NONE = new History(Origin.NONE, Map.of(), Map.of(), Suspects.NONE, 0);
+
+  /** Why the previous task has asked for a successor. */
+  public enum Origin {
+    /** No task has. */
+    NONE,
+    FAULT,
+    /** Its producer's metrics had disappeared. */
+    METRICS
+  }
+
+  /** What a topic has done to a task. */
+  public enum Fault {
+    /** Kafka was reachable and did not acknowledge a record, for no known reason. */
+    STALLED,
+    /** It was denied or unavailable. The successor holds it while Kafka says so. */
+    UNWRITABLE,
+    /** Nothing has created it. The successor holds it while it is missing. */
+    MISSING,
+    /** Nothing has created it, and its events cannot be held. The successor fails. */
+    BLOCKING,
+    /** It has refused one of several records in flight. The successor sends its records alone. */
+    REFUSING
+  }
+
+  /**
+   * A topic's fault.
+   *
+   * @param fewestInSync as in {@code TopicFacts}, at the time of a stall
+   */
+  public record Note(Fault fault, long atMillis, int fewestInSync) {
+
+    /** Whether its verdict was to hold the topic. */
+    public boolean holdsTopic() {
+      return fault == Fault.UNWRITABLE || fault == Fault.MISSING || fewestInSync > 0;
+    }
+  }
+
+  public History {
+    windows = Collections.unmodifiableMap(new TreeMap<>(windows));
+    topics = Collections.unmodifiableMap(new TreeMap<>(topics));
+  }
+
+  /** The topics that have had this fault since a time. */
+  public List<String> topicsWith(Fault fault, long sinceMillis) {
+    return topics.entrySet().stream()
+        .filter(each -> each.getValue().fault == fault && each.getValue().atMillis > sinceMillis)
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  /** Whether a delivered event can change it. */
+  public boolean awaitsDelivery() {
+    return failures > 0 || !suspects.isEmpty();
+  }
+
+  /** After Kafka has acknowledged an event. */
+  public History afterDelivery(Suspects.Event event) {
+    return new History(origin, windows, topics, suspects.without(event), 0);
+  }
+
+  History withOrigin(Origin next) {
+    return new History(next, windows, topics, suspects, failures);
+  }
+
+  History withWindows(Map<String, Long> next) {
+    return new History(origin, next, topics, suspects, failures);
+  }
+
+  History withNote(Collection<String> noted, Note note) {
+    Map<String, Note> next = new TreeMap<>(topics);
+    noted.forEach(topic -> next.put(topic, note));
+    return new History(origin, windows, next, suspects, failures);
+  }
+
+  History withSuspects(Suspects next) {
+    return new History(origin, windows, topics, next, failures);
+  }
+
+  History withFailures(int next) {
+    return new History(origin, windows, topics, suspects, next);
+  }
+}

@@ -1,0 +1,102 @@
+package org.outboxconnect.connect.internal.delivery.policy;
+
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.delivery.policy.Suspects.Event;
+import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
+
+/** What a task has seen of its worker, its producer and Kafka. */
+public sealed interface Observation {
+
+  /** Nothing calls for a decision. */
+  Observation NOTHING = new Nothing();
+
+  /** See {@link #NOTHING}. */
+  record Nothing() implements Observation {}
+
+  /** No record has waited for this many seconds, but the producer has no metrics. */
+  record MetricsMissing(long seconds) implements Observation {}
+
+  /**
+   * The oldest record in flight has reached the producer, and Kafka has not acknowledged it.
+   *
+   * @param steadySeconds for how long Kafka has been answering, and saying the same about the
+   *     topics
+   * @param splits the batches that the producer has split meanwhile; NaN without its metrics
+   * @param topics those with records in flight
+   * @param awaitedTopic a missing topic for which the task's thread is blocked
+   */
+  record Stall(
+      Event oldest,
+      long seconds,
+      long steadySeconds,
+      double splits,
+      Map<String, TopicInFlight> topics,
+      @Nullable String awaitedTopic,
+      boolean isTransactional)
+      implements Observation {}
+
+  /**
+   * Part of a {@link Stall}.
+   *
+   * @param fewestInSync as in {@code TopicFacts}
+   * @param hasExisted whether this task has seen the topic exist
+   */
+  record TopicInFlight(long bytes, Access access, int fewestInSync, boolean hasExisted) {}
+
+  /** Connect is about to send an event of the polling relay that is one of the suspects. */
+  record SuspectIsNext(Event event, long taskSeconds, Passed passed) implements Observation {}
+
+  /**
+   * Connect has skipped an event of the polling relay after an exception.
+   *
+   * @param inARow how many events of its topic it has skipped since one was delivered, or since the
+   *     topic was held
+   * @param othersPass whether an event was delivered since the previous skip
+   */
+  record Skipped(Diagnosis diagnosis, int inARow, boolean othersPass) implements Observation {}
+
+  /**
+   * An SMT, a converter or the producer has failed the task at an event.
+   *
+   * @param isOldest whether every earlier record is acknowledged
+   */
+  record FailedAtEvent(
+      Event event, Diagnosis diagnosis, boolean isOldest, Passed passed, Parking parking)
+      implements Observation {}
+
+  /** The same at a heartbeat. */
+  record FailedAtHeartbeat(Diagnosis diagnosis) implements Observation {}
+
+  /** Kafka has refused a record for a reason in the record, which has failed the task. */
+  record RecordRefused(String topic, String cause, boolean wasAlone) implements Observation {}
+
+  /**
+   * A topic that is denied or missing has failed the task.
+   *
+   * @param isRecognizable false if an SMT may have chosen the topic, so that the successor cannot
+   *     tell its events
+   */
+  record TopicRefused(String topic, Access access, boolean hasExisted, boolean isRecognizable)
+      implements Observation {}
+
+  /** Any other error of Kafka has failed the task. */
+  record Outage() implements Observation {}
+
+  /** The best evidence that this task's SMTs and converters work. */
+  enum Passed {
+    NOTHING,
+    HEARTBEAT,
+    EVENT
+  }
+
+  /** What parking means for an event. */
+  enum Parking {
+    /** It is parked already, and this was an automatic retry. */
+    REPEATED,
+    /** The relay retries it by itself. */
+    TEMPORARY,
+    /** Only an operator retries it, because the outbox schema is too old. */
+    FINAL
+  }
+}

@@ -1,0 +1,219 @@
+package org.outboxconnect.connect.internal.delivery.policy;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.delivery.policy.History.Fault;
+import org.outboxconnect.connect.internal.delivery.policy.History.Note;
+import org.outboxconnect.connect.internal.delivery.policy.History.Origin;
+import org.outboxconnect.connect.internal.delivery.policy.Observation.FailedAtEvent;
+import org.outboxconnect.connect.internal.delivery.policy.Observation.FailedAtHeartbeat;
+import org.outboxconnect.connect.internal.delivery.policy.Observation.MetricsMissing;
+import org.outboxconnect.connect.internal.delivery.policy.Observation.Outage;
+import org.outboxconnect.connect.internal.delivery.policy.Observation.Parking;
+import org.outboxconnect.connect.internal.delivery.policy.Observation.Passed;
+import org.outboxconnect.connect.internal.delivery.policy.Observation.RecordRefused;
+import org.outboxconnect.connect.internal.delivery.policy.Observation.Skipped;
+import org.outboxconnect.connect.internal.delivery.policy.Observation.Stall;
+import org.outboxconnect.connect.internal.delivery.policy.Observation.SuspectIsNext;
+import org.outboxconnect.connect.internal.delivery.policy.Observation.TopicRefused;
+import org.outboxconnect.connect.internal.delivery.policy.Verdict.Action;
+import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
+
+/**
+ * The one place that decides whether a task retries, holds a topic, parks an event or restarts.
+ *
+ * @param holdsTopics whether the task can ask Kafka about a topic, and hold its events
+ * @param heartbeatTopic null if the relay sends none; it cannot be held
+ */
+public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
+
+  /** By the number of tasks in a row that have failed without delivering or parking an event. */
+  private static final List<Integer> BACKOFF_SECONDS = List.of(0, 0, 0, 2, 4, 8, 15, 30);
+
+  /** For a failure that a successor is unlikely to get past at once. */
+  private static final int OUTAGE_BACKOFF_SECONDS = 5;
+
+  /** A restart takes up to 10 seconds. A later one is the operator's. */
+  private static final long RESTART_MILLIS = 20_000;
+
+  private static final int HEALTHY_SECONDS = 10;
+
+  /** So many skipped events in a row hold a topic, which could otherwise fill the engine. */
+  private static final int MAX_SKIPPED_IN_A_ROW = 100;
+
+  private static final int SUSPECT_EVENT_SECONDS = 5;
+  private static final int SUSPECT_TOPIC_SECONDS = 60;
+
+  /** Has no effect: the caller carries out the verdict. */
+  public Verdict decide(Observation observation, History history, long nowMillis) {
+    if (observation instanceof Stall stall) {
+      return new StallRules(this, stall, history, nowMillis).decide();
+    } else if (observation instanceof MetricsMissing missing) {
+      return withoutMetrics(missing, history);
+    } else if (observation instanceof SuspectIsNext next) {
+      return beforeSuspect(next, history);
+    } else if (observation instanceof Skipped skipped) {
+      return afterSkip(skipped);
+    } else if (observation instanceof FailedAtEvent failed) {
+      return afterFailure(failed, history);
+    } else if (observation instanceof FailedAtHeartbeat failed) {
+      return afterOutage(
+          history.withSuspects(Suspects.NONE),
+          "An SMT, a converter or the producer failed with %s for a heartbeat. The worker's log has the exception."
+              .formatted(failed.diagnosis().cause()));
+    } else if (observation instanceof RecordRefused refused) {
+      return afterRefusal(refused, history, nowMillis);
+    } else if (observation instanceof TopicRefused refused) {
+      return afterRefusal(refused, history, nowMillis);
+    } else if (observation instanceof Outage) {
+      return afterOutage(
+          history,
+          "An error of Kafka has failed the task. Check the brokers, and the producer's ACLs and credentials.");
+    }
+    return Verdict.CONTINUE;
+  }
+
+  /**
+   * The missing topics for which a new task has to fail, which its blocked predecessor could not.
+   */
+  public List<String> blockingTopics(History history, long nowMillis) {
+    List<String> topics =
+        new ArrayList<>(history.topicsWith(Fault.BLOCKING, nowMillis - RESTART_MILLIS));
+    history.topicsWith(Fault.MISSING, nowMillis - RESTART_MILLIS).stream()
+        .filter(topic -> !canHold(topic))
+        .forEach(topics::add);
+    return topics;
+  }
+
+  /** Whether another event should go before this one, because its failure would prove nothing. */
+  public static boolean isPremature(Suspects.Event event, History history, Passed passed) {
+    return passed != Passed.EVENT && history.suspects().contains(event);
+  }
+
+  boolean canHold(String topic) {
+    return holdsTopics && !topic.equals(heartbeatTopic);
+  }
+
+  /**
+   * Connect starts a task while its stuck predecessor is still closing. That unregisters the new
+   * producer's MBeans, which have the same names. A task that is not stuck stops in time.
+   */
+  private static Verdict withoutMetrics(MetricsMissing missing, History history) {
+    return history.origin() == Origin.FAULT && missing.seconds() >= HEALTHY_SECONDS
+        ? new Verdict(Action.NONE, new Verdict.Restart(0, history.withOrigin(Origin.METRICS)), "")
+        : Verdict.CONTINUE;
+  }
+
+  /** The polling relay has no heartbeat to wait for, so it gives other events some time. */
+  private static Verdict beforeSuspect(SuspectIsNext next, History history) {
+    if (next.taskSeconds() < SUSPECT_TOPIC_SECONDS
+        && history.suspects().containsTopicOf(next.event())) {
+      return Verdict.of(Action.HOLD_TOPIC);
+    } else if (next.taskSeconds() < SUSPECT_EVENT_SECONDS
+        && isPremature(next.event(), history, next.passed())) {
+      return Verdict.of(Action.RETRY);
+    }
+    return Verdict.CONTINUE;
+  }
+
+  private static Verdict afterSkip(Skipped skipped) {
+    boolean isUnreachable = skipped.diagnosis().kind() == Diagnosis.Kind.UNREACHABLE;
+    if (skipped.inARow() > (isUnreachable ? 1 : MAX_SKIPPED_IN_A_ROW)) {
+      return Verdict.of(Action.HOLD_TOPIC);
+    } else if (skipped.diagnosis().canBeProbed()) {
+      return Verdict.of(Action.PARK);
+    }
+    return Verdict.of(skipped.othersPass() ? Action.RETRY_AND_COUNT : Action.RETRY);
+  }
+
+  /**
+   * The successor lets other events go first, and then sends a suspect alone. While nothing passes,
+   * it is an outage, and the restarts back off.
+   */
+  private static Verdict afterFailure(FailedAtEvent failed, History history) {
+    Suspects suspects = history.suspects();
+    String failure =
+        "An SMT, a converter or the producer failed with %s for event [%s] for topic [%s]. The worker's log has the exception."
+            .formatted(failed.diagnosis().cause(), failed.event().id(), failed.event().topic());
+    if (failed.isOldest() && (isParkingHarmless(failed) || isAtFault(failed, suspects))) {
+      return Verdict.restartNow(
+          Action.PARK,
+          history.withSuspects(suspects.with(failed.event())).withFailures(0),
+          failure + " The event is parked.");
+    }
+    return afterBackoff(
+        Action.RETRY,
+        history.withSuspects(
+            suspects.contains(failed.event())
+                ? suspects.narrowedTo(failed.event())
+                : suspects.with(failed.event())),
+        failure + " The event is retried before it can be parked.");
+  }
+
+  /** If the event is not at fault, a probe finds the end of the outage, however long that is. */
+  private static boolean isParkingHarmless(FailedAtEvent failed) {
+    return failed.parking() == Parking.REPEATED
+        || (failed.parking() == Parking.TEMPORARY && failed.diagnosis().canBeProbed());
+  }
+
+  /** It has failed twice, although something else passes. */
+  private static boolean isAtFault(FailedAtEvent failed, Suspects suspects) {
+    return suspects.contains(failed.event())
+        && switch (failed.passed()) {
+          case EVENT -> true;
+          case HEARTBEAT ->
+              suspects.byTopic().size() == 1
+                  && failed.diagnosis().kind() != Diagnosis.Kind.UNREACHABLE;
+          case NOTHING -> false;
+        };
+  }
+
+  private Verdict afterRefusal(RecordRefused refused, History history, long nowMillis) {
+    if (refused.topic().equals(heartbeatTopic)) {
+      return afterOutage(
+          history,
+          "Kafka rejected a heartbeat for topic [%s]: %s."
+              .formatted(refused.topic(), refused.cause()));
+    } else if (refused.wasAlone()) {
+      return Verdict.restartNow(Action.PARK, history.withFailures(0), "");
+    }
+    return afterBackoff(
+        Action.RETRY,
+        history.withNote(List.of(refused.topic()), new Note(Fault.REFUSING, nowMillis, 0)),
+        "");
+  }
+
+  private Verdict afterRefusal(TopicRefused refused, History history, long nowMillis) {
+    String topic = refused.topic();
+    boolean isMissing = refused.access() == Access.MISSING;
+    if (!refused.isRecognizable() || !canHold(topic)) {
+      return afterOutage(
+          history,
+          isMissing
+              ? "The task has failed, because Connect cannot find or create the topic of a record. The task's status in Kafka Connect names it."
+              : "The task has failed, because its producer may not write to topic [%s]. Grant it Write and Describe."
+                  .formatted(topic));
+    } else if (isMissing && refused.hasExisted()) {
+      return afterBackoff(Action.RETRY, history, ""); // Connect creates a topic once per task
+    }
+    Note note = new Note(isMissing ? Fault.MISSING : Fault.UNWRITABLE, nowMillis, 0);
+    return afterBackoff(Action.HOLD_TOPIC, history.withNote(List.of(topic), note), "");
+  }
+
+  private static Verdict afterOutage(History history, String explanation) {
+    History next = afterOneMoreFailure(history);
+    int seconds = Math.max(OUTAGE_BACKOFF_SECONDS, BACKOFF_SECONDS.get(next.failures()));
+    return Verdict.restartAfter(
+        seconds, Action.RETRY, next, explanation + " The connector keeps restarting the task.");
+  }
+
+  private static Verdict afterBackoff(Action action, History history, String explanation) {
+    History next = afterOneMoreFailure(history);
+    return Verdict.restartAfter(BACKOFF_SECONDS.get(next.failures()), action, next, explanation);
+  }
+
+  private static History afterOneMoreFailure(History history) {
+    return history.withFailures(Math.min(history.failures() + 1, BACKOFF_SECONDS.size() - 1));
+  }
+}

@@ -1,0 +1,73 @@
+package org.outboxconnect.connect.internal.delivery.policy;
+
+import java.util.Collections;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The events at which an SMT, a converter or the producer has failed earlier tasks. A second one of
+ * a topic makes the whole topic a suspect, so the number of restarts does not depend on the number
+ * of events.
+ *
+ * @param byTopic the hash of a topic, and that of its event's ID or {@code all}
+ */
+public record Suspects(Map<String, String> byTopic) {
+
+  public static final Suspects NONE = new Suspects(Map.of());
+
+  private static final String WHOLE_TOPIC = "all";
+
+  /** An event, as it is before the SMTs. */
+  public record Event(String topic, String id) {
+
+    private String topicHash() {
+      return Integer.toHexString(topic.hashCode());
+    }
+
+    private String idHash() {
+      return Integer.toHexString(id.hashCode());
+    }
+  }
+
+  public Suspects {
+    byTopic = Collections.unmodifiableMap(new TreeMap<>(byTopic));
+  }
+
+  public boolean isEmpty() {
+    return byTopic.isEmpty();
+  }
+
+  public boolean contains(Event event) {
+    return containsTopicOf(event) || event.idHash().equals(byTopic.get(event.topicHash()));
+  }
+
+  boolean containsTopicOf(Event event) {
+    return WHOLE_TOPIC.equals(byTopic.get(event.topicHash()));
+  }
+
+  Suspects with(Event event) {
+    if (contains(event)) {
+      return this;
+    }
+    Map<String, String> more = new TreeMap<>(byTopic);
+    more.merge(event.topicHash(), event.idHash(), (first, second) -> WHOLE_TOPIC);
+    return new Suspects(more);
+  }
+
+  /** Gives the other events of all suspected topics a turn, or none could ever pass. */
+  Suspects narrowedTo(Event event) {
+    Map<String, String> single = new TreeMap<>(byTopic);
+    single.values().removeIf(WHOLE_TOPIC::equals);
+    single.put(event.topicHash(), event.idHash());
+    return new Suspects(single);
+  }
+
+  Suspects without(Event delivered) {
+    if (!contains(delivered)) {
+      return this;
+    }
+    Map<String, String> fewer = new TreeMap<>(byTopic);
+    fewer.remove(delivered.topicHash());
+    return new Suspects(fewer);
+  }
+}

@@ -1,0 +1,42 @@
+package org.outboxconnect.connect.internal.delivery.policy;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What follows an {@link Observation}.
+ *
+ * @param restart null if the task continues, or stays failed
+ * @param explanation for operators, without content; may be empty
+ */
+public record Verdict(Action action, @Nullable Restart restart, String explanation) {
+
+  static final Verdict CONTINUE = of(Action.NONE);
+
+  /** What happens to the event that the observation is about. */
+  public enum Action {
+    NONE,
+    /** It is sent again, however often, because nothing shows that it is at fault. */
+    RETRY,
+    /** It is sent again, and parked after its last attempt. */
+    RETRY_AND_COUNT,
+    /** It waits with the other events of its topic. */
+    HOLD_TOPIC,
+    PARK
+  }
+
+  /** The successor to ask for. */
+  public record Restart(int afterSeconds, History history) {}
+
+  static Verdict of(Action action) {
+    return new Verdict(action, null, "");
+  }
+
+  static Verdict restartNow(Action action, History history, String explanation) {
+    return restartAfter(0, action, history, explanation);
+  }
+
+  static Verdict restartAfter(int seconds, Action action, History history, String explanation) {
+    return new Verdict(
+        action, new Restart(seconds, history.withOrigin(History.Origin.FAULT)), explanation);
+  }
+}

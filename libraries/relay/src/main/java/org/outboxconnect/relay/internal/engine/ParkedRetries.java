@@ -1,0 +1,132 @@
+package org.outboxconnect.relay.internal.engine;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/**
+ * Decides when a relay sends an event again that is parked for a failure in an SMT or a converter.
+ *
+ * <p>A real retry that fails can stop or block the task. So the event is first <i>probed</i>, on
+ * another thread and as often as necessary, and is sent only when it has passed. A probe can be
+ * wrong, and one that is impossible counts as passed, so the real retries are limited. For one
+ * thread.
+ *
+ * @param <K> identifies an event
+ */
+public final class ParkedRetries<K> {
+
+  /**
+   * Before each real retry. After a fault of up to a minute, the first or the second succeeds
+   * within another minute.
+   */
+  private static final List<Integer> DELAY_SECONDS = List.of(15, 45, 300);
+
+  /** After these have failed, the event waits for an operator. */
+  public static final int MAX_RETRIES = DELAY_SECONDS.size();
+
+  private static final long MIN_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long MAX_BACKOFF_NANOS = TimeUnit.MINUTES.toNanos(5);
+
+  /** Each running probe keeps its event in memory. */
+  private static final int MAX_PROBES = 32;
+
+  private sealed interface State {}
+
+  private record Waiting(long untilNanos) implements State {}
+
+  private record Probing(CompletableFuture<Boolean> passes) implements State {}
+
+  private record Passed() implements State {}
+
+  private record Entry(long sinceNanos, State state) {}
+
+  private final Map<K, Entry> entries = new LinkedHashMap<>();
+  private final Ticker ticker;
+
+  /** Begins without events. */
+  public ParkedRetries(Ticker ticker) {
+    this.ticker = ticker;
+  }
+
+  /** Adds a parked event, unless it is known, has another kind of reason or has no retry left. */
+  public void add(K event, String reason, int failedRetries) {
+    if (Refusal.isReasonInChain(reason) && failedRetries < MAX_RETRIES) {
+      long now = ticker.nanos();
+      long delay = TimeUnit.SECONDS.toNanos(DELAY_SECONDS.get(Math.max(0, failedRetries)));
+      entries.putIfAbsent(event, new Entry(now, new Waiting(now + delay)));
+    }
+  }
+
+  /** Forgets an event. */
+  public void remove(K event) {
+    entries.remove(event);
+  }
+
+  /** Forgets all other events. */
+  public void retain(Predicate<K> isParked) {
+    entries.keySet().removeIf(isParked.negate());
+  }
+
+  /** Takes the results of the probes that have ended. */
+  public void collectProbes() {
+    entries.replaceAll(
+        (event, entry) -> {
+          if (entry.state instanceof Probing probing && probing.passes.isDone()) {
+            return probing.passes.exceptionally(error -> false).join()
+                ? new Entry(entry.sinceNanos, new Passed())
+                : backedOff(entry);
+          }
+          return entry;
+        });
+  }
+
+  /**
+   * The events to send if they {@link #hasPassed have passed}, and otherwise to probe.
+   *
+   * @param isReady false for one that has to wait for something else
+   */
+  public List<K> due(Predicate<K> isReady) {
+    if (entries.isEmpty()) {
+      return List.of();
+    }
+    long running = entries.values().stream().filter(each -> each.state instanceof Probing).count();
+    return entries.entrySet().stream()
+        .filter(each -> isDue(each.getValue().state) && isReady.test(each.getKey()))
+        .limit(Math.max(0, MAX_PROBES - running))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  private boolean isDue(State state) {
+    return state instanceof Passed
+        || (state instanceof Waiting waiting && ticker.nanos() - waiting.untilNanos >= 0);
+  }
+
+  /** Whether its last probe has passed, and it has not been sent since. */
+  public boolean hasPassed(K event) {
+    Entry entry = entries.get(event);
+    return entry != null && entry.state instanceof Passed;
+  }
+
+  /** Notes a probe that has begun. */
+  public void probing(K event, CompletableFuture<Boolean> passes) {
+    entries.computeIfPresent(
+        event, (same, entry) -> new Entry(entry.sinceNanos, new Probing(passes)));
+  }
+
+  /** Requires another probe, after a backoff. */
+  public void postpone(K event) {
+    entries.computeIfPresent(event, (same, entry) -> backedOff(entry));
+  }
+
+  /** An event resumes at most half as long after a fault as that has lasted. */
+  private Entry backedOff(Entry entry) {
+    long now = ticker.nanos();
+    long backoff = Math.max(MIN_BACKOFF_NANOS, (now - entry.sinceNanos) / 2);
+    return new Entry(entry.sinceNanos, new Waiting(now + Math.min(backoff, MAX_BACKOFF_NANOS)));
+  }
+}
