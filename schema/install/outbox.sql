@@ -4281,12 +4281,13 @@ $function$;
 COMMENT ON FUNCTION outbox_first_waiting(regclass) IS
   'Private: a position below which a polled outbox has no unpublished row.';
 
--- Restarting the sequence replaces its file.
+-- Restarting the sequence replaces its file. A restore adds rows with low positions, and voids the flags of some shard.
 CREATE FUNCTION outbox_waiting_basis(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT concat_ws(' ', pg_relation_filenode(outbox), pg_relation_filenode(pg_get_serial_sequence(outbox::text, 'position')::regclass))
+  SELECT concat_ws(' ', pg_relation_filenode(outbox), pg_relation_filenode(pg_get_serial_sequence(outbox::text, 'position')::regclass),
+    outbox_home.outbox_flag_basis(outbox, -1, -1))
 $function$;
 
 COMMENT ON FUNCTION outbox_waiting_basis(regclass) IS 'Private: the basis of the bookmark in a polled outbox.';
@@ -5768,11 +5769,11 @@ COMMENT ON FUNCTION outbox_track_copies(text) IS 'Private: adds a slot to outbox
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
-CREATE FUNCTION outbox_cdc_failed_events(slot text) RETURNS TABLE (place bigint, reason text, attempts integer)
+CREATE FUNCTION outbox_cdc_failed_events(slot text) RETURNS TABLE (place bigint, aggregate_hash bigint, reason text, attempts integer)
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
 AS $function$
-  SELECT held.place, coalesce(held.reason, ''), held.attempts
+  SELECT held.place, held.aggregate_hash, coalesce(held.reason, ''), held.attempts
   FROM outbox_home.outbox_registry AS entry, LATERAL (
     SELECT * FROM outbox_home.outbox_held WHERE outbox_table = entry.outbox_table AND state = 'parked' OFFSET 0) AS held
   WHERE held.slot_name = slot AND held.is_refused
@@ -6134,6 +6135,8 @@ CREATE FUNCTION outbox_held_problem(outbox regclass, OUT code text, OUT message 
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET enable_sort = off
 SET jit = off
 AS $function$
   SELECT 'held_stranded', format(
@@ -6159,15 +6162,19 @@ AS $function$
   ) AS waiting (state, text),
   outbox_home.outbox_oldest_held(outbox, waiting.state) AS held
   UNION ALL
-  SELECT reason, format(
-    'Events of %s are held, because a partition of topic "%s" has no leader, or fewer in-sync replicas than min.insync.replicas. They follow in order when it is available.',
-    outbox, topic)
-  FROM outbox_home.outbox_oldest_held(outbox, 'queued'::text) WHERE reason = 'topic_unavailable'
-  UNION ALL
   SELECT 'topic_held', format(
     'All events of %s for topic "%s" are held, because several have failed with %s. They follow when event %s is delivered or discarded.',
     outbox, topic, reason, event_id)
   FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = 'parked' AND holds_topic
+  UNION ALL
+  SELECT reason, format(
+    'Events of %s are held, because a partition of topic "%s" has no leader, or fewer in-sync replicas than min.insync.replicas. They follow in order when it is available.',
+    outbox, topic)
+  FROM (
+    SELECT topic, reason FROM outbox_home.outbox_held
+    WHERE outbox_table = outbox AND state = 'queued' AND committed_at >= (SELECT outbox_home.outbox_first_held(outbox, 'queued'::text))
+    ORDER BY committed_at LIMIT 1000) AS oldest
+  WHERE reason = 'topic_unavailable'
   LIMIT 1
 $function$;
 

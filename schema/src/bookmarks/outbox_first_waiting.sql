@@ -20,12 +20,13 @@ $function$;
 COMMENT ON FUNCTION outbox_first_waiting(regclass) IS
   'Private: a position below which a polled outbox has no unpublished row.';
 
--- Restarting the sequence replaces its file.
+-- Restarting the sequence replaces its file. A restore adds rows with low positions, and voids the flags of some shard.
 CREATE FUNCTION outbox_waiting_basis(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT concat_ws(' ', pg_relation_filenode(outbox), pg_relation_filenode(pg_get_serial_sequence(outbox::text, 'position')::regclass))
+  SELECT concat_ws(' ', pg_relation_filenode(outbox), pg_relation_filenode(pg_get_serial_sequence(outbox::text, 'position')::regclass),
+    outbox_home.outbox_flag_basis(outbox, -1, -1))
 $function$;
 
 COMMENT ON FUNCTION outbox_waiting_basis(regclass) IS 'Private: the basis of the bookmark in a polled outbox.';

@@ -1,8 +1,8 @@
-CREATE FUNCTION outbox_cdc_failed_events(slot text) RETURNS TABLE (place bigint, reason text, attempts integer)
+CREATE FUNCTION outbox_cdc_failed_events(slot text) RETURNS TABLE (place bigint, aggregate_hash bigint, reason text, attempts integer)
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
 AS $function$
-  SELECT held.place, coalesce(held.reason, ''), held.attempts
+  SELECT held.place, held.aggregate_hash, coalesce(held.reason, ''), held.attempts
   FROM outbox_home.outbox_registry AS entry, LATERAL (
     SELECT * FROM outbox_home.outbox_held WHERE outbox_table = entry.outbox_table AND state = 'parked' OFFSET 0) AS held
   WHERE held.slot_name = slot AND held.is_refused

@@ -2,6 +2,8 @@ CREATE FUNCTION outbox_held_problem(outbox regclass, OUT code text, OUT message 
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET enable_sort = off
 SET jit = off
 AS $function$
   SELECT 'held_stranded', format(
@@ -27,15 +29,19 @@ AS $function$
   ) AS waiting (state, text),
   outbox_home.outbox_oldest_held(outbox, waiting.state) AS held
   UNION ALL
-  SELECT reason, format(
-    'Events of %s are held, because a partition of topic "%s" has no leader, or fewer in-sync replicas than min.insync.replicas. They follow in order when it is available.',
-    outbox, topic)
-  FROM outbox_home.outbox_oldest_held(outbox, 'queued'::text) WHERE reason = 'topic_unavailable'
-  UNION ALL
   SELECT 'topic_held', format(
     'All events of %s for topic "%s" are held, because several have failed with %s. They follow when event %s is delivered or discarded.',
     outbox, topic, reason, event_id)
   FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = 'parked' AND holds_topic
+  UNION ALL
+  SELECT reason, format(
+    'Events of %s are held, because a partition of topic "%s" has no leader, or fewer in-sync replicas than min.insync.replicas. They follow in order when it is available.',
+    outbox, topic)
+  FROM (
+    SELECT topic, reason FROM outbox_home.outbox_held
+    WHERE outbox_table = outbox AND state = 'queued' AND committed_at >= (SELECT outbox_home.outbox_first_held(outbox, 'queued'::text))
+    ORDER BY committed_at LIMIT 1000) AS oldest
+  WHERE reason = 'topic_unavailable'
   LIMIT 1
 $function$;
 

@@ -70,8 +70,10 @@ public final class PollingOutboxSource extends SourceConnector {
       cannot arrive before it. On an exactly-once worker, a rejection parks it immediately and \
       restarts the task; see [topic limits](../reference/delivery.md#topic-limits-and-deleted-topics). \
       After other rejections, events that were already in flight can arrive first.
-      - A topic that Connect cannot create always fails the task. List the types that have a topic \
-      in `aggregate.types`.
+      - A topic that Connect cannot create is an outage too, and costs a task restart. To park \
+      such events instead, list the types that have a topic in `aggregate.types`.
+      - An event that fails in an SMT or a converter is parked, and \
+      [retried automatically](../operations/undeliverable-events.md#automatic-retries).
       - Each failed attempt counts as a [publish error](sql.md#publish-errors) in `outbox_status`.
       - At about 10,000 unsendable events, a task logs an error and stops reading new events of \
       any aggregate until some are retried or discarded.

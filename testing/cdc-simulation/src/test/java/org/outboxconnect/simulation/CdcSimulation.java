@@ -23,6 +23,9 @@ final class CdcSimulation {
   /** The multiples of this number concentrate on lost slots. */
   static final int SLOT_LOSS_SEEDS = 8;
 
+  /** The seeds with this remainder concentrate on outages of the SMTs. */
+  private static final int SMT_OUTAGE_SEEDS = 4;
+
   private static final int STEPS_WITH_FAULTS = 1_500;
   private static final int MAX_STEPS_TO_DRAIN = 60_000;
 
@@ -73,6 +76,8 @@ final class CdcSimulation {
     addWork();
     if (seed % SLOT_LOSS_SEEDS == 0) {
       addSlotLosses();
+    } else if (seed % SLOT_LOSS_SEEDS == SMT_OUTAGE_SEEDS) {
+      addSmtOutages();
     } else {
       addFaults();
     }
@@ -151,6 +156,14 @@ final class CdcSimulation {
     inSomeSeeds(50, 5, operator::interruptRecovery);
     inSomeSeeds(60, 3, operator::chooseCopyAfter);
     inSomeSeeds(60, 3, schedule.noted("10 seconds pass", () -> schedule.blockFor(10_000)));
+  }
+
+  /** Two valid events of a topic are rarely parked together beside other faults. */
+  private void addSmtOutages() {
+    sometimes(6, () -> worker.chain.set(MemoryChain.Outage.OF_SMT));
+    sometimes(6, this::repairTopics);
+    inSomeSeeds(50, 2, schedule.noted("5 seconds pass", () -> schedule.blockFor(5_000)));
+    inSomeSeeds(30, 2, worker::kill);
   }
 
   /** Each seed has only some kinds of fault, or they would hide each other's effects. */

@@ -25,6 +25,8 @@ enum Defect {
   TRUSTS_AN_OFFSET_WHOSE_HELD_ROWS_A_RESTORE_HAS_UNDONE,
   LEAVES_A_REPEATED_EVENT_IN_ITS_PLACE,
   FORGETS_THE_HELD_AGGREGATES_AT_A_RESTART,
+  NEVER_RETRIES_A_PARKED_EVENT,
+  HOLDS_A_REPEATED_EVENT_FOR_THE_TOPIC_OF_A_LATER_ONE,
   OVERLOOKS_FALLBACK_ROWS,
   DELETES_A_FALLBACK_ROW_WHEN_IT_IS_READ,
   CONFIRMS_WHAT_IT_HAS_ONLY_READ,
@@ -109,6 +111,21 @@ enum Defect {
       case FORGETS_THE_HELD_AGGREGATES_AT_A_RESTART -> {
         if (call.is(HeldStore.class, "forEachAggregate")) {
           return null;
+        }
+      }
+      case NEVER_RETRIES_A_PARKED_EVENT -> {
+        if (call.is(HeldStore.class, "parked")) {
+          return Optional.empty();
+        }
+      }
+      case HOLDS_A_REPEATED_EVENT_FOR_THE_TOPIC_OF_A_LATER_ONE -> {
+        if (call.is(HeldStore.class, "failed")) {
+          return ((List<HeldStore.Failed>) call.proceed())
+              .stream()
+                  .map(
+                      each ->
+                          new HeldStore.Failed(each.sequence(), 0, each.reason(), each.attempts()))
+                  .toList();
         }
       }
       case OVERLOOKS_FALLBACK_ROWS -> {

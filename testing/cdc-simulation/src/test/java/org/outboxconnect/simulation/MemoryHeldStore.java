@@ -139,7 +139,12 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
         .forEach(
             (sequence, row) -> {
               if (row.refusal() != Refusal.NONE) {
-                failed.add(new Failed(sequence, row.failure().reason(), row.failure().attempts()));
+                failed.add(
+                    new Failed(
+                        sequence,
+                        row.aggregate(),
+                        row.failure().reason(),
+                        row.failure().attempts()));
               }
             });
     return failed;

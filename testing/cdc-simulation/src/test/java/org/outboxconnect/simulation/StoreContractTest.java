@@ -194,7 +194,7 @@ abstract class StoreContractTest {
     held.parkRefused(1, "order", "ConnectException");
 
     assertThat(held.canRetry()).isTrue();
-    assertThat(held.failed()).containsExactly(new HeldStore.Failed(1, "ConnectException", 2));
+    assertThat(held.failed()).containsExactly(new HeldStore.Failed(1, A, "ConnectException", 2));
     assertThat(held.operatorChanges(-1).orElseThrow().parkedTopics()).isEmpty();
     assertThat(held.parked(1).orElseThrow().columns()).isEqualTo(queued(1, 100, A).columns());
     assertThat(held.parked(3)).as("a queued event").isEmpty();

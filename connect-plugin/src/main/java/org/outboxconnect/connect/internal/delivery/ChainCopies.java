@@ -12,6 +12,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.delivery.policy.Diagnosis;
@@ -62,13 +63,13 @@ final class ChainCopies implements ChainProbe {
   @Override
   public Diagnosis diagnose(SourceRecord record) {
     if (!threads.tryAcquire()) {
-      return HANGS;
+      return Diagnosis.UNKNOWN;
     }
-    var result = new AtomicReference<>(HANGS);
+    var result = new AtomicReference<>(Diagnosis.UNKNOWN);
     Runnable attempt =
         () -> {
           try {
-            result.set(tryOnCopy(record));
+            tryOnCopy(record, result::set);
           } finally {
             threads.release();
           }
@@ -77,19 +78,25 @@ final class ChainCopies implements ChainProbe {
     return requireNonNull(result.get());
   }
 
-  private Diagnosis tryOnCopy(SourceRecord record) {
+  /**
+   * A copy that does not start says nothing about the record, because a plugin may not allow a
+   * second instance.
+   *
+   * @param soFar gets what holds if the attempt is abandoned
+   */
+  private void tryOnCopy(SourceRecord record, Consumer<Diagnosis> soFar) {
     GuardHost.setForThread(new GuardHost(true, row -> {}, ""));
     try (ChainCopy copy = new ChainCopy(connector)) {
       copy.configure();
+      soFar.accept(HANGS);
       // Twice, because a plugin can hide a broken connection behind an exception of its own.
-      return copy.failureOf(record)
-          .flatMap(first -> copy.failureOf(record))
-          .map(ChainCopies::diagnosisOf)
-          .orElse(Diagnosis.UNKNOWN);
+      soFar.accept(
+          copy.failureOf(record)
+              .flatMap(first -> copy.failureOf(record))
+              .map(ChainCopies::diagnosisOf)
+              .orElse(Diagnosis.UNKNOWN));
     } catch (Exception | LinkageError e) {
-      Diagnosis diagnosis = diagnosisOf(e);
-      LOG.warn("Cannot copy the SMTs and converters to try an event: {}", diagnosis.cause());
-      return diagnosis.kind() == Kind.UNREACHABLE ? diagnosis : Diagnosis.UNKNOWN;
+      LOG.warn("Cannot copy the SMTs and converters to try an event: {}", diagnosisOf(e).cause());
     }
   }
 

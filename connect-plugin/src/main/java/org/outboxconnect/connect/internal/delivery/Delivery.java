@@ -2,6 +2,7 @@ package org.outboxconnect.connect.internal.delivery;
 
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -141,13 +142,9 @@ public final class Delivery {
     return outside.chain().mayPass(record);
   }
 
-  /**
-   * Why the polling relay must not send to a topic. It asks Kafka only about a topic that has
-   * stopped an earlier task, because any other may not be the one that its SMTs choose.
-   */
+  /** Why the polling relay must not send to a topic. */
   public Optional<Refusal> obstacleOf(String topic) {
-    History.Note note = supervisor.history().topics().get(topic);
-    if (!resumes || note == null || !note.holdsTopic()) {
+    if (!resumes || !mayBeHeld(topic)) {
       return Optional.empty();
     }
     return switch (topics.access(topic)) {
@@ -157,6 +154,18 @@ public final class Delivery {
           Optional.of(Refusal.ofTopic("a partition has no leader, or too few in-sync replicas"));
       case EXISTS, UNKNOWN -> Optional.empty();
     };
+  }
+
+  /**
+   * With SMTs, only a topic that has stopped an earlier task is known to be a final one. Without
+   * them, such a topic is a reason to ask about all, because the history has room only for some.
+   */
+  private boolean mayBeHeld(String topic) {
+    Map<String, History.Note> notes = supervisor.history().topics();
+    History.Note note = notes.get(topic);
+    return (note != null && note.holdsTopic())
+        || (notes.values().stream().anyMatch(History.Note::holdsTopic)
+            && connector.transforms().isEmpty());
   }
 
   /**

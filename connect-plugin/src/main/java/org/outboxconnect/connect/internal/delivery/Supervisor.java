@@ -82,7 +82,7 @@ final class Supervisor {
       return;
     }
     last = new Request(ticker.nanos(), restart.history().origin() == History.Origin.FAULT);
-    if (!verdict.explanation().isEmpty()) {
+    if (hasGivenUp() && !verdict.explanation().isEmpty()) {
       outside.feedback().error(verdict.explanation());
     }
     LOG.warn(

@@ -72,7 +72,8 @@ record TaskEnd(
   private Observation atRecord(
       SourceRecord record, Diagnosis diagnosis, Passed passed, EventSource source) {
     // Connect also fails at a record whose topic it cannot describe or create.
-    if (diagnosis.equals(Diagnosis.UNKNOWN) && !outside.worker().hasFatalChainError()) {
+    boolean isInChain = outside.worker().hasFatalChainError() || outside.worker().isSkipping();
+    if (diagnosis.equals(Diagnosis.UNKNOWN) && !isInChain) {
       // A CDC task that parks fails if an SMT chooses another topic.
       boolean isRecognizable = !source.resends() || connector.transforms().isEmpty();
       Optional<Observation> ofTopic = ofTopic(inspector.topic(record), isRecognizable);

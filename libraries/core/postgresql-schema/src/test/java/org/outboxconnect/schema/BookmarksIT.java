@@ -95,6 +95,15 @@ class BookmarksIT {
             .isEmpty();
       }
       assertThat(starts).hasSizeGreaterThan(10);
+
+      first.commit();
+      second.commit();
+      database.run(RESTORE_OLD);
+      assertThat(
+              database.texts(
+                  "SELECT min(position) >= outbox_first_waiting('outbox') FROM outbox WHERE published_at IS NULL"))
+          .as("after a restore")
+          .containsExactly("t");
     }
   }
 

@@ -154,6 +154,13 @@ class HeldEventsIT {
     outcome(2, "topic_denied");
     assertThat(status()).isEqualTo("t|t|1|topic_denied");
 
+    outcome(2, "queued");
+    hold("outbox", 3, "queued");
+    Sql.run(
+        relay,
+        "SELECT outbox_cdc_held_outcomes('outbox', '{3}', '{queued}', '{Order.events}', '{topic_unavailable}')");
+    assertThat(status()).as("behind an older event").isEqualTo("t|t|1|topic_unavailable");
+
     Sql.run(relay, "RESET outbox.parks", "SELECT outbox_beat()");
     assertThat(status()).isEqualTo("t|t|1|held_stranded");
   }

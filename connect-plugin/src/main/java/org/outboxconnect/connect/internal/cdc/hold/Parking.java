@@ -43,6 +43,12 @@ public final class Parking {
           eventId,
           topic,
           hold.explanation());
+      // The status finds this reason only among the oldest queued events, and only from V26 on.
+      if (hold.equals(Decision.AWAIT_PARTITION)) {
+        delivery
+            .reports()
+            .error("The events for topic [%s] are held: %s".formatted(topic, hold.explanation()));
+      }
     }
   }
 }

@@ -40,6 +40,9 @@ final class Release {
   /** A session begins with a pass, because anything may have changed before it. */
   private Pass pass = Pass.READING;
 
+  /** The unavailable topics whose first event this pass has marked. */
+  private final Set<String> explainedTopics = new HashSet<>();
+
   private long cursor;
   private List<Sent> inFlight = List.of();
 
@@ -56,6 +59,7 @@ final class Release {
   void startPass() {
     pass = Pass.READING;
     cursor = 0;
+    explainedTopics.clear();
   }
 
   boolean isInPass() {
@@ -64,6 +68,9 @@ final class Release {
 
   /** The events of the next page that can be sent. It records why the others cannot. */
   List<SourceRecord> nextPage(Position offset) throws SQLException {
+    if (cursor == 0) {
+      retries.reload();
+    }
     List<HeldStore.Row> page = table.store.page(cursor);
     Set<Long> waitingAggregates = new HashSet<>();
     List<HeldStore.Update> updates = new ArrayList<>();
@@ -117,7 +124,7 @@ final class Release {
         Triage.Event event = requireNonNull(parking.triage.eventOf(change));
         id = event.id();
         topic = parking.triage.topicOf(event);
-        if (!(parking.triage.decide(event) instanceof Decision.Hold again)) {
+        if (!(decide(event, row) instanceof Decision.Hold again)) {
           return Optional.of(new Sent(row.sequence(), change, topic));
         }
         hold = again;
@@ -126,10 +133,22 @@ final class Release {
       }
       parking.report(id, topic, hold);
     }
-    if (hold.reason().state() != row.state() || !topic.equals(row.topic())) {
+    // An event that was queued behind another has no reason yet, and the status needs one.
+    boolean explainsTopic = hold.equals(Decision.AWAIT_PARTITION) && explainedTopics.add(topic);
+    if (explainsTopic || hold.reason().state() != row.state() || !topic.equals(row.topic())) {
       updates.add(new HeldStore.Update(row.sequence(), topic, hold.reason()));
     }
     return Optional.empty();
+  }
+
+  /**
+   * The slot can repeat an event, which is then stored before the parked one that holds its topic.
+   * If it waited for that topic, neither could ever leave.
+   */
+  private Decision decide(Triage.Event event, HeldStore.Row row) {
+    return retries.hasFailedEvent(row.aggregate())
+        ? parking.triage.decideDespiteHeldTopic(event)
+        : parking.triage.decide(event);
   }
 
   /** Call it when Kafka has acknowledged the page in flight. */
@@ -157,7 +176,6 @@ final class Release {
     if (pass == Pass.AT_LAST_PAGE) {
       pass = Pass.NONE;
       table.loadAggregates();
-      retries.reloadAfterPass();
     }
   }
 

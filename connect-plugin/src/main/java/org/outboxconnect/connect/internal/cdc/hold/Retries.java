@@ -23,6 +23,7 @@ final class Retries {
   private final HeldColumns columns;
   private final Parking parking;
   private final ParkedRetries<Long> schedule;
+  private Set<Long> aggregates = Set.of();
 
   Retries(HeldStore store, HeldColumns columns, Parking parking, Ticker ticker) {
     this.store = store;
@@ -32,15 +33,21 @@ final class Retries {
   }
 
   /** Only a new session or an operator changes these events, and both start a pass. */
-  void reloadAfterPass() throws SQLException {
+  void reload() throws SQLException {
     if (!store.canRetry()) {
       return;
     }
     List<HeldStore.Failed> failed = store.failed();
     Set<Long> sequences =
         failed.stream().map(HeldStore.Failed::sequence).collect(Collectors.toSet());
+    aggregates = failed.stream().map(HeldStore.Failed::aggregate).collect(Collectors.toSet());
     schedule.retain(sequences::contains);
     failed.forEach(event -> schedule.add(event.sequence(), event.reason(), event.attempts() - 1));
+  }
+
+  /** Whether an event of the aggregate has failed a task, and may hold its topic. */
+  boolean hasFailedEvent(long aggregate) {
+    return aggregates.contains(aggregate);
   }
 
   /** Starts the probes that are due, and takes an event that has passed its probe. */
@@ -70,7 +77,7 @@ final class Retries {
       SourceRecord change = columns.change(row.schema(), row.table(), stored, offset);
       parking.triage.note(change);
       Triage.Event event = requireNonNull(parking.triage.eventOf(change));
-      return parking.triage.decideParked(event) instanceof Decision.Send
+      return parking.triage.decideDespiteHeldTopic(event) instanceof Decision.Send
           ? Optional.of(new Release.Sent(sequence, change, parking.triage.topicOf(event)))
           : Optional.empty();
     } catch (RuntimeException changedTableOrSettings) {

@@ -138,7 +138,7 @@ public final class Triage {
 
   /** Decides about an event as if its aggregate had no held one. */
   Decision decide(Event event) {
-    Decision decision = decideParked(event);
+    Decision decision = decideDespiteHeldTopic(event);
     boolean isTopicParked =
         !parkedTopics.isEmpty() && !isTestEvent(event) && parkedTopics.contains(topicOf(event));
     return decision instanceof Decision.Send && isTopicParked ? Decision.QUEUE : decision;
@@ -148,10 +148,8 @@ public final class Triage {
     return event.row != null && TopicNaming.TEST_TYPE.equals(event.row.textIfAny(AGGREGATE_TYPE));
   }
 
-  /**
-   * The same for the automatic retry of a parked event, which may be the one that holds its topic.
-   */
-  Decision decideParked(Event event) {
+  /** The same for an event that the end of its topic's hold may depend on. */
+  Decision decideDespiteHeldTopic(Event event) {
     if (event.row == null) {
       return NO_EVENT;
     } else if (!formats.isCarried(event.change)) {

@@ -124,7 +124,7 @@ record PostgresHeldStore(
   public List<Failed> failed() throws SQLException {
     return database.query(
         "SELECT * FROM " + installation + ".outbox_cdc_failed_events(?::text)",
-        row -> new Failed(row.getLong(1), row.getString(2), row.getInt(3)),
+        row -> new Failed(row.getLong(1), row.getLong(2), row.getString(3), row.getInt(4)),
         slot);
   }
 

@@ -80,7 +80,7 @@ public interface HeldStore {
    *
    * @param attempts how often it has done that since an operator last retried it
    */
-  record Failed(long sequence, String reason, int attempts) {}
+  record Failed(long sequence, long aggregate, String reason, int attempts) {}
 
   /** Whether the schema has the next two calls. Without them, only an operator retries an event. */
   boolean canRetry();

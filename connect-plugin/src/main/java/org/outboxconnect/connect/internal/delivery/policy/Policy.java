@@ -101,7 +101,10 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
    */
   private static Verdict withoutMetrics(MetricsMissing missing, History history) {
     return history.origin() == Origin.FAULT && missing.seconds() >= HEALTHY_SECONDS
-        ? new Verdict(Action.NONE, new Verdict.Restart(0, history.withOrigin(Origin.METRICS)), "")
+        ? new Verdict(
+            Action.NONE,
+            new Verdict.Restart(0, history.withOrigin(Origin.METRICS)),
+            "Closing the previous producer has removed this one's JMX metrics.")
         : Verdict.CONTINUE;
   }
 

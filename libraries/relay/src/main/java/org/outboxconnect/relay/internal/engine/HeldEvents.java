@@ -174,15 +174,19 @@ public final class HeldEvents {
         : new Held(parked.event(), parked.attempts(), parked.state());
   }
 
-  /**
-   * A failure that the host could repeat parks an event at once, and any other after all attempts.
-   */
   private void scheduleRetry(Held one) {
     retries.remove(one.event);
     if (one.state == State.PARKED) {
-      int attemptsBeforeParking = one.reason.equals(Refusal.UNKNOWN_IN_CHAIN) ? maxAttempts : 1;
-      retries.add(one.event, one.reason, one.attempts - attemptsBeforeParking);
+      retries.add(one.event, one.reason, one.attempts - attemptsBeforeParking(one.reason));
     }
+  }
+
+  /**
+   * A failure that the host could repeat parks an event at once, and any other after all attempts.
+   * The stored count begins there, so that a later session can tell the automatic retries.
+   */
+  private int attemptsBeforeParking(String reasonInChain) {
+    return reasonInChain.equals(Refusal.UNKNOWN_IN_CHAIN) ? maxAttempts : 1;
   }
 
   private void hold(Held one) {
@@ -348,6 +352,9 @@ public final class HeldEvents {
   private void park(Held one, String reason, String details) throws StoreException {
     one.state = State.PARKED;
     one.reason = reason;
+    if (Refusal.isReasonInChain(reason)) {
+      one.attempts = attemptsBeforeParking(reason);
+    }
     save(one, reason);
     scheduleRetry(one);
     listener.onParked();

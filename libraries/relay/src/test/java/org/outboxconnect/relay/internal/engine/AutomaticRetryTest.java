@@ -9,7 +9,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.relay.RelayListener;
@@ -63,8 +62,11 @@ class AutomaticRetryTest implements Ticker {
     assertThat(store.parked).isEmpty();
   }
 
-  @Test
-  void should_wait_for_an_operator_after_three_real_retries_in_any_sessions() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"DataException", "chain-failure"})
+  void should_wait_for_an_operator_after_three_real_retries_in_any_sessions(String cause)
+      throws Exception {
+    reason = cause;
     isProbeBlind = true;
     park();
     for (int session = 0; session < 6; session++) {
