@@ -55,7 +55,7 @@ public final class ConnectCluster implements AutoCloseable {
     return worker;
   }
 
-  /** The REST API, asked at the first worker that is alive. */
+  /** The REST API, asked at the first worker that is alive and not frozen. */
   public ConnectRest rest() {
     return rest;
   }
@@ -85,9 +85,9 @@ public final class ConnectCluster implements AutoCloseable {
         "a leader among " + workers,
         PATIENCE,
         () -> {
-          leader.set(GroupLog.leaderId(alive()).map(this::byId).orElse(null));
+          leader.set(GroupLog.leaderId(responsive()).map(this::byId).orElse(null));
           ConnectWorker found = leader.get();
-          return found != null && found.alive();
+          return found != null && found.responsive();
         });
     ConnectWorker found = leader.get();
     if (found == null) {
@@ -122,12 +122,12 @@ public final class ConnectCluster implements AutoCloseable {
     }
   }
 
-  private List<ConnectWorker> alive() {
-    return workers.stream().filter(ConnectWorker::alive).toList();
+  private List<ConnectWorker> responsive() {
+    return workers.stream().filter(ConnectWorker::responsive).toList();
   }
 
   private URI someWorker() {
-    return alive().stream()
+    return responsive().stream()
         .findFirst()
         .map(worker -> URI.create(worker.restUrl()))
         .orElseThrow(() -> new StackException("No worker is alive among " + workers));

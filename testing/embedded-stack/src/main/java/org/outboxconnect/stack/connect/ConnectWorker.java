@@ -1,5 +1,6 @@
 package org.outboxconnect.stack.connect;
 
+import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -32,6 +33,7 @@ public final class ConnectWorker implements AutoCloseable {
   private final int restPort;
   private final WorkerPlan plan;
   private volatile @Nullable ChildProcess process;
+  private volatile boolean frozen;
 
   ConnectWorker(String name, int restPort, WorkerPlan plan) {
     this.name = name;
@@ -74,6 +76,11 @@ public final class ConnectWorker implements AutoCloseable {
     return current != null && current.isAlive();
   }
 
+  /** Tells whether the worker's process runs and is not {@linkplain #freeze() frozen}. */
+  public boolean responsive() {
+    return alive() && !frozen;
+  }
+
   /** The log, at INFO; a restart appends to it. */
   public Path logFile() {
     return plan.folder().log(name);
@@ -110,6 +117,7 @@ public final class ConnectWorker implements AutoCloseable {
     if (plan.environment().getOrDefault("JAVA_TOOL_OPTIONS", "").contains("-javaagent")) {
       java = java.option("-Xshare:off"); // JDK 17 can crash when an agent meets archived classes
     }
+    frozen = false;
     process =
         ChildProcess.start(
             name, java.arguments(file.toString()), plan.environment(), folder.path(), logFile());
@@ -139,6 +147,18 @@ public final class ConnectWorker implements AutoCloseable {
     running().kill();
   }
 
+  /** Suspends the worker by SIGSTOP. Its connections stay open, and it answers on none. */
+  public void freeze() {
+    frozen = true;
+    signal("STOP");
+  }
+
+  /** Lets a frozen worker continue. */
+  public void thaw() {
+    signal("CONT");
+    frozen = false;
+  }
+
   /** Ends the worker in an orderly way, by SIGKILL if that takes more than a minute. */
   public void stop() {
     running().stop(Duration.ofMinutes(1));
@@ -164,6 +184,20 @@ public final class ConnectWorker implements AutoCloseable {
       throw new StackException("[%s] was never started".formatted(name));
     }
     return current;
+  }
+
+  private void signal(String signal) {
+    if (!alive()) {
+      throw new StackException("[%s] is not running".formatted(name));
+    }
+    String command = "kill -%s %d".formatted(signal, pid());
+    try {
+      if (new ProcessBuilder("sh", "-c", command).start().onExit().join().exitValue() != 0) {
+        throw new StackException("[%s] has failed for [%s]".formatted(command, name));
+      }
+    } catch (IOException failure) {
+      throw new StackException("Cannot run [%s] for [%s]".formatted(command, name), failure);
+    }
   }
 
   private boolean isHealthy() throws Exception {
