@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** One parked event on the versions between the oldest and the newest. */
-@Tag("ci")
+@Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class PollingOtherVersionsIT {
 

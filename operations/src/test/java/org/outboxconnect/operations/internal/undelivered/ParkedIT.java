@@ -14,7 +14,7 @@ import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
 
 /** The commands for parked events, on rows that the test has stored in the relay's place. */
-@Tag("ci")
+@Tag("extended")
 class ParkedIT {
 
   @RegisterExtension final Installation db = new Installation();

@@ -20,7 +20,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.testing.RequiredTool;
 
 /** Two connectors share an outbox, on one worker. */
-@Tag("ci")
+@Tag("extended")
 @RequiredTool("psql")
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ShardedPathIT {
