@@ -89,15 +89,16 @@ final class ChainCopies implements ChainProbe {
     try (ChainCopy copy = new ChainCopy(connector)) {
       copy.configure();
       soFar.accept(HANGS);
-      // Twice, because a plugin can hide a broken connection behind an exception of its own.
-      soFar.accept(
-          copy.failureOf(record)
-              .flatMap(first -> copy.failureOf(record))
-              .map(ChainCopies::diagnosisOf)
-              .orElse(Diagnosis.UNKNOWN));
+      Diagnosis first = attempt(copy, record);
+      // A plugin can hide a broken connection behind an exception of its own, the first time.
+      soFar.accept(first.kind() == Kind.REPEATED ? attempt(copy, record) : first);
     } catch (Exception | LinkageError e) {
       LOG.warn("Cannot copy the SMTs and converters to try an event: {}", diagnosisOf(e).cause());
     }
+  }
+
+  private static Diagnosis attempt(ChainCopy copy, SourceRecord record) {
+    return copy.failureOf(record).map(ChainCopies::diagnosisOf).orElse(Diagnosis.UNKNOWN);
   }
 
   private static Diagnosis diagnosisOf(Throwable error) {

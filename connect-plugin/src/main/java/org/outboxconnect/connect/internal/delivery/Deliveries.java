@@ -2,6 +2,7 @@ package org.outboxconnect.connect.internal.delivery;
 
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.outboxconnect.connect.internal.delivery.policy.Diagnosis;
@@ -14,8 +15,11 @@ final class Deliveries {
 
   private static final int MAX_TOPICS = 10_000;
 
+  /** What has failed since a topic's last delivery. */
+  private record Skips(Set<String> inARow, Diagnosis last) {}
+
   private final Set<String> topics = ConcurrentHashMap.newKeySet();
-  private final Map<String, Set<String>> skippedInARow = new ConcurrentHashMap<>();
+  private final Map<String, Skips> skipped = new ConcurrentHashMap<>();
   private volatile Passed passed = Passed.NOTHING;
   private volatile boolean hasEventSinceSkip;
 
@@ -46,19 +50,33 @@ final class Deliveries {
   }
 
   boolean hasSkipped() {
-    return !skippedInARow.isEmpty();
+    return !skipped.isEmpty();
   }
 
   /** Adds a skipped event. For the task's thread. */
   Observation.Skipped addSkipped(Suspects.Event event, Diagnosis diagnosis) {
     boolean othersPass = hasEventSinceSkip;
     hasEventSinceSkip = false;
-    Set<String> inARow = skippedInARow.computeIfAbsent(event.topic(), topic -> new HashSet<>());
+    Skips before = skipped.get(event.topic());
+    Set<String> inARow = before == null ? new HashSet<>() : before.inARow;
     inARow.add(event.id());
+    skipped.put(event.topic(), new Skips(inARow, diagnosis));
     return new Observation.Skipped(diagnosis, inARow.size(), othersPass);
   }
 
+  /** The network error that has failed the topic's last event, if that was the cause. */
+  Optional<Diagnosis> unreachableServiceOf(String topic) {
+    return Optional.ofNullable(skipped.get(topic))
+        .map(Skips::last)
+        .filter(last -> last.kind() == Diagnosis.Kind.UNREACHABLE);
+  }
+
+  /** Counts from zero again, because the topic is held. */
+  void beginRow(String topic) {
+    skipped.computeIfPresent(topic, (same, skips) -> new Skips(new HashSet<>(), skips.last));
+  }
+
   void forgetSkipped(String topic) {
-    skippedInARow.remove(topic);
+    skipped.remove(topic);
   }
 }

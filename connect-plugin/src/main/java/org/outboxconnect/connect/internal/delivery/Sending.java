@@ -116,14 +116,16 @@ final class Sending implements Batch.Follower {
       return Refusal.CANCELLED;
     }
     Suspects.Event event = inspector.nameOf(record);
-    Diagnosis diagnosis = chain.diagnose(record);
+    // All topics would wait for the same timeout again.
+    Diagnosis diagnosis =
+        deliveries.unreachableServiceOf(event.topic()).orElseGet(() -> chain.diagnose(record));
     // An automatic retry of a parked event has to count, whatever the rest of its topic does.
     if (source.parkingOf(record) == Observation.Parking.REPEATED) {
       return Refusal.inChain(diagnosis.cause(), Consequence.PARK);
     }
     Action action = supervisor.decide(deliveries.addSkipped(event, diagnosis)).action();
     if (action == Action.HOLD_TOPIC) {
-      deliveries.forgetSkipped(event.topic());
+      deliveries.beginRow(event.topic());
     }
     return Refusal.inChain(diagnosis.cause(), consequenceOf(action));
   }

@@ -252,9 +252,7 @@ class StallsTest implements Ticker, Surroundings.Timers {
   }
 
   @Override
-  public void repeat(long seconds, Runnable work) {
-    throw new UnsupportedOperationException();
-  }
+  public void repeat(long seconds, Runnable work) {}
 
   @Override
   public void once(long afterSeconds, Runnable work) {

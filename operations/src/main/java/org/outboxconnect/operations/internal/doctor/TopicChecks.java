@@ -300,7 +300,7 @@ final class TopicChecks {
           "topic-unavailable",
           topic.subject(),
           "A partition has no leader, or too few in-sync replicas",
-          "The relay stalls while its task is RUNNING",
+          "The events for this topic wait, although the task is RUNNING",
           "bring back the brokers that kafka-topics.sh --describe shows as missing");
     }
   }

@@ -79,7 +79,8 @@ public final class Rules {
                       ? ""
                       : ", the first because of: " + status.oldestParked().reason()),
               "They and the later events of their aggregates wait",
-              "see `outboxctl parked list%s`, then retry or discard them".formatted(option)));
+              "see `outboxctl parked list%s`, then retry or discard them; if the service of an SMT or a converter is down, do not discard them, because the relay retries by itself (docs/operations/undeliverable-events.md#automatic-retries)"
+                  .formatted(option)));
     }
     if (relay.quarantined() > 0) {
       findings.add(

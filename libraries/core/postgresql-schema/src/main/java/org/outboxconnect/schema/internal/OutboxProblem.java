@@ -100,7 +100,7 @@ public record OutboxProblem(String code, String text) {
       case "held_stranded" ->
           "run OutboxCdcSource on the slot that the problem names, as with `outboxctl install --connect URL --set transforms.guard.on.violation=park`; if the outbox is polled, first switch it back to CDC (docs/operations/switching-relays.md)";
       case "topic_held" ->
-          "find the cause with `outboxctl parked list --group`, then retry or discard its events (docs/operations/undeliverable-events.md#repair-by-cause)";
+          "find the cause with `outboxctl parked list --group`, then retry or discard its events (docs/operations/undeliverable-events.md#repair-by-cause); if the service of an SMT or a converter is down, only restore that, because the relay retries by itself";
       case "topic_denied" ->
           "grant the connector's producer Write on the topic that the problem names; the connector needs no restart";
       case "topic_unavailable" ->

@@ -43,43 +43,13 @@ public final class HeldEvents {
 
   private static final Logger LOG = LoggerFactory.getLogger(HeldEvents.class);
 
-  private static final int MAX_BACKOFF_SECONDS = 64;
-
-  /** An event that is held. */
-  private final class Held {
-    private final Event event;
-    private int attempts;
-    private int uncountedAttempts;
-    private State state;
-    private String reason = "";
-    private boolean isInFlight;
-    private long nextAttemptNanos = time.nanos();
-
-    Held(Event event, int attempts, State state) {
-      this.event = event;
-      this.attempts = attempts;
-      this.state = state;
-    }
-
-    boolean isDue() {
-      return state != State.PARKED && !isInFlight && time.nanos() - nextAttemptNanos >= 0;
-    }
-
-    /** Each backoff is twice as long as the one before. */
-    void backOff() {
-      int seconds =
-          Math.min(MAX_BACKOFF_SECONDS, 1 << Math.min(attempts + uncountedAttempts - 1, 6));
-      nextAttemptNanos = time.nanos() + TimeUnit.SECONDS.toNanos(seconds);
-    }
-  }
-
   private final RelayListener listener;
   private final StoreSession session;
   private final String table;
   private final boolean laterEventsWait;
   private final int maxAttempts;
   private final boolean hasExplicitTopics;
-  private final NavigableMap<Event, Held> held = new TreeMap<>(Event.ORDER);
+  private final NavigableMap<Event, HeldEvent> held = new TreeMap<>(Event.ORDER);
   private final Map<String, Long> firstOfAggregate = new HashMap<>();
   private final List<Event> added = new ArrayList<>();
   private final ParkedRetries<Event> retries;
@@ -147,9 +117,9 @@ public final class HeldEvents {
     Set<Event> stored = new TreeSet<>(Event.ORDER);
     for (Parked parked : session.parked(buckets)) {
       stored.add(parked.event());
-      Held known = held.get(parked.event());
+      HeldEvent known = held.get(parked.event());
       if (known == null || (parked.state() == State.RELEASED && !known.isInFlight)) {
-        Held one = heldAs(parked);
+        HeldEvent one = heldAs(parked);
         one.reason = parked.reason();
         hold(one);
         scheduleRetry(one);
@@ -164,32 +134,24 @@ public final class HeldEvents {
    * During a rolling deployment, the previous owner may have had a shorter allow-list, or a version
    * without one. So a new owner checks such an event again.
    */
-  private Held heldAs(Parked parked) {
+  private HeldEvent heldAs(Parked parked) {
     boolean mayPassNow =
         hasExplicitTopics
             && List.of(Rule.TOPIC_NOT_LISTED.toString(), Rule.PAYLOAD.toString())
                 .contains(parked.reason());
     return parked.state() == State.RELEASED || mayPassNow
-        ? new Held(parked.event(), 0, State.RETRYING)
-        : new Held(parked.event(), parked.attempts(), parked.state());
+        ? new HeldEvent(parked.event(), 0, State.RETRYING, time)
+        : new HeldEvent(parked.event(), parked.attempts(), parked.state(), time);
   }
 
-  private void scheduleRetry(Held one) {
+  private void scheduleRetry(HeldEvent one) {
     retries.remove(one.event);
     if (one.state == State.PARKED) {
-      retries.add(one.event, one.reason, one.attempts - attemptsBeforeParking(one.reason));
+      retries.add(one.event, one.reason, one.failedRetries(maxAttempts));
     }
   }
 
-  /**
-   * A failure that the host could repeat parks an event at once, and any other after all attempts.
-   * The stored count begins there, so that a later session can tell the automatic retries.
-   */
-  private int attemptsBeforeParking(String reasonInChain) {
-    return reasonInChain.equals(Refusal.UNKNOWN_IN_CHAIN) ? maxAttempts : 1;
-  }
-
-  private void hold(Held one) {
+  private void hold(HeldEvent one) {
     boolean isNew = held.put(one.event, one) == null;
     if (isNew) {
       added.add(one.event);
@@ -229,14 +191,14 @@ public final class HeldEvents {
                         && session.hasReached(event)
                         && !inFlight.hasEarlier(event)));
     Stream<Event> retrying =
-        held.values().stream().filter(Held::isDue).map(one -> one.event).filter(hasTurn);
+        held.values().stream().filter(HeldEvent::isDue).map(one -> one.event).filter(hasTurn);
     List<Event> parked = retries.due(event -> !inFlight.contains(event) && hasTurn.test(event));
     return Stream.concat(retrying.limit(MAX_RETRIES), parked.stream()).toList();
   }
 
   /** Whether it is parked, which it stays during an automatic retry. */
   boolean isParked(Event event) {
-    Held one = held.get(event);
+    HeldEvent one = held.get(event);
     return one != null && one.state == State.PARKED;
   }
 
@@ -258,7 +220,7 @@ public final class HeldEvents {
   List<EventRow> beginAttempts(List<EventRow> rows) throws StoreException {
     List<EventRow> begun = new ArrayList<>();
     for (EventRow row : rows) {
-      Held one = held.get(row.event());
+      HeldEvent one = held.get(row.event());
       if (one == null) {
         continue;
       } else if (one.state == State.PARKED) { // such a retry is counted when it fails
@@ -279,7 +241,7 @@ public final class HeldEvents {
 
   /** The event is sent; if it is held, nothing is done with it until its outcome is known. */
   void sent(Event event) {
-    Held one = held.get(event);
+    HeldEvent one = held.get(event);
     if (one != null) {
       one.isInFlight = true;
     }
@@ -287,7 +249,7 @@ public final class HeldEvents {
 
   /** The event was withdrawn before it was sent. */
   void withdrawn(Event event) {
-    Held one = held.get(event);
+    HeldEvent one = held.get(event);
     if (one != null) {
       one.isInFlight = false;
     }
@@ -295,11 +257,10 @@ public final class HeldEvents {
 
   /** An outage has prevented the event's attempt, which therefore does not count. */
   void interrupted(Event event) throws StoreException {
-    Held one = held.get(event);
+    HeldEvent one = held.get(event);
     withdrawn(event);
     if (one != null && one.state != State.PARKED) {
-      one.attempts = Math.max(0, one.attempts - 1);
-      one.nextAttemptNanos = time.nanos();
+      one.cancelAttempt();
       save(one, REFUSED);
     }
   }
@@ -307,10 +268,12 @@ public final class HeldEvents {
   /** An attempt has failed for this event, and not for its whole topic. */
   void refused(Event event, String reason, String details, Consequence consequence)
       throws StoreException {
-    Held one = heldOrNew(event, 1, State.RETRYING);
+    HeldEvent one = heldOrNew(event, 1, State.RETRYING);
     one.isInFlight = false;
     if (one.state == State.PARKED) {
-      retryFailed(one, reason);
+      one.countFailedRetry(reason);
+      save(one, one.reason);
+      scheduleRetry(one);
       return;
     }
     one.backOff();
@@ -325,20 +288,12 @@ public final class HeldEvents {
     }
   }
 
-  /** The first exception's name stays, because it tells how many of the attempts were retries. */
-  private void retryFailed(Held one, String reason) throws StoreException {
-    one.attempts++;
-    one.reason = Refusal.isReasonInChain(reason) ? one.reason : reason;
-    save(one, one.reason);
-    scheduleRetry(one);
-  }
-
-  private Held heldOrNew(Event event, int attempts, State state) {
-    Held known = held.get(event);
+  private HeldEvent heldOrNew(Event event, int attempts, State state) {
+    HeldEvent known = held.get(event);
     if (known != null) {
       return known;
     }
-    Held one = new Held(event, attempts, state);
+    HeldEvent one = new HeldEvent(event, attempts, state, time);
     hold(one);
     return one;
   }
@@ -349,12 +304,8 @@ public final class HeldEvents {
   }
 
   /** The reason is short, so that operators can choose by it; the log has the rest. */
-  private void park(Held one, String reason, String details) throws StoreException {
-    one.state = State.PARKED;
-    one.reason = reason;
-    if (Refusal.isReasonInChain(reason)) {
-      one.attempts = attemptsBeforeParking(reason);
-    }
+  private void park(HeldEvent one, String reason, String details) throws StoreException {
+    one.park(reason, maxAttempts);
     save(one, reason);
     scheduleRetry(one);
     listener.onParked();
@@ -370,7 +321,7 @@ public final class HeldEvents {
         one.event.id());
   }
 
-  private void save(Held one, String reason) throws StoreException {
+  private void save(HeldEvent one, String reason) throws StoreException {
     session.park(new Parked(one.event, one.attempts, one.state), reason);
   }
 

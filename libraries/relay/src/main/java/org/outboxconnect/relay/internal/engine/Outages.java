@@ -172,7 +172,7 @@ final class Outages {
   void acknowledged(Event event) {
     Outage outage = outageOf(event);
     if (outage != null && event.equals(outage.probe)) {
-      LOG.info("Kafka accepts events again for {}", outage.partition.describe(outage.topic));
+      LOG.info("Events are delivered again to {}", outage.partition.describe(outage.topic));
       byType.values().forEach(ofType -> ofType.remove(outage));
       byType.values().removeIf(List::isEmpty);
       session.rescan();

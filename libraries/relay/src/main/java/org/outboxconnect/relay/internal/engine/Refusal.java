@@ -131,7 +131,7 @@ public final class Refusal {
   String suspects() {
     return isInChain()
         ? "the SMTs and converters, and the services that they call"
-        : "the producer's ACLs and credentials, and the brokers";
+        : "the brokers, and the producer's ACLs and credentials";
   }
 
   private static boolean concernsRecord(Exception error) {

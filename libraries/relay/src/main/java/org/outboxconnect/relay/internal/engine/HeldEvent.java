@@ -1,0 +1,71 @@
+package org.outboxconnect.relay.internal.engine;
+
+import java.util.concurrent.TimeUnit;
+import org.outboxconnect.relay.store.Event;
+import org.outboxconnect.relay.store.Parked.State;
+
+/** One of the {@link HeldEvents}, with its attempts. */
+final class HeldEvent {
+
+  private static final int MAX_BACKOFF_SECONDS = 64;
+
+  final Event event;
+  int attempts;
+  int uncountedAttempts;
+  State state;
+  String reason = "";
+  boolean isInFlight;
+  private final Ticker time;
+  private long nextAttemptNanos;
+
+  HeldEvent(Event event, int attempts, State state, Ticker time) {
+    this.event = event;
+    this.attempts = attempts;
+    this.state = state;
+    this.time = time;
+    this.nextAttemptNanos = time.nanos();
+  }
+
+  boolean isDue() {
+    return state != State.PARKED && !isInFlight && time.nanos() - nextAttemptNanos >= 0;
+  }
+
+  /** Each backoff is twice as long as the one before. */
+  void backOff() {
+    int seconds = Math.min(MAX_BACKOFF_SECONDS, 1 << Math.min(attempts + uncountedAttempts - 1, 6));
+    nextAttemptNanos = time.nanos() + TimeUnit.SECONDS.toNanos(seconds);
+  }
+
+  /** Takes back the last attempt, and makes the next one due. */
+  void cancelAttempt() {
+    attempts = Math.max(0, attempts - 1);
+    nextAttemptNanos = time.nanos();
+  }
+
+  void park(String why, int maxAttempts) {
+    state = State.PARKED;
+    reason = why;
+    if (Refusal.isReasonInChain(why)) {
+      attempts = attemptsBeforeParking(maxAttempts);
+    }
+  }
+
+  /** The first exception's name stays, because it tells how many of the attempts were retries. */
+  void countFailedRetry(String why) {
+    attempts++;
+    reason = Refusal.isReasonInChain(why) ? reason : why;
+  }
+
+  /** The automatic ones, since it was parked for a failure in an SMT or a converter. */
+  int failedRetries(int maxAttempts) {
+    return attempts - attemptsBeforeParking(maxAttempts);
+  }
+
+  /**
+   * A failure that the host could repeat parks an event at once, and any other after all attempts.
+   * The stored count begins there, so that a later session can tell the automatic retries.
+   */
+  private int attemptsBeforeParking(int maxAttempts) {
+    return reason.equals(Refusal.UNKNOWN_IN_CHAIN) ? maxAttempts : 1;
+  }
+}
