@@ -162,16 +162,19 @@ class KeptRowsIT {
       Sql.run(
           server,
           "CREATE ROLE watcher LOGIN PASSWORD 'watcher' IN ROLE pg_read_all_data",
-          "CREATE TABLE inbox_parked AS SELECT 'shipping' AS consumer, record_offset, 'failed' AS reason, now() AS parked_at FROM generate_series(1, 150000) AS record_offset");
+          "CREATE TABLE inbox_parked AS SELECT 'shipping' AS consumer, record_offset, 'failed' AS reason, now() AS parked_at FROM generate_series(1, 150000) AS record_offset",
+          "ALTER TABLE inbox_parked ADD PRIMARY KEY (consumer, record_offset)");
 
       look(server, OutboxMode.TRANSIENT);
 
-      String read = "SELECT seq_tup_read FROM pg_stat_user_tables WHERE relname = 'inbox_parked'";
+      String read = "SELECT idx_tup_fetch FROM pg_stat_user_tables WHERE relname = 'inbox_parked'";
       Wait.require(
           "the poll's statistics",
           Duration.ofSeconds(30),
           () -> !Sql.ask(server, read).equals("0"));
-      assertThat(Sql.ask(server, read)).isEqualTo("100000");
+      // Beyond the limit, it reads one row to see that there are more, and one to find the
+      // consumer.
+      assertThat(Long.parseLong(Sql.ask(server, read))).isBetween(100_001L, 100_002L);
     }
   }
 

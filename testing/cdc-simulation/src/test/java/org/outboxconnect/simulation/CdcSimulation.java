@@ -335,7 +335,8 @@ final class CdcSimulation {
             this::recover,
             this::continueSpill)
         .forEach(work -> actions.add(new Action(1, work)));
-    if (parks && schedule.chance(20)) {
+    // Kafka cannot end a transaction that has a record for an unavailable partition.
+    if (parks && !config.requiresExactlyOnce() && schedule.chance(20)) {
       drainBesideUnavailableTopic();
     }
     runUntil(

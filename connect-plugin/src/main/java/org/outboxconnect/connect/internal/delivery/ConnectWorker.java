@@ -49,6 +49,11 @@ final class ConnectWorker {
     return Thread.currentThread().equals(taskThread);
   }
 
+  /** Whether the producer is known to send in transactions, even before the first has ended. */
+  boolean usesTransactions() {
+    return link != null && link.isTransactional();
+  }
+
   void pollEnds(Batch result) {
     batch = result;
     if (link != null) {

@@ -158,14 +158,16 @@ public final class Delivery {
 
   /**
    * With SMTs, only a topic that has stopped an earlier task is known to be a final one. Without
-   * them, such a topic is a reason to ask about all, because the history has room only for some.
+   * them, such a topic is a reason to ask about all, because the history has room only for some. So
+   * are transactions, from which no restart can take a record away.
    */
   private boolean mayBeHeld(String topic) {
     Map<String, History.Note> notes = supervisor.history().topics();
     History.Note note = notes.get(topic);
+    boolean asksAboutAll =
+        worker.usesTransactions() || notes.values().stream().anyMatch(History.Note::holdsTopic);
     return (note != null && note.holdsTopic())
-        || (notes.values().stream().anyMatch(History.Note::holdsTopic)
-            && connector.transforms().isEmpty());
+        || (asksAboutAll && connector.transforms().isEmpty());
   }
 
   /**

@@ -39,6 +39,7 @@ public final class ProducerLink implements AutoCloseable {
   private final String clientId;
   private final TopicAdmin topics;
   private final boolean compresses;
+  private final boolean isTransactional;
   private volatile boolean hasSent;
   private volatile boolean isClosed;
   private volatile @Nullable String lastTopic;
@@ -50,6 +51,7 @@ public final class ProducerLink implements AutoCloseable {
     clientId = String.valueOf(producerSettings.get("client.id"));
     compresses =
         !String.valueOf(producerSettings.get("compression.type")).strip().matches("none|null");
+    isTransactional = producerSettings.get("transactional.id") != null;
     topics = new TopicAdmin(producerSettings, clientId);
   }
 
@@ -164,6 +166,10 @@ public final class ProducerLink implements AutoCloseable {
 
   String clientId() {
     return clientId;
+  }
+
+  boolean isTransactional() {
+    return isTransactional;
   }
 
   boolean compresses() {

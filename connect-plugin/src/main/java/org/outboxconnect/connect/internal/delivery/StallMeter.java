@@ -137,7 +137,7 @@ final class StallMeter {
         worker.metrics.batchSplits() - splitsBefore,
         inFlight,
         awaitedTopic(topic, blockedIn),
-        gate.isTransactional());
+        gate.isTransactional() || worker.usesTransactions());
   }
 
   /** Describing the topics would block for a long time while the brokers are unreachable. */

@@ -40,7 +40,7 @@ record TaskEnd(
       return ofRefusal(refused);
     } else if (link == null) {
       return Cause.NONE;
-    } else if (link.hasFailedInOutage()) {
+    } else if (link.hasFailedInOutage() || hasFailedToCommit()) {
       return new Cause(new Observation.Outage(), null);
     }
     Exception ofProducer = link.ownFailure();
@@ -54,6 +54,16 @@ record TaskEnd(
             ? outside.chain().diagnose(unfinished)
             : Diagnosis.of(ofProducer, Diagnosis.Kind.NOT_REPEATED);
     return new Cause(atRecord(unfinished, diagnosis, passed, source), unfinished);
+  }
+
+  /** An exactly-once worker commits what it has sent before it stops a healthy task. */
+  private boolean hasFailedToCommit() {
+    ConnectWorker worker = outside.worker();
+    return worker.usesTransactions()
+        && gate.oldest() != null
+        && !gate.hasTransactionEnded()
+        && worker.unfinished() == null
+        && !worker.hasClosedProducer();
   }
 
   private Cause ofRefusal(ProducerLink.Refused refused) {

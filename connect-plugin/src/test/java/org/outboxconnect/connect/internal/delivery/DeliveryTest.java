@@ -33,6 +33,7 @@ class DeliveryTest implements EventSource, Surroundings.Timers {
   private final Map<String, Double> metrics = new HashMap<>();
   private final List<String> causes = new ArrayList<>();
   private Map<String, String> smts = Map.of();
+  private Map<String, String> producerSettings = Map.of();
   private boolean isPolling;
 
   @Test
@@ -106,6 +107,24 @@ class DeliveryTest implements EventSource, Surroundings.Timers {
     assertThat(ChainCopiesTest.Smt.CALLS.get() - before).isOne();
   }
 
+  @ParameterizedTest
+  @CsvSource({"true, 0", "false, 1"})
+  void should_ask_for_a_successor_only_if_the_last_transaction_has_not_committed(
+      boolean commits, int restarts) throws Exception {
+    isPolling = true;
+    producerSettings = Map.of("transactional.id", "task");
+    Delivery delivery = start(Map.of("errors.tolerance", "all"), Access.EXISTS);
+    delivery.gate().add(List.of(FakeEvents.event("t", 1)));
+    assertThat(new ArrayList<>(delivery.poll())).hasSize(1);
+    if (commits) {
+      delivery.commit();
+    }
+
+    delivery.stop();
+
+    assertThat(requests).hasSize(restarts);
+  }
+
   private Delivery start(Map<String, String> settings, Access ofEveryTopic) {
     ProducerMetrics both = name -> metrics.getOrDefault(name, 0.0);
     return new Delivery(
@@ -113,7 +132,7 @@ class DeliveryTest implements EventSource, Surroundings.Timers {
         new FakeEvents(),
         this,
         new Surroundings(
-            new ConnectWorker(ProducerLink.register(Map.of()), both, both),
+            new ConnectWorker(ProducerLink.register(producerSettings), both, both),
             topics ->
                 topics.stream()
                     .collect(toMap(topic -> topic, topic -> new TopicFacts(ofEveryTopic, null))),

@@ -164,9 +164,13 @@ class StallsTest implements Ticker, Surroundings.Timers {
   }
 
   @ParameterizedTest
-  @CsvSource({"false, t", "true, heartbeats"})
+  @CsvSource({"false, t, false", "true, heartbeats, false", "true, t, true"})
   void should_not_restart_for_an_unavailable_topic_that_cannot_be_held(
-      boolean holds, String topic) {
+      boolean holds, String topic, boolean isInTransaction) {
+    if (isInTransaction) {
+      gate.endTransaction();
+      gate.beginPoll();
+    }
     policy = new Policy(holds, "heartbeats");
     watch = after(RestartRequest.NONE);
     topics.put(topic, new TopicFacts(Access.UNAVAILABLE, null));

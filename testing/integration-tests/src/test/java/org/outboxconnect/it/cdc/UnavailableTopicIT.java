@@ -1,7 +1,5 @@
 package org.outboxconnect.it.cdc;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -21,8 +19,8 @@ import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.process.Wait;
 
 /**
- * One of three brokers is down, and a topic begins to require all three. {@code
- * DebeziumComparisonIT} has the default preset.
+ * One of three brokers is down, and a topic requires all three. {@code DebeziumComparisonIT} has
+ * the default preset.
  */
 @Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -61,27 +59,40 @@ class UnavailableTopicIT {
         TopicReader ofStrict = PIPELINE.reader(strict + ".events");
         TopicReader ofHealthy = PIPELINE.reader(healthy + ".events")) {
       admin.createTopics(List.of(new NewTopic(strict + ".events", 1, (short) 3))).all().get();
+      requireReplicas(admin, strict + ".events", "3");
       cluster
           .rest()
           .create(
-              PIPELINE.packagedConnector(preset).with("database.password", CdcPipeline.PASSWORD));
-      faults.append(strict, "a", 1, 1, 10);
-      ofStrict.await(1);
-
-      requireReplicas(admin, strict + ".events", "3");
-      // The last of these is sent alone, so it stops everything until the topic is held.
-      faults.append(strict, "a", 2, 9, 10);
+              PIPELINE
+                  .packagedConnector(preset)
+                  .with("database.password", CdcPipeline.PASSWORD)
+                  .with("producer.override.transaction.timeout.ms", "10000"));
+      // The last of these would be sent alone, and stop everything.
+      faults.append(strict, "a", 1, 9, 10);
       faults.append(strict, "a", 10, 10, 5_000);
       faults.append(healthy, "a", 1, 10, 10);
 
       Parking.requireInOrder(ofHealthy, Parking.numbers(1, 10));
-      PIPELINE.awaitStatus(
-          "parked_events = 0 AND last_publish_error ~ '%s.*in-sync replicas'".formatted(strict));
-      assertThat(TopicFaults.numbers(ofStrict, 1)).containsExactly(1);
-
+      awaitErrorFor(strict);
       requireReplicas(admin, strict + ".events", "2");
       Parking.requireInOrder(ofStrict, Parking.numbers(1, 10));
+
+      // Now the task does not know yet. A transaction expires, and stops all topics meanwhile.
+      PIPELINE.run("UPDATE outbox_registry SET publish_error = NULL");
+      requireReplicas(admin, strict + ".events", "3");
+      faults.append(strict, "a", 11, 20, 10);
+      faults.append(healthy, "a", 11, 20, 10);
+      awaitErrorFor(strict);
+      requireReplicas(admin, strict + ".events", "2");
+
+      Parking.requireInOrder(ofStrict, Parking.numbers(1, 20));
+      Parking.requireInOrder(ofHealthy, Parking.numbers(1, 20));
     }
+  }
+
+  private static void awaitErrorFor(String topic) {
+    PIPELINE.awaitStatus(
+        "parked_events = 0 AND last_publish_error ~ '%s.*in-sync replicas'".formatted(topic));
   }
 
   private static void requireReplicas(Admin admin, String topic, String count) throws Exception {

@@ -70,9 +70,13 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
     return requireNonNull(stall.topics().get(topic));
   }
 
-  /** A successor that cannot hold them would stall too, and might stop the other topics. */
+  /**
+   * A successor that cannot hold them would stall too, and might stop the other topics. That of a
+   * transactional producer cannot even start, because Kafka has to write the end of the open
+   * transaction to the same partition.
+   */
   private Verdict whileUnavailable(List<String> topics) {
-    if (!topics.stream().allMatch(this::canHold)) {
+    if (stall.isTransactional() || !topics.stream().allMatch(this::canHold)) {
       return Verdict.CONTINUE;
     }
     return Verdict.restartNow(
