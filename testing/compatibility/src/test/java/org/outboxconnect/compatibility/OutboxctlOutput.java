@@ -138,6 +138,11 @@ final class OutboxctlOutput {
         .assertThat(expected)
         .as("released fields of [%s] %s", command, before)
         .anyMatch(each -> each.startsWith(field));
+    if (!found.containsAll(expected)) {
+      // The relays keep running, so rows such as safety copies can disappear between two commands.
+      // A field is lost only if the release still prints it afterwards.
+      expected.retainAll(fields(whenReachable(released, arguments)));
+    }
     softly
         .assertThat(expected)
         .as("fields that [%s] has lost [Hint: add fields, and keep the released ones]", command)
