@@ -3,6 +3,7 @@
 -- Works on table "outbox", or on that of setting outbox.table_name, as the search_path finds it. Run it for
 -- the table of the migrations first. Needs a superuser, or a role with CREATEROLE that owns the schemas
 -- and is (a member of) the role that ran the migrations.
+-- If the search_path has no table "outbox", and the only installation is in schema outbox_connect, it uses that one.
 --
 --   outbox_owner        owns the tables and functions; has no login
 --   outbox_writer       for services: may only call the write functions
@@ -31,7 +32,9 @@ DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
   callers_timeout CONSTANT text := pg_catalog.current_setting('lock_timeout');
-  setting CONSTANT text := coalesce(nullif(pg_catalog.current_setting('outbox.table_name', true), ''), 'outbox');
+  setting CONSTANT text := coalesce(nullif(pg_catalog.current_setting('outbox.table_name', true), ''), (
+    SELECT 'outbox_connect.outbox' FROM pg_catalog.pg_tables WHERE tablename = 'outbox_marks' AND pg_catalog.to_regclass('outbox') IS NULL
+    HAVING pg_catalog.bool_and(schemaname = 'outbox_connect')), 'outbox');
   outbox CONSTANT regclass := pg_catalog.to_regclass(setting);
   wanted_suffix CONSTANT text := '_' || nullif(pg_catalog.current_setting('outbox.role_suffix', true), '');
   suffix text;
@@ -315,7 +318,8 @@ BEGIN
         outbox_cdc_held_page, outbox_cdc_held_outcomes, outbox_cdc_standby_behind, outbox_cdc_keep_quarantined,
         outbox_cdc_spill_reader, outbox_cdc_spill_state, outbox_cdc_spill, outbox_cdc_spill_confirm,
         outbox_cdc_spilled_page, outbox_cdc_spilled_place, outbox_cdc_spilled_delete,
-        outbox_cdc_settle_copies, outbox_cdc_copy, outbox_cdc_secured, outbox_cdc_failed_events, outbox_cdc_parked_event}'),
+        outbox_cdc_settle_copies, outbox_cdc_copy, outbox_cdc_secured, outbox_cdc_failed_events, outbox_cdc_parked_event,
+        outbox_cdc_precedes_retirement}'),
       ('outbox_poller', '{outbox_polling_register}'),
       ('outbox_inserter, outbox_poller, outbox_housekeeper', '{outbox_check_event}'),
       ('outbox_relay, outbox_poller', '{outbox_relay_report, outbox_explicit_topics}'),

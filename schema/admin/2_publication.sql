@@ -11,11 +11,14 @@
 -- Works on table "outbox", or on that of setting outbox.table_name, as the search_path finds it. Needs its
 -- owner's rights (a superuser, or a member of outbox_owner) and CREATE on the database; to add a table,
 -- those of the publication's owner, too.
+-- If the search_path has no table "outbox", and the only installation is in schema outbox_connect, it uses that one.
 
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
-  setting CONSTANT text := coalesce(nullif(pg_catalog.current_setting('outbox.table_name', true), ''), 'outbox');
+  setting CONSTANT text := coalesce(nullif(pg_catalog.current_setting('outbox.table_name', true), ''), (
+    SELECT 'outbox_connect.outbox' FROM pg_catalog.pg_tables WHERE tablename = 'outbox_marks' AND pg_catalog.to_regclass('outbox') IS NULL
+    HAVING pg_catalog.bool_and(schemaname = 'outbox_connect')), 'outbox');
   outbox CONSTANT regclass := pg_catalog.to_regclass(setting);
   publication_name text := nullif(pg_catalog.current_setting('outbox.publication_name', true), '');
   shards integer := nullif(pg_catalog.current_setting('outbox.shards', true), '');

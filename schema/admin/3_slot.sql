@@ -11,11 +11,14 @@
 --
 -- Works on table "outbox", or on that of setting outbox.table_name. The settings outbox.publication_name and
 -- outbox.shards also default to its registered values. Three shards have the slots "outbox_3_0" to "outbox_3_2".
+-- If the search_path has no table "outbox", and the only installation is in schema outbox_connect, it uses that one.
 
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
-  table_name CONSTANT text := nullif(pg_catalog.current_setting('outbox.table_name', true), '');
+  table_name CONSTANT text := coalesce(nullif(pg_catalog.current_setting('outbox.table_name', true), ''), (
+    SELECT 'outbox_connect.outbox' FROM pg_catalog.pg_tables WHERE tablename = 'outbox_marks' AND pg_catalog.to_regclass('outbox') IS NULL
+    HAVING pg_catalog.bool_and(schemaname = 'outbox_connect')));
   slot_name text := nullif(pg_catalog.current_setting('outbox.slot_name', true), '');
   publication_name text := nullif(pg_catalog.current_setting('outbox.publication_name', true), '');
   shards integer := nullif(pg_catalog.current_setting('outbox.shards', true), '');

@@ -180,6 +180,7 @@ DECLARE
   home CONSTANT regnamespace := (SELECT relnamespace FROM pg_class WHERE oid = 'inbox'::regclass);
   day timestamptz;
   part text;
+  reader regrole;
   made integer := 0;
 BEGIN
   IF (SELECT relkind <> 'p' FROM pg_class WHERE oid = 'inbox'::regclass) THEN
@@ -203,6 +204,13 @@ BEGIN
     part := format('%s.%I', home, to_char(day, '"inbox_p"YYYYMMDD'));
     BEGIN
       EXECUTE format('CREATE TABLE %s (LIKE inbox INCLUDING CONSTRAINTS INCLUDING DEFAULTS)', part);
+      -- pg_dump reads each partition directly. That would bypass row-level security.
+      FOR reader IN
+        SELECT DISTINCT grantee FROM pg_class, aclexplode(relacl)
+        WHERE oid = 'inbox'::regclass AND privilege_type = 'SELECT' AND grantee NOT IN (0, relowner) AND NOT relrowsecurity
+      LOOP
+        EXECUTE format('GRANT SELECT ON %s TO %s', part, reader);
+      END LOOP;
       EXECUTE format('ALTER TABLE %s OWNER TO %s', part, (SELECT relowner::regrole FROM pg_class WHERE oid = 'inbox'::regclass));
       EXECUTE format('ALTER TABLE inbox ATTACH PARTITION %s FOR VALUES FROM (%L) TO (%L)',
                      part, inbox_first_id(day), inbox_first_id(day + interval '1 day'));
@@ -383,7 +391,7 @@ CREATE FUNCTION inbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 8 -- of Outbox Connect
+  SELECT 9 -- of Outbox Connect
 $function$;
 
 COMMENT ON FUNCTION inbox_installed_version() IS 'Returns the number of the last inbox migration that this schema has.';
@@ -681,6 +689,16 @@ BEGIN
       EXECUTE format('REVOKE ALL ON %s FROM PUBLIC', object.identity);
     END IF;
     EXECUTE format('ALTER %s OWNER TO %s', object.identity, owner);
+  END LOOP;
+
+  -- Backups must keep working.
+  FOR object IN
+    SELECT DISTINCT added.relation, grantee::regrole FROM inbox_home.inbox_installed_objects() AS added, pg_class, aclexplode(relacl)
+    WHERE added.name = ANY (new_names) AND added.kind = 'table'
+      AND oid = $name$inbox_home.inbox_parked$name$::regclass AND privilege_type = 'SELECT' AND grantee NOT IN (0, relowner)
+      AND 'inbox_parked' <> ALL (new_names)
+  LOOP
+    EXECUTE format('GRANT SELECT ON %s TO %s', object.relation, object.grantee);
   END LOOP;
   PERFORM set_config('search_path', callers_path, true);
 END

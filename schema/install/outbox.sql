@@ -501,6 +501,15 @@ COMMENT ON TABLE outbox_gap_starts IS
   'Private: for a possible gap, the time up to which every event had been delivered.';
 COMMENT ON COLUMN outbox_gap_starts.until IS
   'Later events are not missing. It applies while noted_at equals the registry''s possible_gap_at.';
+
+CREATE TABLE outbox_retirements (
+  slot_name  text PRIMARY KEY,
+  wal_end    pg_lsn NOT NULL,
+  retired_at timestamptz NOT NULL
+);
+
+COMMENT ON TABLE outbox_retirements IS
+  'Private: when each slot was last retired, by the WAL and the clock of the server that had it. A database with this row has every earlier commit of that server.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -1372,7 +1381,7 @@ BEGIN
   LOOP
     IF outbox IS NULL AND NOT (SELECT pg_has_role(relowner, 'USAGE') FROM pg_class WHERE oid = entry.outbox_table) THEN
       RAISE WARNING 'The functions of % were not regenerated, because it belongs to another role.', entry.outbox_table
-        USING HINT = 'Run SELECT outbox_regenerate() as its owner.';
+        USING HINT = format('Run SELECT %s() as its owner.', $name$outbox_home.outbox_regenerate$name$);
     ELSE
       PERFORM outbox_home.outbox_generate_functions(entry);
       regenerated := regenerated + 1;
@@ -4668,6 +4677,19 @@ COMMENT ON FUNCTION outbox_cdc_messages_until(text, text, text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- After a move to another server, the LSN alone could belong to either WAL.
+CREATE FUNCTION outbox_cdc_precedes_retirement(slot text, commit_lsn pg_lsn, committed_at timestamptz) RETURNS boolean
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT EXISTS (SELECT FROM outbox_home.outbox_retirements WHERE slot_name = slot AND commit_lsn <= wal_end AND committed_at <= retired_at)
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_precedes_retirement(text, pg_lsn, timestamptz) IS
+  'Private: whether a stored offset belongs to a slot that has been retired, whose undelivered events are in the tables.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 CREATE FUNCTION outbox_cdc_probe(slot text, outbox regclass, OUT probe uuid, OUT refusal text)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6641,6 +6663,46 @@ COMMENT ON FUNCTION outbox_align_owners() IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Default privileges cannot do this, because a table is created by an administrator and only then given to its owner.
+CREATE FUNCTION outbox_allow_dump(new_table regclass) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  command text;
+BEGIN
+  FOR command IN
+    SELECT format('GRANT SELECT ON %s TO %s', oid::regclass, reader)
+    FROM pg_class, outbox_home.outbox_dump_roles() AS reader
+    WHERE relkind IN ('r', 'p', 'S') AND (oid = new_table OR relkind = 'S' AND oid IN (
+      SELECT objid FROM pg_depend WHERE classid = 'pg_class'::regclass AND refclassid = 'pg_class'::regclass AND refobjid = new_table))
+  LOOP
+    EXECUTE command;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_allow_dump(regclass) IS
+  'Private: lets the roles that can dump the installation read a new table and its sequences.';
+
+-- These three stand for all. outbox_copies has the payloads of every outbox, and only a dump reads that sequence.
+CREATE FUNCTION outbox_dump_roles() RETURNS SETOF regrole
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT grantee::regrole FROM pg_class, aclexplode(relacl)
+  WHERE oid IN (
+      $name$outbox_home.outbox$name$::regclass, $name$outbox_home.outbox_copies$name$::regclass,
+      $name$outbox_home.outbox_separator$name$::regclass)
+    AND privilege_type = 'SELECT' AND grantee NOT IN (0, relowner)
+  GROUP BY grantee HAVING count(DISTINCT oid) = 3
+$function$;
+
+COMMENT ON FUNCTION outbox_dump_roles() IS
+  'Private: the roles that were granted SELECT on the tables and sequences of the installation, as pg_dump needs.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- A failed attempt releases the locks of all outboxes. Those of other owners are altered by their next outbox_regenerate.
 CREATE FUNCTION outbox_alter_each(alter_one regprocedure) RETURNS void
 LANGUAGE plpgsql VOLATILE
@@ -6763,6 +6825,7 @@ AS $function$
     ('function', 'outbox_age', 'timestamp with time zone'),
     ('function', 'outbox_align_owners', ''),
     ('function', 'outbox_allow_binary', 'regclass'),
+    ('function', 'outbox_allow_dump', 'regclass'),
     ('function', 'outbox_allow_topics', 'text[], regclass'),
     ('function', 'outbox_allow_untyped', 'regclass'),
     ('function', 'outbox_alter_each', 'regprocedure'),
@@ -6793,6 +6856,7 @@ AS $function$
     ('function', 'outbox_cdc_keep_quarantined', 'text, uuid, jsonb, boolean'),
     ('function', 'outbox_cdc_messages_until', 'text, text, text'),
     ('function', 'outbox_cdc_parked_event', 'text, bigint'),
+    ('function', 'outbox_cdc_precedes_retirement', 'text, pg_lsn, timestamp with time zone'),
     ('function', 'outbox_cdc_probe', 'text, regclass'),
     ('function', 'outbox_cdc_probe_lost', 'text, regclass, text'),
     ('function', 'outbox_cdc_register', 'text, text, boolean, boolean'),
@@ -6851,6 +6915,7 @@ AS $function$
     ('function', 'outbox_drain_queue', 'outbox_adoptions'),
     ('function', 'outbox_drop_partition', 'regclass, regclass, name[]'),
     ('procedure', 'outbox_drop_partitions', 'regclass, interval, name[], integer'),
+    ('function', 'outbox_dump_roles', ''),
     ('function', 'outbox_end_adoption', 'regclass, text'),
     ('function', 'outbox_end_copying', 'text'),
     ('function', 'outbox_end_repair', 'text, text'),
@@ -6999,6 +7064,7 @@ AS $function$
     ('function', 'outbox_restore_events', 'text, text, pg_lsn, name'),
     ('function', 'outbox_restore_shard', 'text, regclass, integer, integer, pg_lsn, integer, pg_lsn'),
     ('function', 'outbox_resume_repaired', 'regclass, uuid[], boolean'),
+    ('table', 'outbox_retirements', 'slot_name, wal_end, retired_at'),
     ('function', 'outbox_role', 'text'),
     ('function', 'outbox_rules', 'regclass'),
     ('function', 'outbox_save_adoption', 'outbox_adoptions'),
@@ -7078,7 +7144,7 @@ CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 26 -- of Outbox Connect
+  SELECT 27 -- of Outbox Connect
 $function$;
 
 COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the last outbox migration that this schema has.';
@@ -7198,6 +7264,7 @@ AS $function$
 DECLARE
   other record;
   displaced regrole;
+  backup_roles oid[];
 BEGIN
   -- Released versions of admin/1_roles.sql end with this call, and know only the tables of their time. A caller that has
   -- written nothing only wants the report.
@@ -7211,11 +7278,26 @@ BEGIN
       HINT = 'Use outboxctl install or admin/1_roles.sql of the current release.';
   END IF;
 
+  -- A role that backs the database up has to read everything. Any other privilege that it has is still reported.
+  backup_roles := ARRAY(
+    SELECT reader::oid FROM outbox_home.outbox_dump_roles() AS reader
+    WHERE reader = (SELECT datdba FROM pg_database WHERE datname = current_database()) OR NOT EXISTS (
+      SELECT FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
+      WHERE relkind = 'r' AND nspname !~ '^(pg_|information_schema$)' AND NOT has_table_privilege(reader, pg_class.oid, 'SELECT')
+        AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = pg_class.oid AND deptype = 'e')));
+
   FOR other IN
     SELECT role, string_agg(format('REVOKE ALL ON %s %s FROM %s CASCADE;', kind, names, role), ' ' ORDER BY kind) AS commands
     FROM (
       SELECT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END, kind, string_agg(name, ', ' ORDER BY name)
-      FROM outbox_home.outbox_grants(outbox) GROUP BY grantee, kind) AS granted (role, kind, names)
+      FROM outbox_home.outbox_grants(outbox) AS held
+      WHERE CASE WHEN kind = 'TABLE' AND grantee = ANY (backup_roles) THEN EXISTS (
+          SELECT FROM (
+            SELECT relacl FROM pg_class WHERE oid = held.name::regclass
+            UNION ALL SELECT attacl FROM pg_attribute WHERE attrelid = held.name::regclass) AS lists (acl), aclexplode(acl) AS privilege
+          WHERE privilege.grantee = held.grantee AND privilege_type <> 'SELECT')
+        ELSE true END
+      GROUP BY grantee, kind) AS granted (role, kind, names)
     WHERE role NOT IN (
       SELECT outbox_home.outbox_role(purpose)::text
       FROM unnest('{owner, writer, inserter, relay, poller, monitor, housekeeper}'::text[]) AS purpose)
@@ -7228,7 +7310,7 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_report_grants(regclass) IS
-  'Private: completes a change of owner, and warns about each grantee that is not a role of admin/1_roles.sql.';
+  'Private: completes a change of owner, and warns about each grantee that is neither a role of admin/1_roles.sql nor a backup role.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -7306,6 +7388,7 @@ BEGIN
     EXECUTE format('CREATE INDEX ON %s (position) WHERE published_at IS NULL', name);
     EXECUTE format('COMMENT ON TABLE %s IS %L', name,
       'Events to publish on Kafka, partitioned by day. Write through the function with suffix _append, and run outbox_create_partitions every day.');
+    PERFORM outbox_home.outbox_allow_dump(name::regclass);
   END IF;
   PERFORM outbox_home.outbox_create_partitions(name::regclass, days_ahead, (now() AT TIME ZONE 'UTC')::date);
   RETURN outbox_home.outbox_create(schema_name, table_name, slot_name, publication_name, shards);
@@ -7376,6 +7459,7 @@ BEGIN
     LIMIT 1;
     -- No INCLUDING IDENTITY: positions come from the parent.
     EXECUTE format('CREATE TABLE %s (LIKE %s INCLUDING CONSTRAINTS INCLUDING DEFAULTS INCLUDING STORAGE INCLUDING COMPRESSION)', partition_name, outbox);
+    PERFORM outbox_home.outbox_allow_dump(partition_name::regclass);
     EXECUTE format('ALTER TABLE %s OWNER TO %s', partition_name, outbox_owner);
     EXECUTE format('ALTER TABLE %s ATTACH PARTITION %s FOR VALUES FROM (%L) TO (%L)', outbox, partition_name, lower(gap), upper(gap));
     made := made + 1;
@@ -7761,6 +7845,7 @@ BEGIN
     COMMENT ON COLUMN %1$s.state IS
       'retrying, parked (the relay has stopped retrying) or released (an operator has requested a retry).';
     $sql$, name);
+  PERFORM outbox_allow_dump(name::regclass);
   EXECUTE pg_catalog.format('ALTER TABLE %s OWNER TO %s', name, owner);
   RETURN name::regclass;
 END
@@ -8340,6 +8425,9 @@ BEGIN
   END LOOP;
   PERFORM outbox_home.outbox_end_copying(slot) FROM unnest(slots) AS slot;
   DELETE FROM outbox_home.outbox_slots WHERE slot_name = ANY (slots);
+  INSERT INTO outbox_home.outbox_retirements (slot_name, wal_end, retired_at)
+  SELECT slot, pg_current_wal_insert_lsn(), clock_timestamp() FROM unnest(slots) AS slot
+  ON CONFLICT (slot_name) DO UPDATE SET wal_end = excluded.wal_end, retired_at = excluded.retired_at;
 END
 $function$;
 
@@ -9273,6 +9361,7 @@ BEGIN
       EXECUTE format('ALTER TABLE %s SET (%s)', copy, options);
     END IF;
     EXECUTE format('COMMENT ON TABLE %s IS %L', copy, obj_description(original, 'pg_class'));
+    PERFORM outbox_home.outbox_allow_dump(copy);
     RETURN copy;
   END IF;
 
@@ -10740,6 +10829,9 @@ BEGIN
     END IF;
     EXECUTE format('ALTER %s OWNER TO %s', object.identity, owner);
   END LOOP;
+
+  -- Backups must keep working.
+  PERFORM outbox_home.outbox_allow_dump(relation) FROM outbox_home.outbox_installed_objects() WHERE name = ANY (new_names) AND kind = 'table';
 
   -- Relays, monitors and scheduled jobs must keep working before admin/1_roles.sql has been run again.
   FOR object IN

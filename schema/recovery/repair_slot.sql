@@ -11,6 +11,7 @@
 --
 -- Works on table "outbox", or on that of setting outbox.table_name, and needs the privileges of admin/3_slot.sql.
 -- outbox.recovery_timeout (default 60s) limits each wait.
+-- If the search_path has no table "outbox", and the only installation is in schema outbox_connect, it uses that one.
 
 -- Calls a function of V8 as the outbox's owner, in every schema in which it owns the migrations' objects: they can share a slot.
 CREATE OR REPLACE FUNCTION pg_temp.outbox_call(call text, VARIADIC arguments text[]) RETURNS SETOF text
@@ -122,7 +123,9 @@ $function$;
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
-  table_name CONSTANT text := coalesce(nullif(pg_catalog.current_setting('outbox.table_name', true), ''), 'outbox');
+  table_name CONSTANT text := coalesce(nullif(pg_catalog.current_setting('outbox.table_name', true), ''), (
+    SELECT 'outbox_connect.outbox' FROM pg_catalog.pg_tables WHERE tablename = 'outbox_marks' AND pg_catalog.to_regclass('outbox') IS NULL
+    HAVING pg_catalog.bool_and(schemaname = 'outbox_connect')), 'outbox');
   outbox CONSTANT regclass := pg_catalog.to_regclass(table_name);
   found_slots jsonb;
   slot record;

@@ -11,6 +11,7 @@ DECLARE
   home CONSTANT regnamespace := (SELECT relnamespace FROM pg_class WHERE oid = 'inbox'::regclass);
   day timestamptz;
   part text;
+  reader regrole;
   made integer := 0;
 BEGIN
   IF (SELECT relkind <> 'p' FROM pg_class WHERE oid = 'inbox'::regclass) THEN
@@ -34,6 +35,13 @@ BEGIN
     part := format('%s.%I', home, to_char(day, '"inbox_p"YYYYMMDD'));
     BEGIN
       EXECUTE format('CREATE TABLE %s (LIKE inbox INCLUDING CONSTRAINTS INCLUDING DEFAULTS)', part);
+      -- pg_dump reads each partition directly. That would bypass row-level security.
+      FOR reader IN
+        SELECT DISTINCT grantee FROM pg_class, aclexplode(relacl)
+        WHERE oid = 'inbox'::regclass AND privilege_type = 'SELECT' AND grantee NOT IN (0, relowner) AND NOT relrowsecurity
+      LOOP
+        EXECUTE format('GRANT SELECT ON %s TO %s', part, reader);
+      END LOOP;
       EXECUTE format('ALTER TABLE %s OWNER TO %s', part, (SELECT relowner::regrole FROM pg_class WHERE oid = 'inbox'::regclass));
       EXECUTE format('ALTER TABLE inbox ATTACH PARTITION %s FOR VALUES FROM (%L) TO (%L)',
                      part, inbox_first_id(day), inbox_first_id(day + interval '1 day'));

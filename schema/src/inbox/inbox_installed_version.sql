@@ -3,7 +3,7 @@ CREATE FUNCTION inbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 8 -- of Outbox Connect
+  SELECT 9 -- of Outbox Connect
 $function$;
 
 COMMENT ON FUNCTION inbox_installed_version() IS 'Returns the number of the last inbox migration that this schema has.';

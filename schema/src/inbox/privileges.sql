@@ -24,6 +24,16 @@ BEGIN
     END IF;
     EXECUTE format('ALTER %s OWNER TO %s', object.identity, owner);
   END LOOP;
+
+  -- Backups must keep working.
+  FOR object IN
+    SELECT DISTINCT added.relation, grantee::regrole FROM inbox_home.inbox_installed_objects() AS added, pg_class, aclexplode(relacl)
+    WHERE added.name = ANY (new_names) AND added.kind = 'table'
+      AND oid = $name$inbox_home.inbox_parked$name$::regclass AND privilege_type = 'SELECT' AND grantee NOT IN (0, relowner)
+      AND 'inbox_parked' <> ALL (new_names)
+  LOOP
+    EXECUTE format('GRANT SELECT ON %s TO %s', object.relation, object.grantee);
+  END LOOP;
   PERFORM set_config('search_path', callers_path, true);
 END
 $block$;

@@ -6,6 +6,7 @@ AS $function$
 DECLARE
   other record;
   displaced regrole;
+  backup_roles oid[];
 BEGIN
   -- Released versions of admin/1_roles.sql end with this call, and know only the tables of their time. A caller that has
   -- written nothing only wants the report.
@@ -19,11 +20,26 @@ BEGIN
       HINT = 'Use outboxctl install or admin/1_roles.sql of the current release.';
   END IF;
 
+  -- A role that backs the database up has to read everything. Any other privilege that it has is still reported.
+  backup_roles := ARRAY(
+    SELECT reader::oid FROM outbox_home.outbox_dump_roles() AS reader
+    WHERE reader = (SELECT datdba FROM pg_database WHERE datname = current_database()) OR NOT EXISTS (
+      SELECT FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
+      WHERE relkind = 'r' AND nspname !~ '^(pg_|information_schema$)' AND NOT has_table_privilege(reader, pg_class.oid, 'SELECT')
+        AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = pg_class.oid AND deptype = 'e')));
+
   FOR other IN
     SELECT role, string_agg(format('REVOKE ALL ON %s %s FROM %s CASCADE;', kind, names, role), ' ' ORDER BY kind) AS commands
     FROM (
       SELECT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END, kind, string_agg(name, ', ' ORDER BY name)
-      FROM outbox_home.outbox_grants(outbox) GROUP BY grantee, kind) AS granted (role, kind, names)
+      FROM outbox_home.outbox_grants(outbox) AS held
+      WHERE CASE WHEN kind = 'TABLE' AND grantee = ANY (backup_roles) THEN EXISTS (
+          SELECT FROM (
+            SELECT relacl FROM pg_class WHERE oid = held.name::regclass
+            UNION ALL SELECT attacl FROM pg_attribute WHERE attrelid = held.name::regclass) AS lists (acl), aclexplode(acl) AS privilege
+          WHERE privilege.grantee = held.grantee AND privilege_type <> 'SELECT')
+        ELSE true END
+      GROUP BY grantee, kind) AS granted (role, kind, names)
     WHERE role NOT IN (
       SELECT outbox_home.outbox_role(purpose)::text
       FROM unnest('{owner, writer, inserter, relay, poller, monitor, housekeeper}'::text[]) AS purpose)
@@ -36,4 +52,4 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_report_grants(regclass) IS
-  'Private: completes a change of owner, and warns about each grantee that is not a role of admin/1_roles.sql.';
+  'Private: completes a change of owner, and warns about each grantee that is neither a role of admin/1_roles.sql nor a backup role.';

@@ -26,6 +26,9 @@ BEGIN
     EXECUTE format('ALTER %s OWNER TO %s', object.identity, owner);
   END LOOP;
 
+  -- Backups must keep working.
+  PERFORM outbox_home.outbox_allow_dump(relation) FROM outbox_home.outbox_installed_objects() WHERE name = ANY (new_names) AND kind = 'table';
+
   -- Relays, monitors and scheduled jobs must keep working before admin/1_roles.sql has been run again.
   FOR object IN
     SELECT DISTINCT added.routine, privilege.grantee::regrole

@@ -26,6 +26,7 @@ BEGIN
     EXECUTE format('CREATE INDEX ON %s (position) WHERE published_at IS NULL', name);
     EXECUTE format('COMMENT ON TABLE %s IS %L', name,
       'Events to publish on Kafka, partitioned by day. Write through the function with suffix _append, and run outbox_create_partitions every day.');
+    PERFORM outbox_home.outbox_allow_dump(name::regclass);
   END IF;
   PERFORM outbox_home.outbox_create_partitions(name::regclass, days_ahead, (now() AT TIME ZONE 'UTC')::date);
   RETURN outbox_home.outbox_create(schema_name, table_name, slot_name, publication_name, shards);

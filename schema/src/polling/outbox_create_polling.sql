@@ -52,6 +52,7 @@ BEGIN
     COMMENT ON COLUMN %1$s.state IS
       'retrying, parked (the relay has stopped retrying) or released (an operator has requested a retry).';
     $sql$, name);
+  PERFORM outbox_allow_dump(name::regclass);
   EXECUTE pg_catalog.format('ALTER TABLE %s OWNER TO %s', name, owner);
   RETURN name::regclass;
 END

@@ -34,6 +34,9 @@ BEGIN
   END LOOP;
   PERFORM outbox_home.outbox_end_copying(slot) FROM unnest(slots) AS slot;
   DELETE FROM outbox_home.outbox_slots WHERE slot_name = ANY (slots);
+  INSERT INTO outbox_home.outbox_retirements (slot_name, wal_end, retired_at)
+  SELECT slot, pg_current_wal_insert_lsn(), clock_timestamp() FROM unnest(slots) AS slot
+  ON CONFLICT (slot_name) DO UPDATE SET wal_end = excluded.wal_end, retired_at = excluded.retired_at;
 END
 $function$;
 

@@ -124,6 +124,7 @@ BEGIN
       EXECUTE format('ALTER TABLE %s SET (%s)', copy, options);
     END IF;
     EXECUTE format('COMMENT ON TABLE %s IS %L', copy, obj_description(original, 'pg_class'));
+    PERFORM outbox_home.outbox_allow_dump(copy);
     RETURN copy;
   END IF;
 

@@ -27,7 +27,7 @@ BEGIN
   LOOP
     IF outbox IS NULL AND NOT (SELECT pg_has_role(relowner, 'USAGE') FROM pg_class WHERE oid = entry.outbox_table) THEN
       RAISE WARNING 'The functions of % were not regenerated, because it belongs to another role.', entry.outbox_table
-        USING HINT = 'Run SELECT outbox_regenerate() as its owner.';
+        USING HINT = format('Run SELECT %s() as its owner.', $name$outbox_home.outbox_regenerate$name$);
     ELSE
       PERFORM outbox_home.outbox_generate_functions(entry);
       regenerated := regenerated + 1;
