@@ -76,7 +76,7 @@ debezium:
   extended.headers.enabled: The default adds four `__debezium.*` headers to each event.
   lsn.flush.mode: The slot advances only after Kafka has acknowledged the events.
   heartbeat.interval.ms: Without heartbeats, an idle outbox on a busy server would retain WAL.
-  heartbeat.action.query: The heartbeat alone does not advance the slot; it needs a published change. Pass `slot.name`, and add the schema unless it is in the login role's `search_path`.
+  heartbeat.action.query: The heartbeat alone does not advance the slot; it needs a published change. Pass `slot.name`, and add the schema unless it is `outbox_connect` or in the login role's `search_path`.
   poll.interval.ms: The default of `OutboxCdcSource`; see above.
   max.batch.size: See `poll.interval.ms`.
   max.queue.size.in.bytes: 128 MiB. The default is unbounded, so large payloads would cause an `OutOfMemoryError`.

@@ -16,6 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.OutboxSample;
 import org.outboxconnect.monitor.sample.RelayStatus;
@@ -228,7 +229,8 @@ public record OutboxRules(
               STATUS_UNKNOWN,
               Severity.WARNING,
               cannotTell + "the table is unreadable (%s)".formatted(outbox.waiting().explanation()),
-              "Check the table's name and locks, and grant the role that outbox_role('monitor') returns to the monitor's login role"));
+              "Check the table's name and locks, and grant the monitor's login role "
+                  + Installations.role("monitor")));
     }
     return estimate != null && disconnected().isEmpty()
         ? Optional.empty()

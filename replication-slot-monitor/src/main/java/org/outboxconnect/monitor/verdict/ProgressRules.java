@@ -4,6 +4,7 @@ import static org.outboxconnect.monitor.verdict.Situation.reached;
 
 import java.time.Duration;
 import java.util.Optional;
+import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.monitor.history.ServerHistory;
 import org.outboxconnect.monitor.sample.OpenTransactions.Oldest;
 
@@ -121,8 +122,8 @@ final class ProgressRules {
                 ? "WAL is accumulating: the outbox is idle, and the connector has no heartbeats to advance the slot"
                 : "WAL is accumulating: the connector confirms nothing, and the monitor cannot tell whether events are waiting")
         .doing(
-            "Use OutboxCdcSource, or set Debezium's heartbeat.action.query to `SELECT outbox_beat('%s')`"
-                .formatted(now.slot().name()),
+            "Use OutboxCdcSource, or set Debezium's heartbeat.action.query to `%sSELECT outbox_beat('%s')`"
+                .formatted(Installations.IN_EITHER_SCHEMA, now.slot().name()),
             "Add outbox_heartbeat to the publication: run schema/admin/2_publication.sql",
             "Until then, any committed event advances the slot");
   }

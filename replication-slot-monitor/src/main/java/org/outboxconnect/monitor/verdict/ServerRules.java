@@ -9,6 +9,7 @@ import static org.outboxconnect.monitor.verdict.OutboxRules.when;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.internal.standby.SynchronousStandbys;
 import org.outboxconnect.monitor.sample.DeadLetters;
 import org.outboxconnect.monitor.sample.Discovery;
@@ -96,7 +97,8 @@ public final class ServerRules {
         Severity.INFO,
         "Cannot tell whether consumers have dead letters: inbox_parked is unreadable (%s)"
             .formatted(discovery.deadLetters().explanation()),
-        "As the inbox's owner, grant USAGE on its schema, and run `GRANT SELECT (consumer, reason, parked_at) ON inbox_parked TO pg_monitor`");
+        "As the inbox's owner, grant USAGE on its schema, and run `%sGRANT SELECT (consumer, reason, parked_at) ON inbox_parked TO pg_monitor`"
+            .formatted(Installations.IN_EITHER_SCHEMA));
   }
 
   /** A primary that can choose, or has chosen, an outbox's connector as a synchronous standby. */

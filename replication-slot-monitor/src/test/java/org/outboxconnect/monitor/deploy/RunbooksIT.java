@@ -21,6 +21,7 @@ import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.outboxconnect.monitor.Sql;
+import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.WorkFolder;
@@ -34,10 +35,12 @@ abstract class RunbooksIT {
   private static final Pattern END = Pattern.compile(";\\s*(?:\n|$)");
 
   private final int major;
+  private final String schema;
   private final WorkFolder work = WorkFolder.create();
   private PostgresServer server;
 
-  RunbooksIT(int major) {
+  RunbooksIT(int major, String schema) {
+    this.schema = schema;
     this.major = major;
   }
 
@@ -50,9 +53,9 @@ abstract class RunbooksIT {
   @BeforeAll
   void start() throws SQLException {
     server = PostgresServer.builder().major(major).start(work);
+    SchemaMigrator.migrate(server.dataSource(), SchemaScripts.OUTBOX, schema);
+    SchemaMigrator.migrate(server.dataSource(), SchemaScripts.INBOX, schema);
     try (Connection admin = server.connect()) {
-      SchemaScripts.OUTBOX.apply(admin);
-      SchemaScripts.INBOX.apply(admin);
       SchemaScripts.ADMIN.apply(admin);
     }
   }
@@ -66,9 +69,7 @@ abstract class RunbooksIT {
   @ParameterizedTest
   @MethodSource("runbooks")
   void should_run_and_keep_the_slot(Path page) throws SQLException {
-    for (String statement : statements(Yaml.text(page))) {
-      run(statement);
-    }
+    run(statements(Yaml.text(page)).toArray(String[]::new));
     assertThat(slots()).isEqualTo("1");
   }
 
@@ -107,10 +108,12 @@ abstract class RunbooksIT {
     return Sql.ask(server, "SELECT count(*) FROM pg_replication_slots WHERE slot_name = 'outbox'");
   }
 
-  private void run(String statement) throws SQLException {
+  private void run(String... statements) throws SQLException {
     try (Connection superuser = server.connect();
         Statement execution = superuser.createStatement()) {
-      execution.execute(statement);
+      for (String statement : statements) {
+        execution.execute(statement);
+      }
     }
   }
 

@@ -6,6 +6,6 @@ import org.junit.jupiter.api.Tag;
 class RunbooksOn14IT extends RunbooksIT {
 
   RunbooksOn14IT() {
-    super(14);
+    super(14, "public");
   }
 }

@@ -6,6 +6,6 @@ import org.junit.jupiter.api.Tag;
 class RunbooksOn18IT extends RunbooksIT {
 
   RunbooksOn18IT() {
-    super(18);
+    super(18, "outbox_connect");
   }
 }

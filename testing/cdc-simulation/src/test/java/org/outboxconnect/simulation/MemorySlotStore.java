@@ -49,6 +49,12 @@ record MemorySlotStore(MemoryStore store) implements SlotStore {
     throw new AssertionError("This slot is always decodable");
   }
 
+  /** No simulated operator retires a slot. */
+  @Override
+  public boolean precedesRetirement(Position position) {
+    return false;
+  }
+
   @Override
   public void reportGap(String reason) throws SQLException {
     store.connected().gaps.note(reason);

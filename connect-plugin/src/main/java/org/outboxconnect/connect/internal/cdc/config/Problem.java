@@ -6,6 +6,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.outboxconnect.connect.internal.JdbcDriver;
+import org.outboxconnect.contract.internal.postgresql.Installations;
 
 /**
  * Something that prevents streaming until an operator acts.
@@ -58,7 +59,8 @@ public record Problem(String key, String cause, String remedy) {
           new Problem(
               CdcConfig.USER,
               cause,
-              "give the login role REPLICATION and the role that SELECT outbox_role('relay') returns, and run schema/admin/1_roles.sql for each outbox");
+              "give the login role REPLICATION and %s, and run schema/admin/1_roles.sql for each outbox"
+                  .formatted(Installations.role("relay")));
       default -> ofConnection(cause, config);
     };
   }

@@ -14,6 +14,7 @@ import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.Plugin;
+import org.outboxconnect.contract.internal.postgresql.Installations;
 
 /** The result of checking server, role, slot and publication. Checking changes nothing. */
 public final class DatabaseCheck {
@@ -140,7 +141,8 @@ public final class DatabaseCheck {
           new Problem(
               CdcConfig.USER,
               "the role finds no outbox registry in database [%s]".formatted(config.database()),
-              "check database.dbname; run all outbox migrations, then the files in schema/admin, and grant the login role the role that SELECT outbox_role('relay') returns"));
+              "check database.dbname; run all outbox migrations, then the files in schema/admin, and grant the login role "
+                  + Installations.role("relay")));
     } else if (outboxes.isEmpty() || heartbeatInstallations.isEmpty()) {
       problems.add(
           new Problem(

@@ -3,6 +3,8 @@ package org.outboxconnect.connect.internal.cdc.postgres;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import org.outboxconnect.connect.internal.cdc.change.Position;
@@ -75,6 +77,22 @@ final class PostgresSlotStore implements SlotStore {
         upToLsn,
         upToMessages,
         config.publication());
+  }
+
+  @Override
+  public boolean precedesRetirement(Position offset) throws SQLException {
+    for (String installation : database.installationsWith("outbox_cdc_precedes_retirement")) {
+      if (database.one(
+          "SELECT %s.outbox_cdc_precedes_retirement(?::text, ?::pg_lsn, ?::timestamptz)"
+              .formatted(installation),
+          row -> row.getBoolean(1),
+          config.slot(),
+          PgOutput.lsnText(offset.commitLsn()),
+          Instant.EPOCH.plus(offset.commitMicros(), ChronoUnit.MICROS).toString())) {
+        return true;
+      }
+    }
+    return false;
   }
 
   @Override

@@ -60,7 +60,9 @@ public final class Slot {
     if (stored.commitLsn() > confirmed) {
       try {
         if (!store.contains(stored)) {
-          return rejectOffset(otherHistory(stored, confirmed));
+          return store.precedesRetirement(stored)
+              ? Position.NONE
+              : rejectOffset(otherHistory(stored, confirmed));
         }
       } catch (SQLException e) {
         if (!isOverALimit(e)) {
@@ -76,7 +78,8 @@ public final class Slot {
       advanceTo(stored);
     } else if (stored.isFromDebezium()
         && stored.commitLsn() > 0
-        && stored.commitLsn() < confirmed) {
+        && stored.commitLsn() < confirmed
+        && !store.precedesRetirement(stored)) {
       // For this connector's own offsets, the database's record of confirmations shows the same.
       store.reportGap(
           "slot \"%s\" is at %s, beyond the stored offset %s"

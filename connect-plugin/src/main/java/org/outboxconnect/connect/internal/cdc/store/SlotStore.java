@@ -16,6 +16,12 @@ public interface SlotStore {
    */
   boolean contains(Position position) throws SQLException;
 
+  /**
+   * Whether a position belongs to a former slot that was retired after it. The database then has
+   * that commit, also if it has since moved to a server with another WAL.
+   */
+  boolean precedesRetirement(Position position) throws SQLException;
+
   /** Must precede every confirmation, or the slot looks as if something else had moved it. */
   void recordConfirmation(long lsn) throws SQLException;
 

@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.contract.internal.postgresql.Installations;
 
 /**
  * The outbox table of one database. Names are quoted and qualified, ready for SQL.
@@ -29,8 +30,27 @@ record OutboxTable(long oid, String name, @Nullable String sequence, String park
         FROM to_regclass(?) AS named LEFT JOIN pg_trigger ON tgrelid = named AND tgname = 'outbox_forward' AND tgfoid::regproc::text ~ 'outbox_forward_[0-9a-f]{8}$')
       """;
 
-  /** Empty if there is no such table. An adopted table stands for the outbox that it feeds. */
+  /** Without the privilege on that schema, {@code to_regclass} would fail. */
+  private static final String MAY_USE_OWN_SCHEMA =
+      "SELECT nspname FROM pg_namespace WHERE nspname = ?::name AND has_schema_privilege(oid, 'USAGE')";
+
+  /**
+   * Empty if there is no such table. An adopted table stands for the outbox that it feeds. The
+   * default name also finds the outbox in our own schema, unless the search path has one.
+   */
   static Optional<OutboxTable> find(Connection connection, String configured) throws SQLException {
+    Optional<OutboxTable> named = read(connection, configured);
+    boolean looksFurther =
+        configured.equals("outbox")
+            && named.map(OutboxTable::sequence).isEmpty()
+            && !Jdbc.texts(connection, MAY_USE_OWN_SCHEMA, Installations.OWN_SCHEMA).isEmpty();
+    return looksFurther
+        ? read(connection, Installations.OWN_SCHEMA + ".outbox").or(() -> named)
+        : named;
+  }
+
+  private static Optional<OutboxTable> read(Connection connection, String configured)
+      throws SQLException {
     Queries.RowMapper<OutboxTable> table =
         row ->
             new OutboxTable(row.getLong(1), row.getString(2), row.getString(3), row.getString(4));

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.relay.store.StoreSettings;
 
 /**
@@ -22,7 +23,8 @@ final class TableCheck {
           "The table does not exist, or is not visible to the login role. [Hint: use schema.table; the outbox migrations create the table]");
 
   private static final String RUN_ROLES =
-      "[Hint: grant the login role the role that SELECT outbox_role('poller') returns; if it has that role, run outboxctl install or schema/admin/1_roles.sql]";
+      "[Hint: grant the login role %s; if it has that role, run outboxctl install or schema/admin/1_roles.sql]"
+          .formatted(Installations.role("poller"));
 
   /** Conditions on the table, whose oid is the only parameter; each row that comes is a problem. */
   private static final String PROBLEMS =
@@ -124,8 +126,12 @@ final class TableCheck {
         ? List.of()
         : List.of(
             problem(
-                "Table %s is missing, or the login role cannot read and write it. [Hint: if it is missing, SELECT outbox_create_polling(%s); then run schema/admin/1_roles.sql, and grant the login role the role that SELECT outbox_role('poller') returns]"
-                    .formatted(table.parked(), "'" + table.name() + "'")));
+                "Table %s is missing, or the login role cannot read and write it. [Hint: if it is missing, run `%sSELECT outbox_create_polling('%s')`; then run schema/admin/1_roles.sql, and grant the login role %s]"
+                    .formatted(
+                        table.parked(),
+                        Installations.IN_EITHER_SCHEMA,
+                        table.name(),
+                        Installations.role("poller"))));
   }
 
   private List<Problem> ofTrigger(StoreSettings settings) throws SQLException {
@@ -134,8 +140,8 @@ final class TableCheck {
         : List.of(
             new Problem(
                 Problem.NOTIFY,
-                "Table %s has no outbox_notify trigger. [Hint: as its owner, run SELECT outbox_notify(true, '%s'); or set notify.enabled=false]"
-                    .formatted(table.name(), table.name())));
+                "Table %s has no outbox_notify trigger. [Hint: as its owner, run `%sSELECT outbox_notify(true, '%s')`; or set notify.enabled=false]"
+                    .formatted(table.name(), Installations.IN_EITHER_SCHEMA, table.name())));
   }
 
   private boolean isTrue(String query, String parameter, int times) throws SQLException {

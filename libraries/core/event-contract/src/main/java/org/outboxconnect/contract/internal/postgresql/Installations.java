@@ -1,11 +1,23 @@
 package org.outboxconnect.contract.internal.postgresql;
 
-/** Tells the schema of an outbox from one in which a user's function has one of our names. */
+/** Finds the schema of an outbox, and tells it from one in which a user has used our names. */
 public final class Installations {
+
+  /** The schema that the manual installs into. Tools look there if the search path has nothing. */
+  public static final String OWN_SCHEMA = "outbox_connect";
+
+  /** Precedes a statement in a hint whose author does not know the schema. */
+  public static final String IN_EITHER_SCHEMA = "SET search_path = outbox_connect, public; ";
 
   /** For a row of pg_proc: its schema has a private function that every version creates. */
   public static final String CONTAIN_FUNCTION =
       "pronamespace IN (SELECT pronamespace FROM pg_catalog.pg_proc WHERE proname = 'outbox_create_table' AND proargnames = '{original, schema_name, table_name}')";
 
   private Installations() {}
+
+  /** For a hint: how to find one of the installation's roles, such as its {@code relay}. */
+  public static String role(String purpose) {
+    return "the role that `%sSELECT outbox_role('%s')` returns"
+        .formatted(IN_EITHER_SCHEMA, purpose);
+  }
 }
