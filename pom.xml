@@ -548,6 +548,11 @@
         <version>${jooq.version}</version>
       </dependency>
       <dependency>
+        <groupId>org.jooq</groupId>
+        <artifactId>jooq-codegen</artifactId>
+        <version>${jooq.version}</version>
+      </dependency>
+      <dependency>
         <groupId>io.strimzi</groupId>
         <artifactId>api</artifactId>
         <version>${strimzi.version}</version>

@@ -10,6 +10,7 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.schema.SchemaMigrator.Result;
+import org.outboxconnect.schema.internal.CreatedSchema;
 import org.outboxconnect.schema.internal.Namesakes;
 import org.outboxconnect.schema.internal.SchemaPart;
 
@@ -98,7 +99,7 @@ final class MigrationRun {
     }
     // CREATE SCHEMA IF NOT EXISTS would need a privilege on the database even if it exists.
     if (schema != null && path.isEmpty()) {
-      execute("CREATE SCHEMA " + quote(schema));
+      execute("CREATE SCHEMA " + quote(schema) + ";" + CreatedSchema.mark(quote(schema)));
     }
     return 0;
   }

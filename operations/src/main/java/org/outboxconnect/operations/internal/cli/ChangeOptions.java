@@ -50,18 +50,19 @@ public final class ChangeOptions {
       confirm(context.terminal());
     }
     for (int done = 0; done < plan.steps.size(); done++) {
-      run(plan.steps, done, output);
+      run(plan.steps, done, context);
     }
     return true;
   }
 
-  private void run(List<Plan.Step> steps, int done, Output output) throws Exception {
+  private void run(List<Plan.Step> steps, int done, Context context) throws Exception {
+    Output output = context.output();
     Plan.Step step = steps.get(done);
     if (steps.size() > 1) {
       output.message("Step %d of %d…".formatted(done + 1, steps.size()));
     }
     try {
-      step.action().run();
+      context.runWatched(step.action());
     } catch (Exception failure) {
       output.field("failed_step", step.description());
       if (done > 0) {

@@ -15,6 +15,7 @@ import org.outboxconnect.operations.internal.server.Kafka;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Roles;
+import org.outboxconnect.operations.internal.server.StandbyWatch;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.storeadmin.StoreAdmin;
 import org.outboxconnect.storeadmin.StoreUrl;
@@ -75,6 +76,18 @@ public final class Context implements AutoCloseable {
       output.advice.database = database;
     }
     return database;
+  }
+
+  /** Runs a step, and reports it if one of its commits waits for a standby. */
+  @SuppressWarnings("try") // the watch works in the background
+  void runWatched(Plan.Action step) throws Exception {
+    if (database == null) {
+      step.run();
+      return;
+    }
+    try (StandbyWatch watch = new StandbyWatch(database, output::warning)) {
+      step.run();
+    }
   }
 
   /** For a hint: the name of one of the installation's roles, or else how to find it. */

@@ -4,11 +4,13 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.internal.standby.StandbyCopy;
 import org.outboxconnect.operations.internal.install.CopyAdvice;
+import org.outboxconnect.operations.internal.install.LeftoverSlot;
 import org.outboxconnect.operations.internal.install.Registration;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
@@ -163,13 +165,18 @@ final class DatabaseChecks {
         database.url().database(),
         String.join(", and ", reasons),
         WAITING,
-        "run `outboxctl install --connect URL`");
+        LeftoverSlot.remedy(database).orElse("run `outboxctl install --connect URL`"));
   }
 
   private String remedy(Outbox outbox, String usual) throws SQLException {
     OutboxProblem problem = outbox.problem(database);
     boolean mayBeNew =
         !outbox.hadSlot() && problem != null && problem.code().equals("slot_missing");
+    Optional<String> afterReset =
+        outbox.usesSlot() ? Optional.empty() : LeftoverSlot.remedy(database);
+    if (afterReset.isPresent()) {
+      return afterReset.get();
+    }
     return outbox.original(database) != null
         ? Registration.remedyForCopy(database)
         : usual + (mayBeNew ? ", or `outboxctl install` if it never had a slot" : "");

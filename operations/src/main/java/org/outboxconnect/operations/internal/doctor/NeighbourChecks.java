@@ -4,24 +4,30 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.server.Connector;
+import org.outboxconnect.operations.internal.server.DumpRole;
 import org.outboxconnect.operations.internal.server.Outbox;
+import org.outboxconnect.operations.internal.server.Tables;
+import org.outboxconnect.schema.internal.WidePublications;
 
-/** What the outbox does to the other slots and connectors of its database. */
+/** What our tables do to the backups, the other slots and the connectors of their database. */
 final class NeighbourChecks {
 
   private static final String OTHER_SLOTS =
       "SELECT slot_name FROM pg_replication_slots WHERE database = current_database() AND NOT temporary AND slot_name <> ALL (?::text[]) ORDER BY 1";
 
   /** A publication of all tables, or of a schema, includes ours without anybody asking for it. */
-  private static final String OUR_PUBLISHED_TABLES =
-      """
-      SELECT schemaname || '.' || tablename FROM pg_publication_tables
-      WHERE pubname = ?::name AND (tablename = 'outbox_heartbeat' OR schemaname || '.' || tablename = ANY (?::text[])) ORDER BY 1
-      """;
+  private static final String PUBLISHED_TABLES =
+      "SELECT schemaname || '.' || tablename FROM pg_publication_tables WHERE pubname = ?::name ORDER BY 1";
+
+  /** A subscriber that fails is connected only for moments, every five seconds. */
+  private static final String IS_UNREAD =
+      "SELECT NOT active FROM pg_replication_slots WHERE slot_name = ? AND plugin = 'pgoutput'";
 
   private final Context context;
   private final Report report;
@@ -34,8 +40,14 @@ final class NeighbourChecks {
   }
 
   void run(List<Outbox> outboxes, List<Connector> all, List<Relay> relays) throws SQLException {
-    if (outboxes.isEmpty()) {
+    Tables tables = Tables.read(context.database());
+    if (tables.ours().isEmpty()) {
       return;
+    }
+    for (DumpRole role : DumpRole.all(context.database(), tables)) {
+      if (!role.unreadable().isEmpty()) {
+        report.advise("dump-denied", role.warning(tables));
+      }
     }
     String[] own =
         outboxes.stream().flatMap(state -> state.slots().stream()).toArray(String[]::new);
@@ -47,9 +59,10 @@ final class NeighbourChecks {
               .findFirst();
       if (reader.isEmpty()) {
         unknownReader(slot, messagePrefixes(outboxes, relays));
+        subscriber(slot, tables);
       } else if (reader.get().model().isDebezium() && !reader.get().model().isOurs()) {
         messages(reader.get(), messagePrefixes(outboxes, relays));
-        tables(reader.get(), outboxes);
+        tables(reader.get(), tables);
         failure(reader.get());
       }
     }
@@ -114,17 +127,30 @@ final class NeighbourChecks {
     }
   }
 
-  private void tables(Connector neighbour, List<Outbox> outboxes) throws SQLException {
-    String[] names = outboxes.stream().map(Outbox::plainName).toArray(String[]::new);
+  private void subscriber(String slot, Tables tables) throws SQLException {
+    Set<String> publications = new TreeSet<>();
+    for (String schema : tables.ours().stream().map(Tables.Table::schema).distinct().toList()) {
+      publications.addAll(WidePublications.of(context.database().connection(), schema));
+    }
+    if (!publications.isEmpty() && context.database().holds(IS_UNREAD, slot)) {
+      report.warn(
+          "neighbour-stopped",
+          "slot " + slot,
+          "Nothing reads the slot, and publication %s includes our tables".formatted(publications),
+          "A subscriber that lacks one of them stops replicating your own tables too",
+          "if the subscriber's log says that a target relation does not exist, create our tables there (docs/guides/database-review.md#replicas); if Debezium reads the slot, add %s to its table.exclude.list"
+              .formatted(tables.pattern()));
+    }
+  }
+
+  private void tables(Connector neighbour, Tables tables) throws SQLException {
+    List<String> ours = tables.ours().stream().map(Tables.Table::plainName).toList();
     List<String> captured =
         context
             .database()
-            .query(
-                OUR_PUBLISHED_TABLES,
-                row -> row.getString(1),
-                neighbour.model().publication(),
-                names)
+            .query(PUBLISHED_TABLES, row -> row.getString(1), neighbour.model().publication())
             .stream()
+            .filter(ours::contains)
             .filter(
                 table ->
                     passes(neighbour, "table", table)
@@ -135,8 +161,10 @@ final class NeighbourChecks {
           "neighbour-tables",
           Relay.subject(neighbour),
           "It also captures " + captured,
-          "It copies events and heartbeats to its own topics, or stalls if it cannot create them",
-          "leave these tables out with its table.include.list or table.exclude.list");
+          "It copies payloads, heartbeats and our state to its own topics, or stalls if it cannot create them",
+          neighbour.model().setting("table.include.list", "").isEmpty()
+              ? "add %s to its table.exclude.list".formatted(tables.pattern())
+              : "leave these tables out of its table.include.list");
     }
   }
 

@@ -11,6 +11,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.connector.Traces;
+import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.operations.config.ConnectorCheck;
 import org.outboxconnect.operations.config.Finding;
 import org.outboxconnect.operations.config.Severity;
@@ -146,7 +147,8 @@ final class RelayChecks {
                 .formatted(connector),
             "The task fails at the first such event, and all later events wait",
             connector.model().isDebezium()
-                ? "run `outboxctl install --connect URL`, which moves it to OutboxCdcSource; or call outbox_set_relay('unknown') to reject such writes"
+                ? "run `outboxctl install --connect URL`, which moves it to OutboxCdcSource; or, to reject such writes, run `%sSELECT outbox_set_relay('unknown')`"
+                    .formatted(Installations.IN_EITHER_SCHEMA)
                 : "run `outboxctl install --connect URL --set value.converter=%s`"
                     .formatted(Connector.CONVERTER));
       }

@@ -82,12 +82,16 @@ final class Deployment {
         isPolling
             ? Readers.hasPoller(context.database())
             : !target.planned().slots(context.database(), "active").isEmpty();
-    if (isRead || isPolling || target.inUse()) {
+    if (isRead || isPolling || target.inUse() || takesLeftoverSlot()) {
       existing.addAll(readers.confirmed());
     }
     if (isRead) {
       existing.addAll(readers.unconfirmed());
     }
+  }
+
+  private boolean takesLeftoverSlot() throws SQLException {
+    return target.takesLeftoverSlot(context.database());
   }
 
   private List<Rendered> render() {
@@ -188,6 +192,8 @@ final class Deployment {
       rereadsSecret = ConnectorModel.isReference(password);
       password = rereadsSecret ? password : given;
       changes.put(PASSWORD, password);
+    } else if (takesLeftoverSlot() && !ConnectorModel.isReference(user)) {
+      login.plan(user, null); // the new installation can have other roles than the dropped one
     }
     current.settings().entrySet().stream()
         .filter(setting -> setting.getKey().matches("driver\\..*|database\\.ssl.*"))

@@ -41,23 +41,30 @@ final class InboxSetup {
   }
 
   void plan(Plan plan, Migrations migrations) throws SQLException {
-    List<String> others = Migrations.homes(plan.context().database(), SchemaScripts.INBOX);
-    if (migrations.installed() == 0 && !others.isEmpty()) {
-      plan.warn(
-          "The database already has an inbox in %s. A consumer that moves to the new one applies its events again."
-              .formatted(others));
-    }
     migrations.plan(plan);
     for (String role : consumers) {
       plan.sql(
           "Allow %s to use the inbox".formatted(role),
           List.of(
-              """
-              GRANT USAGE ON SCHEMA %1$s TO %2$s;
+              usage(plan, migrations.schema(), role)
+                  + """
               GRANT SELECT, INSERT ON %1$s.inbox TO %2$s;
               GRANT SELECT, INSERT, UPDATE, DELETE ON %1$s.inbox_progress, %1$s.inbox_attempt, %1$s.inbox_parked TO %2$s;
               """
-                  .formatted(Sql.identifier(migrations.schema()), Sql.identifier(role))));
+                      .formatted(Sql.identifier(migrations.schema()), Sql.identifier(role))));
     }
+  }
+
+  /** A needless grant would stay on the user's schema after the inbox is removed. */
+  private static String usage(Plan plan, String schema, String role) throws SQLException {
+    return plan.context()
+            .database()
+            .holds(
+                "SELECT has_schema_privilege(?::name, oid, 'USAGE') FROM pg_namespace WHERE nspname = ?",
+                role,
+                schema)
+        ? ""
+        : "GRANT USAGE ON SCHEMA %s TO %s;\n"
+            .formatted(Sql.identifier(schema), Sql.identifier(role));
   }
 }

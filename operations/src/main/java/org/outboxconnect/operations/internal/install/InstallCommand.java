@@ -7,6 +7,8 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.ChangeOptions;
@@ -128,13 +130,15 @@ public final class InstallCommand extends Subcommand {
       return ExitCode.OK;
     }
     Migrations inboxes = inbox.find(context, outbox);
+    Backups backups = new Backups(plan);
     if (inboxes != null) {
       inbox.plan(plan, inboxes);
+      backups.planInbox(inboxes, inbox.consumers, union(writers, inserters, inbox.consumers));
       context.database().text("SELECT set_config('search_path', ?, false)", path);
     }
     OutboxSetup setup = outbox == null ? null : new OutboxSetup(plan, outbox, options, adoption);
     boolean isComplete =
-        outbox == null || setup == null || planOutbox(plan, setup, outbox, control);
+        outbox == null || setup == null || planOutbox(plan, setup, backups, control);
     boolean applied = !printSql && change.apply(plan);
     if (printSql) {
       context.output().verbatim(plan.script());
@@ -217,14 +221,23 @@ public final class InstallCommand extends Subcommand {
   }
 
   /** Returns false if it stops after the upgrade that {@code recover} needs. */
-  private boolean planOutbox(Plan plan, OutboxSetup setup, Migrations migrations, Control control)
+  private boolean planOutbox(Plan plan, OutboxSetup setup, Backups backups, Control control)
       throws SQLException {
     Context context = plan.context();
+    Migrations migrations = setup.migrations;
     Target target = setup.target;
     ServerCheck.requireOutboxSupport(context.database(), target, options.platform, printSql);
     if (!target.inUse()) {
       render(target, ConnectorOptions.addressOf(context.database()))
           .forEach(Rendered::requireUsableNames);
+    }
+    if (!context.hasConnect()
+        && target.takesLeftoverSlot(context.database())
+        && !target.planned().slots(context.database(), "active").isEmpty()) {
+      throw CommandException.refused(
+          "Something reads slot [%s], and only its connector shows whose it is"
+              .formatted(target.planned().slot()),
+          "add --connect, or stop that reader");
     }
     if (target.relay() == Relay.CDC) {
       ServerRisks.of(context.database(), target.planned().slots())
@@ -253,6 +266,7 @@ public final class InstallCommand extends Subcommand {
     planGrants(plan, writers, "write", roles.name("writer"));
     planGrants(plan, housekeepers, "clean up", roles.name("housekeeper"));
     planGrants(plan, inserters, "insert", roles.name("inserter"));
+    backups.planOutbox(migrations, roles, union(writers, inserters, List.of()));
     Deployment deployment =
         context.hasConnect() && !printSql ? new Deployment(context, options, target) : null;
     boolean creates = deployment != null && deployment.createsConnector();
@@ -296,6 +310,10 @@ public final class InstallCommand extends Subcommand {
                   : ""));
     }
     return true;
+  }
+
+  private static Set<String> union(List<String> first, List<String> second, List<String> third) {
+    return Stream.of(first, second, third).flatMap(List::stream).collect(Collectors.toSet());
   }
 
   private boolean isNewForCdcSource(Target target) {

@@ -10,6 +10,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
+import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Plan;
@@ -19,10 +20,12 @@ import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.schema.internal.CreatedSchema;
 import org.outboxconnect.schema.internal.NameTakenException;
 import org.outboxconnect.schema.internal.Namesakes;
 import org.outboxconnect.schema.internal.SchemaObject;
 import org.outboxconnect.schema.internal.SchemaPart;
+import org.outboxconnect.schema.internal.WidePublications;
 
 /**
  * The outbox or inbox migrations in one schema.
@@ -31,7 +34,11 @@ import org.outboxconnect.schema.internal.SchemaPart;
  */
 record Migrations(SchemaScripts part, String schema, int installed) {
 
-  private static final String SEPARATE_SCHEMA = "outbox_connect";
+  private static final String SEPARATE_SCHEMA = Installations.OWN_SCHEMA;
+
+  /** Its own table and that of its parked events, which the inventory does not list. */
+  private static final int TABLES_OF_AN_OUTBOX = 2;
+
   private static final int REGISTRY_VERSION = 5;
   private static final int LAST_TO_BLOCK_WRITERS = 11;
   private static final String RECORD_GAP =
@@ -142,6 +149,7 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     List<String> statements = new ArrayList<>();
     if (!database.holds("SELECT to_regnamespace(?) IS NOT NULL", Sql.identifier(schema))) {
       statements.add("CREATE SCHEMA IF NOT EXISTS " + Sql.identifier(schema) + ";");
+      statements.add(CreatedSchema.mark(Sql.identifier(schema)));
     }
     return statements;
   }
@@ -153,6 +161,11 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     requireNoObstacle(namesakes);
     warnOfSeized(plan, namesakes);
     warnOfOverloads(plan, namesakes);
+    if (installed == 0) {
+      describePlace(plan);
+    }
+    WidePublications.warning(database.connection(), SchemaPart.of(part), schema, installed)
+        .ifPresent(plan.context().output()::warning);
     plan.useSchema(schema);
     // An upgrade can stop after any migration, so what belongs to one commits with it.
     Map<Integer, String> followUps = new HashMap<>();
@@ -164,6 +177,35 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     }
     if (!isCurrent()) {
       planMigrations(plan, version -> followUps.getOrDefault(version, ""));
+    }
+  }
+
+  /** Its warning is not the plan's, which --print-sql does not show. */
+  private void describePlace(Plan plan) throws SQLException {
+    List<String> others = homes(plan.context().database(), part);
+    if (!others.isEmpty()) {
+      plan.context()
+          .output()
+          .warning(
+              "The database already has an %s in %s, and this creates a second one in schema %s. %s [Hint: to upgrade the existing one instead, give its schema with --schema; install never moves it]"
+                  .formatted(
+                      name(),
+                      others,
+                      schema,
+                      part == SchemaScripts.INBOX
+                          ? "A consumer that moves to the new one applies its events again."
+                          : "Each needs its own relay, and there is no order between their events."));
+    } else if (plan.context().schema().isEmpty() && !schema.equals(SEPARATE_SCHEMA)) {
+      SchemaPart objects = SchemaPart.of(part);
+      plan.note(
+          "The %s puts %d tables and %d routines%s into schema %s, where your migration tools, code generators and test clean-ups see them. To keep them apart, add --schema %s."
+              .formatted(
+                  name(),
+                  objects.count("table") + (part == SchemaScripts.OUTBOX ? TABLES_OF_AN_OUTBOX : 0),
+                  objects.count("function", "procedure"),
+                  part == SchemaScripts.OUTBOX ? ", as well as its write functions," : "",
+                  schema,
+                  SEPARATE_SCHEMA));
     }
   }
 

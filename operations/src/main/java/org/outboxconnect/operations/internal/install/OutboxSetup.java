@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.ExplicitTopics;
+import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
@@ -26,6 +27,7 @@ import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.internal.OutboxProblem;
+import org.outboxconnect.schema.internal.WidePublications;
 
 /** Plans the database steps of {@code install} for an outbox. */
 final class OutboxSetup {
@@ -51,9 +53,9 @@ final class OutboxSetup {
       """;
 
   final Target target;
+  final Migrations migrations;
   private final Plan plan;
   private final PostgresDatabase database;
-  private final Migrations migrations;
   private final List<Outbox> outboxes;
   private final String home;
   private final List<String> preparation = new ArrayList<>();
@@ -131,6 +133,7 @@ final class OutboxSetup {
     boolean isNew = tables.add(names.table());
     if (isNew) {
       requireFreeTable(names.table());
+      warnOfSubscribers(names.table());
       plan.note(
           "Write to %s with its own functions, whose names start with the table's. outbox_write uses the default outbox %s, which every installation has, and which needs a relay of its own."
               .formatted(names.table(), home));
@@ -184,6 +187,23 @@ final class OutboxSetup {
           .warning(
               "This installation gets the roles %s. Do not grant outbox_writer or another role without the suffix for it: those are taken on this server, so they give no access here, and can give access to another outbox. Only outbox_monitor works for both. [Hint: to use the same roles for both outboxes instead, add --shared-roles to the first run]"
                   .formatted(String.join(", ", roles.names())));
+    }
+  }
+
+  private void warnOfSubscribers(String table) throws SQLException {
+    String schema = requireNonNull(database.text("SELECT (parse_ident(?))[1]", table));
+    List<String> publications = WidePublications.of(database.connection(), schema);
+    if (!publications.isEmpty()) {
+      String create = "CREATE TABLE %s (LIKE %s INCLUDING ALL)".formatted(table, home);
+      String command = "psql SUBSCRIBER_URL -c " + TerminalText.shellWord(create);
+      if (target.relay() == Relay.POLLING) {
+        command +=
+            " -c "
+                + TerminalText.shellWord(
+                    "SELECT %s.outbox_create_polling(%s)"
+                        .formatted(Sql.identifier(migrations.schema()), Sql.literal(table)));
+      }
+      plan.context().output().warning(WidePublications.warning(publications, table, command));
     }
   }
 

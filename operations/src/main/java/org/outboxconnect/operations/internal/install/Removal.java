@@ -12,6 +12,7 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.schema.internal.CreatedSchema;
 import org.outboxconnect.schema.internal.SchemaObject;
 import org.outboxconnect.schema.internal.SchemaPart;
 import org.postgresql.util.PSQLException;
@@ -99,6 +100,10 @@ final class Removal {
   private static final String INBOX =
       "SELECT concat('DROP ROUTINE ' || string_agg(routine::text, ', '), '; DROP TABLE ' || string_agg(relation::text, ', ')) FROM %s";
 
+  /** A publication of the schema, and default privileges in it, count too. */
+  private static final String SCHEMA_HAS_OBJECTS =
+      "SELECT true FROM pg_depend JOIN pg_namespace ON pg_namespace.oid = refobjid WHERE refclassid = 'pg_namespace'::regclass AND nspname = ? LIMIT 1";
+
   private final PostgresDatabase database;
   private final Migrations migrations;
 
@@ -116,6 +121,30 @@ final class Removal {
     return database.query(WITH_PARTITIONS.formatted(dropped), row -> row.getString(1));
   }
 
+  /** For the plan: what remains of the installation. */
+  String describeRest() throws SQLException {
+    SchemaScripts other =
+        migrations.part() == SchemaScripts.INBOX ? SchemaScripts.OUTBOX : SchemaScripts.INBOX;
+    String schema = migrations.schema();
+    if (Migrations.homes(database, other).contains(schema)) {
+      return "It keeps schema %s with its %s. To remove that too, run `outboxctl uninstall%s`."
+          .formatted(
+              schema, SchemaPart.of(other), other == SchemaScripts.INBOX ? " --inbox-only" : "");
+    }
+    return isSchemaOurs()
+        ? "It drops schema %s, which the installation created, unless that has objects of yours."
+            .formatted(schema)
+        : "It keeps schema %s, with any privileges that were granted on it to your roles."
+            .formatted(schema);
+  }
+
+  private boolean isSchemaOurs() throws SQLException {
+    return database.holds(
+        "SELECT obj_description(oid, 'pg_namespace') = ? AND pg_has_role(nspowner, 'USAGE') FROM pg_namespace WHERE nspname = ?",
+        CreatedSchema.COMMENT,
+        migrations.schema());
+  }
+
   /** Fails if the objects cannot be dropped, and changes nothing. */
   void rehearse() throws Exception {
     inTransaction(this::dropObjects, false);
@@ -127,6 +156,9 @@ final class Removal {
         () -> {
           check.run();
           dropObjects();
+          if (isSchemaOurs() && !database.holds(SCHEMA_HAS_OBJECTS, migrations.schema())) {
+            database.executeScript("DROP SCHEMA " + Sql.identifier(migrations.schema()));
+          }
         },
         true);
   }

@@ -51,11 +51,15 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
     }
     Target target =
         new Target(current, relay, options.names(current).requireUsablePublication(), false);
+    boolean namesBoth = options.slot != null && options.publication != null;
+    if (LeftoverSlot.fits(database, target.planned)) {
+      target.requireConfirmedLeftover(namesBoth);
+      return target;
+    }
     boolean isRegistered =
         target.planned.equals(current)
             && database.holds("SELECT to_regclass(?) IS NOT NULL", current.table());
-    target.requireFreeNames(
-        database, isRegistered || (options.slot != null && options.publication != null));
+    target.requireFreeNames(database, isRegistered || namesBoth);
     return target;
   }
 
@@ -112,6 +116,19 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
           "%s uses slot [%s], publication [%s] and %d shard(s), and a change would strand events"
               .formatted(names.table(), names.slot(), names.publication(), names.shards()),
           "omit these options; docs/operations/sharding.md covers resharding");
+    }
+  }
+
+  /** Whether it continues with the slot of an installation that was dropped. */
+  boolean takesLeftoverSlot(PostgresDatabase database) throws SQLException {
+    return relay == Relay.CDC && !inUse && LeftoverSlot.fits(database, planned);
+  }
+
+  private void requireConfirmedLeftover(boolean isConfirmed) {
+    if (!isConfirmed) {
+      throw CommandException.refused(
+          "Slot [%s] exists, and %s has no record of it".formatted(planned.slot(), planned.table()),
+          LeftoverSlot.remedy(planned) + "; otherwise " + OTHER_NAME);
     }
   }
 

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +18,7 @@ import org.outboxconnect.operations.internal.cli.Output;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.cli.Subcommand;
 import org.outboxconnect.operations.internal.cli.Times;
+import org.outboxconnect.operations.internal.install.LeftoverSlot;
 import org.outboxconnect.operations.internal.install.Registration;
 import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Control;
@@ -118,6 +120,8 @@ public final class RecoverCommand extends Subcommand {
     Plan registration = new Plan(context);
     if (database.locate("outbox_registry").isPresent()) {
       Registration.planRestore(registration);
+    } else {
+      refuseDroppedSchema(database);
     }
     if (!registration.isEmpty() && !change.apply(registration)) {
       return ExitCode.FINDINGS;
@@ -159,6 +163,14 @@ public final class RecoverCommand extends Subcommand {
     return hasNewOutbox ? ExitCode.FINDINGS : code;
   }
 
+  private static void refuseDroppedSchema(PostgresDatabase database) throws SQLException {
+    Optional<String> remedy = LeftoverSlot.remedy(database);
+    if (remedy.isPresent()) {
+      throw CommandException.refused(
+          "The database has no outbox", remedy.get() + ", with the --schema that it had");
+    }
+  }
+
   private List<Diagnosis> diagnose(Context context) throws SQLException {
     PostgresDatabase database = context.database();
     List<String> tables = outboxOption.all(database).stream().map(Outbox::table).toList();
@@ -178,11 +190,14 @@ public final class RecoverCommand extends Subcommand {
         diagnoses.add(new Diagnosis(context, outbox));
       } else if (outbox.problem(database) != null) {
         hasNewOutbox = true;
+        String firstRelay =
+            "run `outboxctl install --outbox %s --relay cdc`, or with --relay polling"
+                .formatted(TerminalText.shellWord(outbox.table()));
         context
             .output()
             .error(
-                "%1$s has never had a relay, so there is nothing to recover. [Hint: run `outboxctl install --outbox %2$s --relay cdc`, or with --relay polling]"
-                    .formatted(outbox.table(), TerminalText.shellWord(outbox.table())));
+                "%s has never had a relay, so there is nothing to recover. [Hint: %s]"
+                    .formatted(outbox.table(), LeftoverSlot.remedy(database).orElse(firstRelay)));
       }
     }
     if (diagnoses.isEmpty() && !hasNewOutbox) {

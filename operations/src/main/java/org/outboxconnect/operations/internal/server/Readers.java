@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.operations.internal.cli.Context;
 
@@ -40,7 +41,8 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
     for (Connector each : all) {
       if (each.mayRelay(outbox, url)) {
         boolean literal =
-            (each.names(url) || hasWorkerAddress.test(each)) && namesOutbox(each, outbox);
+            (each.names(url) || hasWorkerAddress.test(each))
+                && namesOutbox(context.database(), each, outbox);
         (literal || context.connectorName().filter(each::hasName).isPresent() ? confirmed : others)
             .add(each);
       }
@@ -51,11 +53,25 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
     return new Readers(confirmed, others);
   }
 
-  private static boolean namesOutbox(Connector connector, Outbox outbox) {
+  private static boolean namesOutbox(
+      PostgresDatabase database, Connector connector, Outbox outbox) {
+    if (!connector.model().isPolling()) {
+      return outbox.slots().contains(connector.model().slot());
+    }
     String table = connector.model().setting("table", "outbox");
-    return connector.model().isPolling()
-        ? outbox.table().equals(table) || outbox.table().equals("public." + table)
-        : outbox.slots().contains(connector.model().slot());
+    return outbox.table().equals(table)
+        || outbox.table().equals("public." + table)
+        || (table.equals("outbox") && isOnlyOneInOwnSchema(database, outbox));
+  }
+
+  /** The polling connector looks there if its search path has no outbox. */
+  private static boolean isOnlyOneInOwnSchema(PostgresDatabase database, Outbox outbox) {
+    try {
+      return outbox.table().equals(Installations.OWN_SCHEMA + ".outbox")
+          && database.holds("SELECT count(*) <= 1 FROM pg_tables WHERE tablename = 'outbox_marks'");
+    } catch (SQLException unknown) {
+      return false; // it stays unconfirmed, and the command's next query reports the failure
+    }
   }
 
   /** Whether a polling relay is connected to this database. */

@@ -31,6 +31,7 @@ class InstallIT {
       """
       SELECT relname FROM pg_class WHERE relnamespace = 'public'::regnamespace
       UNION ALL SELECT proname FROM pg_proc WHERE pronamespace = 'public'::regnamespace
+      UNION ALL SELECT nspname FROM pg_namespace WHERE nspname = 'outbox_connect'
       UNION ALL SELECT pubname FROM pg_publication
       UNION ALL SELECT slot_name FROM pg_replication_slots WHERE database = current_database()
       UNION ALL SELECT rolname FROM pg_roles WHERE rolname = current_database() || '_connector'
@@ -48,7 +49,10 @@ class InstallIT {
         .doesNotContain("test event");
     assertThat(shop.texts(LEFTOVERS)).isEmpty();
 
-    Ctl.Result first = install(shop.ctl().withoutKafka(), QUICK).exits(0);
+    Ctl.Result first =
+        install(shop.ctl().withoutKafka().with("OUTBOXCTL_SCHEMA", "outbox_connect"), QUICK)
+            .exits(0);
+    assertThat(shop.texts(LEFTOVERS)).doesNotContain("outbox", "outbox_write");
 
     JsonNode config = shop.rest().config(shop.name());
     assertThat(config.toString()).doesNotContain("${env:", "${dir:");
@@ -67,8 +71,11 @@ class InstallIT {
     shop.rest().stop(shop.name());
     shop.await(
         "SELECT NOT bool_or(active) FROM pg_replication_slots WHERE database = current_database()");
-    shop.run("SELECT outbox_write_bytes('%s', '1', 'Placed', '\\xff')".formatted(shop.name()));
-    shop.append(1, 2, 1);
+    shop.run(
+        "SELECT outbox_connect.outbox_write_bytes('%s', '1', 'Placed', '\\xff')"
+            .formatted(shop.name()),
+        "SELECT outbox_connect.outbox_append('%s', '0', 'Placed', '{}') FROM generate_series(1, 2)"
+            .formatted(shop.name()));
     assertThat(shop.ctl().run("uninstall", "--yes").exits(1).err())
         .contains("3 event(s) are undelivered");
 

@@ -2,6 +2,7 @@ package org.outboxconnect.schema.internal;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import org.outboxconnect.schema.SchemaScripts;
 
 /** The two parts that can be installed, each with its own migrations. */
@@ -33,6 +34,12 @@ public enum SchemaPart {
   /** The SQL that installs the latest version in a schema that has none. */
   public String installation() {
     return SchemaFiles.read("install/" + this + ".sql");
+  }
+
+  /** How many objects of these kinds its inventory lists. */
+  public long count(String... kinds) {
+    String entry = "(?m)^    \\('(%s)', '%s".formatted(String.join("|", kinds), this);
+    return Pattern.compile(entry).matcher(installation()).results().count();
   }
 
   /** While one of these tables exists, an installation may have data. */

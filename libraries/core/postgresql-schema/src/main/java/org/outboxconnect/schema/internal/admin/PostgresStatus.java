@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.schema.internal.RelayInstance;
 import org.outboxconnect.storeadmin.Finding;
@@ -106,7 +107,8 @@ public record PostgresStatus(PostgresClient database, String table) {
     throw new StoreAdminException(
         StoreAdminException.Kind.INPUT,
         "This role cannot read a status of " + table,
-        "grant it the role that SELECT outbox_role('monitor') returns, or upgrade with `outboxctl install`");
+        "grant it %s, or upgrade with `outboxctl install`"
+            .formatted(Installations.role("monitor")));
   }
 
   private OutboxAdmin.Status read(String home, ResultSet row) throws SQLException {

@@ -1,0 +1,92 @@
+package org.outboxconnect.schema.internal;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.contract.internal.TerminalText;
+
+/**
+ * The publications that include every new table of a schema. A subscriber stops at the first change
+ * of a table that it lacks, and then receives no other table either.
+ */
+public final class WidePublications {
+
+  private static final String OF_ALL_TABLES =
+      "SELECT pubname FROM pg_catalog.pg_publication WHERE puballtables ORDER BY 1";
+
+  /** From PostgreSQL 15 on. */
+  private static final String OF_SCHEMA =
+      """
+      SELECT pubname FROM pg_catalog.pg_publication
+      JOIN pg_catalog.pg_publication_namespace ON pnpubid = pg_publication.oid
+      JOIN pg_catalog.pg_namespace ON pg_namespace.oid = pnnspid
+      WHERE nspname = ?::name ORDER BY 1
+      """;
+
+  private WidePublications() {}
+
+  /** Their names. The schema need not exist yet. */
+  public static List<String> of(Connection connection, String schema) throws SQLException {
+    List<String> names =
+        new ArrayList<>(Queries.query(connection, OF_ALL_TABLES, row -> row.getString(1)));
+    if (connection.getMetaData().getDatabaseMajorVersion() >= 15) {
+      names.addAll(Queries.query(connection, OF_SCHEMA, row -> row.getString(1), schema));
+    }
+    return names;
+  }
+
+  /**
+   * The warning that precedes the missing migrations, if one of them would reach a subscriber.
+   *
+   * @param installed the version that the schema has; 0 for none
+   */
+  public static Optional<String> warning(
+      Connection connection, SchemaPart part, String schema, int installed) throws SQLException {
+    boolean createsTables =
+        part.history().created(installed, part.latest()).stream()
+            .anyMatch(object -> object.kind() == SchemaObject.Kind.TABLE);
+    List<String> publications = createsTables ? of(connection, schema) : List.of();
+    return publications.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            warning(publications, "the " + part, commandForSubscriber(part, schema, installed)));
+  }
+
+  /**
+   * The same for other new tables.
+   *
+   * @param command what creates them on a subscriber
+   */
+  public static String warning(List<String> publications, String subject, String command) {
+    return "Publication %s will include the new tables of %s. A PostgreSQL subscriber that lacks them stops replicating your own tables too, and a Debezium connector without an include list sends them to Kafka. [Hint: for each subscriber, first run `%s`; for Debezium, `outboxctl doctor --connect URL` prints the pattern for table.exclude.list; see docs/guides/database-review.md#replicas]"
+        .formatted(publications, subject, command);
+  }
+
+  /** It leaves the tables empty, so that a later refresh of the subscription can copy them. */
+  public static String commandForSubscriber(SchemaPart part, String schema, int installed) {
+    String name = '"' + schema.replace("\"", "\"\"") + '"';
+    List<String> words = new ArrayList<>(List.of("psql SUBSCRIBER_URL -v ON_ERROR_STOP=1 -1"));
+    if (installed == 0) {
+      words.add(sql("CREATE SCHEMA IF NOT EXISTS " + name));
+    }
+    words.add(sql("SET search_path = " + name));
+    if (installed == 0) {
+      words.add("-f schema/install/%s.sql".formatted(part));
+    } else {
+      part.history().fileNames().stream()
+          .skip(installed)
+          .forEach(file -> words.add("-f schema/migrations/%s/%s".formatted(part, file)));
+    }
+    if (installed == 0 && part == SchemaPart.OUTBOX) {
+      words.add(sql("TRUNCATE outbox_registry"));
+    }
+    return String.join(" ", words);
+  }
+
+  private static String sql(String statement) {
+    return "-c " + TerminalText.shellWord(statement);
+  }
+}

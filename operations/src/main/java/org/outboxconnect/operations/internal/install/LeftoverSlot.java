@@ -1,0 +1,91 @@
+package org.outboxconnect.operations.internal.install;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.outboxconnect.operations.internal.server.Outbox;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import org.outboxconnect.operations.internal.server.Sql;
+import org.outboxconnect.schema.SchemaScripts;
+
+/**
+ * The slot and the publication that remain after the schema of an outbox was dropped. Nothing in
+ * the database proves whose they were, so {@code install} takes them only if its options name both.
+ */
+public final class LeftoverSlot {
+
+  /** The publication is as admin/2_publication.sql creates it, and has lost all its tables. */
+  private static final String PAIRS =
+      """
+      SELECT slot_name FROM pg_replication_slots, pg_publication AS publication
+      WHERE database = current_database() AND plugin = 'pgoutput' AND NOT temporary
+        AND pubinsert AND pubviaroot AND NOT (pubupdate OR pubdelete OR pubtruncate OR puballtables)
+        AND publication.pubname NOT IN (SELECT pubname FROM pg_publication_tables) AND
+      """;
+
+  private static final Pattern SHARD = Pattern.compile("(.+)_(\\d+)_\\d+");
+
+  private LeftoverSlot() {}
+
+  /** Whether every slot of an outbox is such a one, with the outbox's publication. */
+  static boolean fits(PostgresDatabase database, Outbox outbox) throws SQLException {
+    for (String slot : outbox.slots()) {
+      if (!database.holds(
+              "SELECT EXISTS (%s slot_name = ? AND pubname = ?)".formatted(PAIRS),
+              slot,
+              outbox.publicationOf(slot))
+          || isRegistered(database, slot)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** The hint for a database with exactly one such slot, whose publication has the same name. */
+  public static Optional<String> remedy(PostgresDatabase database) throws SQLException {
+    List<Outbox> found =
+        database.query(PAIRS + " slot_name = pubname", row -> row.getString(1)).stream()
+            .map(LeftoverSlot::outboxOf)
+            .distinct()
+            .toList();
+    return found.size() == 1 && fits(database, found.get(0))
+        ? Optional.of(remedy(found.get(0)))
+        : Optional.empty();
+  }
+
+  static String remedy(Outbox outbox) {
+    return "slot [%1$s] and its empty publication seem to remain from a schema that was dropped. If they were this outbox's, run `outboxctl install --connect URL --slot %1$s --publication %2$s%3$s`"
+        .formatted(
+            outbox.slot(),
+            outbox.publication(),
+            outbox.shards() > 1 ? " --shards " + outbox.shards() : "");
+  }
+
+  private static Outbox outboxOf(String slot) {
+    Matcher shard = SHARD.matcher(slot);
+    Outbox outbox = Outbox.unregistered("outbox");
+    return shard.matches() && shard.group(2).matches("[2-9]|[1-5]\\d|6[0-4]")
+        ? outbox.with(shard.group(1), shard.group(1), Integer.parseInt(shard.group(2)))
+        : outbox.with(slot, slot, 1);
+  }
+
+  /** Another installation may only have lost its publication's tables, which recover repairs. */
+  private static boolean isRegistered(PostgresDatabase database, String slot) throws SQLException {
+    for (String home : Migrations.homes(database, SchemaScripts.OUTBOX)) {
+      boolean mayRead =
+          database.holds(
+              "SELECT has_schema_privilege(relnamespace, 'USAGE') AND has_table_privilege(oid, 'SELECT') FROM pg_class WHERE relnamespace = ?::regnamespace AND relname = 'outbox_slots'",
+              Sql.identifier(home));
+      if (!mayRead
+          || database.holds(
+              "SELECT true FROM %s.outbox_slots WHERE slot_name = ?"
+                  .formatted(Sql.identifier(home)),
+              slot)) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

@@ -1,0 +1,158 @@
+package org.outboxconnect.operations.internal.install;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.outboxconnect.operations.internal.UserDatabase.command;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.operations.internal.Ctl;
+import org.outboxconnect.operations.internal.Installation;
+import org.outboxconnect.operations.internal.UserDatabase;
+import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.stack.postgres.PostgresServer;
+import org.outboxconnect.stack.process.WorkFolder;
+import org.outboxconnect.testing.RequiredTool;
+
+/** Whoever could run pg_dump before the installation can afterwards, or is told the grant. */
+@Tag("ci")
+@RequiredTool("pg_dump")
+class BackupsIT {
+
+  private static final AtomicInteger COUNT = new AtomicInteger();
+  private static WorkFolder folder;
+  private static PostgresServer server;
+
+  private UserDatabase shop;
+
+  @BeforeAll
+  static void start() {
+    folder = WorkFolder.create();
+    server = UserDatabase.startServer(folder);
+  }
+
+  @AfterAll
+  static void stop() {
+    server.close();
+    folder.close();
+  }
+
+  @BeforeEach
+  void createDatabase() throws SQLException {
+    shop = UserDatabase.create(server, "shop" + COUNT.incrementAndGet()).withOrders();
+  }
+
+  private Ctl.Result install(String options) {
+    return shop.ctl()
+        .run(("install --yes --name " + shop.name() + " " + options).strip().split(" "))
+        .exits(0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"outbox_connect", "public"})
+  void should_let_the_owner_dump_all_tables_when_it_is_the_only_writer(String schema)
+      throws Exception {
+    assertThat(
+            install(
+                    "--relay polling --inbox --schema %s --writer %s"
+                        .formatted(schema, shop.name()))
+                .err())
+        .doesNotContain("pg_dump");
+    shop.dumpAs(shop.name()).exits(0);
+
+    shop.run(
+        "SET search_path = " + schema,
+        "SELECT outbox_create_polling(outbox_create('public', 'further'))",
+        "SELECT outbox_create_partitioned('%s', 'daily', 1)".formatted(schema),
+        "SELECT outbox_create_partitions('daily', 3)",
+        "SELECT inbox_create_partitioned(1)");
+    assertThat(install("").err()).doesNotContain("has privileges", "pg_dump");
+
+    shop.dumpAs(shop.name()).exits(0);
+    assertThat(shop.ctl().run("doctor").text()).doesNotContain("grants-unrelated", "pg_dump");
+    shop.run("GRANT DELETE ON %s.outbox_copies TO %s".formatted(schema, shop.name()));
+    assertThat(shop.ctl().run("doctor").exits(1).out())
+        .contains("REVOKE ALL ON TABLE %s.outbox_copies FROM".formatted(schema));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"outbox_connect", "public"})
+  void should_only_print_the_grant_when_another_service_writes_too(String schema) throws Exception {
+    String other = login("billing");
+
+    String plan =
+        install(
+                "--relay polling --schema %s --writer %s --writer %s"
+                    .formatted(schema, shop.name(), other))
+            .err();
+
+    assertThat(shop.dumpAs(shop.name()).exits(1).out()).contains("permission denied");
+    String advice = command(shop.ctl().run("doctor").err(), "GRANT USAGE");
+    shop.run(schema.equals("public") ? advice : command(plan, "GRANT USAGE"));
+    shop.dumpAs(shop.name()).exits(0);
+    assertThat(shop.ctl().run("doctor").text()).doesNotContain("grants-unrelated", "pg_dump");
+    assertThat(
+            shop.texts(
+                "SELECT has_table_privilege('%s', '%s.outbox', 'SELECT')".formatted(other, schema)))
+        .containsExactly("f");
+  }
+
+  @Test
+  @Tag("extended")
+  void should_not_grant_when_the_shared_roles_have_another_writer() throws Exception {
+    shop.run("DO $$ BEGIN CREATE ROLE outbox_writer; EXCEPTION WHEN duplicate_object THEN END $$");
+    String other = login("billing");
+    shop.run("GRANT outbox_writer TO " + other);
+
+    assertThat(install("--relay polling --shared-roles --writer " + shop.name()).err())
+        .contains("GRANT SELECT ON ALL TABLES");
+
+    shop.dumpAs(shop.name()).exits(1);
+    shop.run("REVOKE outbox_writer FROM %s, %s".formatted(other, shop.name()));
+  }
+
+  @Test
+  @Tag("extended")
+  void should_warn_when_a_second_writer_joins_an_outbox_that_the_owner_reads() throws Exception {
+    install("--relay polling --writer " + shop.name());
+
+    assertThat(install("--writer " + login("billing")).err())
+        .contains("payloads of the new writer");
+  }
+
+  @Test
+  @Tag("extended")
+  void should_keep_the_grant_of_a_backup_role_through_an_upgrade() throws Exception {
+    String backup = login("backup");
+    try (Connection connection = shop.dataSource().getConnection()) {
+      for (SchemaScripts.Script script : SchemaScripts.OUTBOX.scripts().subList(0, 23)) {
+        connection.createStatement().execute(script.text());
+      }
+    }
+    shop.run(
+        "GRANT SELECT ON ALL TABLES IN SCHEMA public TO " + backup,
+        "GRANT SELECT ON ALL SEQUENCES IN SCHEMA public TO " + backup);
+    shop.dumpAs(backup).exits(0);
+
+    install("--relay polling");
+
+    shop.dumpAs(backup).exits(0);
+    shop.run("CREATE TABLE secrets (text text)");
+    assertThat(shop.ctl().run("doctor").out())
+        .as("a role that cannot dump the database only reads payloads")
+        .contains("grants-unrelated", backup);
+  }
+
+  private String login(String purpose) throws SQLException {
+    String role = shop.name() + "_" + purpose;
+    shop.run("CREATE ROLE %s LOGIN PASSWORD '%s'".formatted(role, Installation.PASSWORD));
+    return role;
+  }
+}
