@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.internal.TestResets;
+import org.outboxconnect.contract.internal.postgresql.Installations;
 
 /**
  * Translates a server error into an exception that says what to do. Neither it nor its causes
@@ -73,7 +75,9 @@ final class ServerRefusal {
           firstBinary,
           "its relay has not declared support for them",
           "start the connector with value.converter=org.outboxconnect.connect.OutboxConverter on"
-              + " every shard; before its first start, you can call outbox_allow_binary()");
+              + " every shard; before its first start, you can run `"
+              + Installations.IN_EITHER_SCHEMA
+              + "SELECT outbox_allow_binary()`");
     }
     if (firstBinary != NO_EVENT && refusal.is("23514", "outbox_headers_not_reserved")) {
       return refusal.unsupportedPayload(
@@ -123,9 +127,16 @@ final class ServerRefusal {
     }
     return new MissingSchemaException(
         ("Cannot %s: this database has no %s, or it is not on the search path (SQLSTATE"
-                + " %s). %s [Hint: run the migrations in %s, or specify the schema with"
-                + " OutboxWriter.Builder.table or Inbox.inSchema]")
-            .formatted(call.what(), call.uses(), state, ROLL_BACK, call.migrations()),
+                + " %s). %s [Hint: run the migrations in %s, or specify the schema, as in"
+                + " OutboxWriter.Builder.table(\"outbox_connect.outbox\") or"
+                + " Inbox.inSchema(\"outbox_connect\"). %s]")
+            .formatted(
+                call.what(),
+                call.uses(),
+                state,
+                ROLL_BACK,
+                call.migrations(),
+                TestResets.AFTER_DROP),
         bare());
   }
 

@@ -7,14 +7,16 @@ import java.util.List;
 import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 import org.outboxconnect.client.OutboxWriter.Command;
+import org.outboxconnect.contract.internal.postgresql.Installations;
 
 /** The SQL that writes validated events. */
 final class WriteStatements {
 
   private static final String MIGRATIONS = "schema/migrations/outbox";
   private static final String GRANT =
-      "run outboxctl install --writer with the role of this connection, or grant it the role"
-          + " that SELECT outbox_role('writer') returns in this database; after creating an"
+      "run outboxctl install --writer with the role of this connection, or grant it "
+          + Installations.role("writer")
+          + " in this database; after creating an"
           + " outbox, run schema/admin/1_roles.sql; see docs/guides/security.md";
 
   /** In the order of the keys, so that two calls cannot deadlock each other. */

@@ -4,6 +4,8 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.outboxconnect.client.internal.TestResets;
+import org.outboxconnect.contract.internal.postgresql.Installations;
 
 /**
  * An outbox as the catalog describes it.
@@ -46,26 +48,33 @@ record OutboxTable(
   /** A quoted or a plain part of a name. As for the writer, a plain part keeps its case. */
   private static final Pattern PART = Pattern.compile("\"((?:[^\"]|\"\")*)\"|([^\".]+)");
 
+  /** The default name also finds the outbox in our own schema, unless the search path has one. */
   static OutboxTable find(Session session, String table) throws SQLException {
-    List<OutboxTable> found =
-        session.query(
-            QUERY,
-            row ->
-                new OutboxTable(
-                    row.getLong(1),
-                    row.getString(2),
-                    row.getString(3),
-                    row.getString(4),
-                    row.getBoolean(5)),
-            PART.matcher(table).replaceAll("\"$1$2\""));
+    List<OutboxTable> found = read(session, table);
+    if (found.isEmpty() && table.equals("outbox")) {
+      found = read(session, Installations.OWN_SCHEMA + ".outbox");
+    }
     if (found.isEmpty()) {
       throw new IllegalStateException(
           ("Cannot record events: [%s] is not an outbox in this database. [Hint: run the migrations"
                   + " first, for example with SchemaScripts.OUTBOX.apply(connection), or name the"
-                  + " table with its schema]")
-              .formatted(table));
+                  + " table with its schema. %s]")
+              .formatted(table, TestResets.AFTER_DROP));
     }
     return found.get(0);
+  }
+
+  private static List<OutboxTable> read(Session session, String table) throws SQLException {
+    return session.query(
+        QUERY,
+        row ->
+            new OutboxTable(
+                row.getLong(1),
+                row.getString(2),
+                row.getString(3),
+                row.getString(4),
+                row.getBoolean(5)),
+        PART.matcher(table).replaceAll("\"$1$2\""));
   }
 
   /**

@@ -26,6 +26,13 @@ public class OutboxProperties {
 
   private boolean hasOwnTable;
 
+  /**
+   * The PostgreSQL schema for an outbox and an inbox that are not installed yet. outbox_connect is
+   * recommended, and the default is the search path. An existing installation stays where it is.
+   * The other stores ignore it.
+   */
+  private @Nullable String schema;
+
   /** How the relay names topics. It must match the connector. */
   private String topicPattern = "${aggregate_type}.events";
 
@@ -76,6 +83,14 @@ public class OutboxProperties {
   public void setTable(String table) {
     this.table = table;
     hasOwnTable = true;
+  }
+
+  public @Nullable String getSchema() {
+    return schema;
+  }
+
+  public void setSchema(@Nullable String schema) {
+    this.schema = schema == null || schema.isBlank() ? null : schema;
   }
 
   /** Whether the table is not the default. */
@@ -172,8 +187,8 @@ public class OutboxProperties {
   /** The inbox tables. */
   public static class Inbox {
     /**
-     * The schema of the inbox tables. By default the search path decides. If the name inbox is
-     * taken, use outbox_connect.
+     * The schema of the inbox tables. By default they are found on the search path, or else in
+     * schema outbox_connect. Unlike outbox.schema, it also applies if another inbox exists.
      */
     private @Nullable String schema;
 

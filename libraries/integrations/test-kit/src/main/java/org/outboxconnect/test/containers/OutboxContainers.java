@@ -11,6 +11,8 @@ import java.util.Map;
 import java.util.UUID;
 import javax.sql.DataSource;
 import org.opentest4j.TestAbortedException;
+import org.outboxconnect.contract.internal.postgresql.Installations;
+import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
 import org.postgresql.ds.PGSimpleDataSource;
 import org.testcontainers.DockerClientFactory;
@@ -42,6 +44,7 @@ public final class OutboxContainers implements Startable {
   private final KafkaContainer kafka;
   private final ConnectContainer connect;
   private final Map<String, String> connectorSettings = new LinkedHashMap<>();
+  private String schema = "public";
   private boolean installsSchema = true;
   private boolean relayStarted;
 
@@ -97,6 +100,15 @@ public final class OutboxContainers implements Startable {
    */
   public synchronized OutboxContainers withEmptyDatabase() {
     installsSchema = false;
+    return this;
+  }
+
+  /**
+   * Installs the outbox and the inbox in the schema {@code outbox_connect} instead of {@code
+   * public}, which stays empty for the application's Flyway. The starter finds them there.
+   */
+  public synchronized OutboxContainers withOwnSchema() {
+    schema = Installations.OWN_SCHEMA;
     return this;
   }
 
@@ -226,9 +238,9 @@ public final class OutboxContainers implements Startable {
     @Override
     protected void containerIsStarted(InspectContainerResponse info) {
       if (installsSchema) {
-        try (Connection connection = createConnection("")) {
-          SchemaScripts.OUTBOX.apply(connection);
-          SchemaScripts.INBOX.apply(connection);
+        try {
+          SchemaMigrator.migrate(dataSource(), SchemaScripts.OUTBOX, schema);
+          SchemaMigrator.migrate(dataSource(), SchemaScripts.INBOX, schema);
         } catch (SQLException e) {
           throw new IllegalStateException("Cannot run the migrations: " + e.getMessage(), e);
         }

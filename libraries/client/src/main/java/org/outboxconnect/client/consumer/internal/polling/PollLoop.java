@@ -24,6 +24,7 @@ import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.processing.Batch;
 import org.outboxconnect.client.consumer.internal.processing.Worker;
+import org.outboxconnect.client.internal.TestResets;
 
 /**
  * Keeps polling while the worker is busy, so that a slow handler does not cause a rebalance. All
@@ -206,10 +207,14 @@ final class PollLoop implements ConsumerRebalanceListener {
     LOG.log(
         Level.WARNING,
         "Inbox consumer [{0}] reads {1} again from {2}, because its database has lost committed"
-            + " transactions (restore or failover). Records that Kafka has deleted since are lost",
+            + " transactions (restore or failover). Records that Kafka has deleted since are lost{3}",
         settings.name(),
         partition,
-        finishedTo.isPresent() ? "offset " + finishedTo.getAsLong() : "the beginning");
+        finishedTo.isPresent() ? "offset " + finishedTo.getAsLong() : "the beginning",
+        finishedTo.isPresent()
+            ? ""
+            : ". [Hint: inbox_progress has no row for it. %s]"
+                .formatted(TestResets.AFTER_TRUNCATE));
     worker.forget(Set.of(partition));
     offsets.rewind(partition, finishedTo.orElse(0));
     ifAssigned(

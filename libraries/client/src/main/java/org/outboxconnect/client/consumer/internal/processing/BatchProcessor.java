@@ -28,6 +28,7 @@ import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
 import org.outboxconnect.client.consumer.internal.tables.ProgressTable.Progress;
 import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.client.internal.InboxDefect;
+import org.outboxconnect.client.internal.TestResets;
 
 /** Processes the records of a poll together, or individually after a failure or a crash. */
 final class BatchProcessor {
@@ -206,8 +207,8 @@ final class BatchProcessor {
             ("Inbox consumer [%s] has committed offsets for %s, but inbox_progress has no row for it:"
                     + " the database was restored or replaced, and effects may be missing. [Hint: choose"
                     + " where to resume with kafka-consumer-groups --reset-offsets, or set"
-                    + " auto.offset.reset=earliest]")
-                .formatted(settings.name(), row.partition()),
+                    + " auto.offset.reset=earliest. %s]")
+                .formatted(settings.name(), row.partition(), TestResets.AFTER_TRUNCATE),
             null);
       }
       batch.rewind(

@@ -18,6 +18,7 @@ import org.outboxconnect.client.consumer.internal.tables.ConsumerTables;
 import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.internal.RunningStatement;
 import org.outboxconnect.client.internal.SqlStates;
+import org.outboxconnect.client.internal.TestResets;
 import org.outboxconnect.client.internal.Transactions;
 
 /**
@@ -231,8 +232,8 @@ final class ConsumerDatabase {
         ("The inbox consumer cannot use its tables: %s. [Hint: run"
                 + " schema/migrations/inbox and grant the privileges listed in"
                 + " docs/guides/consuming.md; if the migrations ran in a separate schema, call"
-                + " schema(…) on the builder]")
-            .formatted(Failures.describe(failure)),
+                + " schema(\"outbox_connect\") on the builder. %s]")
+            .formatted(Failures.describe(failure), TestResets.AFTER_DROP),
         failure);
   }
 }

@@ -4,13 +4,10 @@ import static java.util.Objects.requireNonNull;
 
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
-import java.util.Locale;
-import java.util.Set;
+import java.util.Optional;
 import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
-import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.spring.internal.OutboxProperties;
@@ -24,9 +21,6 @@ import org.springframework.jdbc.core.JdbcTemplate;
 final class Installation {
 
   private static final Log LOG = LogFactory.getLog(Installation.class);
-
-  /** Where {@code outboxctl install} goes if the usual names are taken. */
-  private static final String SEPARATE_SCHEMA = "outbox_connect";
 
   /** The writer calls functions, which an adopted table has too, even after it is dropped. */
   private static final String HAS_WRITE_FUNCTION =
@@ -57,55 +51,50 @@ final class Installation {
 
   private void noteUnreadable(DataAccessException cause) {
     isReadable = false; // without migrations, an application may start before its database
+    if (properties.getSchema() != null && properties.getMigrations().isEnabled()) {
+      throw new IllegalStateException(
+          "Cannot look for an existing outbox and inbox, so the migrations could create second ones. [Hint: start the database first]",
+          cause);
+    }
     LOG.warn(
-        "Cannot look for the outbox and inbox, so the search path decides: "
-            + cause.getClass().getName());
+        "Cannot look for the outbox and inbox, so %s decides: %s"
+            .formatted(
+                properties.getSchema() == null ? "the search path" : "outbox.schema",
+                cause.getClass().getName()));
   }
 
   /** Points the properties that were not set to an installation outside the search path. */
   void locate() {
-    if (!isReadable) {
-      return;
+    boolean namesOutbox =
+        properties.namesTable()
+            && (properties.getSchema() == null || !properties.getTable().equals("outbox"));
+    if (!namesOutbox) {
+      choose(SchemaScripts.OUTBOX).ifPresent(schema -> properties.setTable(tableIn(schema)));
     }
+    if (properties.getInbox().getSchema() == null) {
+      choose(SchemaScripts.INBOX).ifPresent(properties.getInbox()::setSchema);
+    }
+  }
+
+  private Optional<String> choose(SchemaScripts part) {
     try {
-      if (!properties.namesTable()
-          && isSeparate(SchemaScripts.OUTBOX, "outbox.table=SCHEMA.outbox")) {
-        properties.setTable(SEPARATE_SCHEMA + ".outbox");
-      }
-      if (properties.getInbox().getSchema() == null
-          && isSeparate(SchemaScripts.INBOX, "outbox.inbox.schema")) {
-        properties.getInbox().setSchema(SEPARATE_SCHEMA);
+      if (isReadable) {
+        return Placement.read(jdbc, part).choose(properties.getSchema());
       }
     } catch (DataAccessException e) {
       noteUnreadable(e);
     }
+    return Optional.ofNullable(properties.getSchema());
   }
 
-  /** Any other schema may be another service's, so it is only named. */
-  private boolean isSeparate(SchemaScripts part, String property) {
-    ConnectionCallback<Set<String>> find =
-        connection -> SchemaMigrator.versions(connection, part).keySet();
-    Set<String> homes = requireNonNull(jdbc.execute(find));
-    List<String> path =
-        jdbc.queryForList("SELECT unnest(current_schemas(false))::text", String.class);
-    boolean isOnPath = path.stream().anyMatch(homes::contains);
-    if (!isOnPath && homes.contains(SEPARATE_SCHEMA)) {
-      LOG.info(
-          "Using the %s in schema %s"
-              .formatted(part.name().toLowerCase(Locale.ROOT), SEPARATE_SCHEMA));
-      return true;
+  /** The inbox accepts no other names, and these need no quotes in a table's name. */
+  private static String tableIn(String schema) {
+    if (!schema.matches("[\\w-]{1,63}")) {
+      throw new IllegalStateException(
+          "outbox.schema is [%s], but it must have 1 to 63 ASCII letters, digits, _ or -. [Hint: give the name without quotes, for example outbox_connect]"
+              .formatted(schema));
     }
-    // An inbox that is in use must stay: in another one, every event would look new.
-    boolean hasRival =
-        part == SchemaScripts.OUTBOX
-            && homes.contains(SEPARATE_SCHEMA)
-            && !path.contains(SEPARATE_SCHEMA);
-    if (isOnPath ? hasRival : !homes.isEmpty()) {
-      LOG.warn(
-          "This application uses the %s on its search path %s, but the database has installations in %s. [Hint: if it should use one of those, set %s]"
-              .formatted(part.name().toLowerCase(Locale.ROOT), path, homes, property));
-    }
-    return false;
+    return schema + ".outbox";
   }
 
   /** Whether a relay has ever read the outbox, perhaps for another service. True if unknown. */

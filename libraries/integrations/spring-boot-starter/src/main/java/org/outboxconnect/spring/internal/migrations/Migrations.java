@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -17,9 +18,12 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.schema.internal.SchemaPart;
+import org.outboxconnect.schema.internal.WidePublications;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.sql.SqlMigrator;
 import org.springframework.beans.factory.InitializingBean;
+import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Finds the installation and applies its missing migrations when the bean is created. */
@@ -44,6 +48,9 @@ public final class Migrations implements InitializingBean {
   private volatile boolean isOtherDatabase;
   private volatile boolean hasChangedOutbox;
 
+  /** Whether outbox.schema may have chosen the inbox's schema, for the primary database. */
+  private volatile boolean isInboxPlaced;
+
   public Migrations(
       DataSource dataSource,
       OutboxProperties properties,
@@ -63,6 +70,7 @@ public final class Migrations implements InitializingBean {
       migrateOtherDatabase();
       return;
     }
+    isInboxPlaced = properties.getSchema() != null && properties.getInbox().getSchema() == null;
     installation.locate();
     if (properties.getMigrations().isEnabled()) {
       migrateAll();
@@ -112,20 +120,16 @@ public final class Migrations implements InitializingBean {
     hasChangedOutbox =
         properties.getMigrations().isOutbox()
             && table.matches()
-            && migrate(
-                dataSource, SchemaScripts.OUTBOX, table.group(1), "outbox.table=SCHEMA.outbox");
+            && migrate(dataSource, SchemaScripts.OUTBOX, table.group(1));
     migrateInbox(dataSource);
   }
 
   /** Applies the inbox migrations to a database, unless they are disabled. */
   public void migrateInbox(DataSource database) {
+    requireSamePlace(database);
     if (properties.getMigrations().isEnabled() && properties.getMigrations().isInbox()) {
       try {
-        migrate(
-            database,
-            SchemaScripts.INBOX,
-            properties.getInbox().getSchema(),
-            "outbox.inbox.schema");
+        migrate(database, SchemaScripts.INBOX, properties.getInbox().getSchema());
       } catch (IllegalStateException e) {
         if (!(isInboxOptional
             && e.getCause() instanceof SQLException refusal
@@ -138,16 +142,62 @@ public final class Migrations implements InitializingBean {
     }
   }
 
+  /** All databases of an application use one schema, which must not leave an inbox behind. */
+  @SuppressWarnings("ReferenceEquality") // the primary one has decided the schema
+  private void requireSamePlace(DataSource database) {
+    String schema = properties.getInbox().getSchema();
+    if (!isInboxPlaced || schema == null || database == dataSource || !isPostgres(database)) {
+      return;
+    }
+    Optional<String> existing =
+        Placement.read(new JdbcTemplate(database), SchemaScripts.INBOX).found();
+    if (existing.isPresent() && !existing.get().equals(schema)) {
+      throw new IllegalStateException(
+          "A further database has its inbox in schema %s, and one in schema %s would apply its events again. [Hint: set outbox.inbox.schema to the schema that is in use]"
+              .formatted(existing.get(), schema));
+    }
+  }
+
+  private static boolean isPostgres(DataSource database) {
+    return Boolean.FALSE.equals(
+        new JdbcTemplate(database).execute((ConnectionCallback<Boolean>) SqlMigrator::supports));
+  }
+
+  /** A failure here is left to the migration, which explains it. */
+  private static void warnOfSubscribers(
+      DataSource database, SchemaScripts scripts, @Nullable String schema) {
+    try (Connection connection = database.getConnection()) {
+      if (SqlMigrator.supports(connection)) {
+        return;
+      }
+      Map<String, Integer> versions = SchemaMigrator.versions(connection, scripts);
+      List<String> searched = searched(connection, schema);
+      String home =
+          Stream.concat(searched.stream().filter(versions::containsKey), searched.stream())
+              .findFirst()
+              .orElse("public");
+      WidePublications.warning(
+              connection, SchemaPart.of(scripts), home, versions.getOrDefault(home, 0))
+          .ifPresent(LOG::warn);
+    } catch (SQLException unreadable) {
+      LOG.debug("Cannot read the publications", unreadable);
+    }
+  }
+
+  private static List<String> searched(Connection connection, @Nullable String schema)
+      throws SQLException {
+    return schema == null
+        ? Queries.query(
+            connection, "SELECT unnest(current_schemas(false))", row -> row.getString(1))
+        : List.of(schema);
+  }
+
   /** Replacing the starter must not need a DBA. */
   private static boolean worksWithoutUpgrade(
       DataSource database, SchemaScripts scripts, @Nullable String schema) {
     try (Connection connection = database.getConnection()) {
       Map<String, Integer> versions = SchemaMigrator.versions(connection, scripts);
-      List<String> searched =
-          schema == null
-              ? Queries.query(
-                  connection, "SELECT unnest(current_schemas(false))", row -> row.getString(1))
-              : List.of(schema);
+      List<String> searched = searched(connection, schema);
       int installed =
           searched.stream().filter(versions::containsKey).findFirst().map(versions::get).orElse(0);
       return installed
@@ -184,9 +234,9 @@ public final class Migrations implements InitializingBean {
   }
 
   /** Returns whether anything was applied. */
-  private boolean migrate(
-      DataSource database, SchemaScripts scripts, @Nullable String schema, String schemaProperty) {
+  private boolean migrate(DataSource database, SchemaScripts scripts, @Nullable String schema) {
     String name = scripts.name().toLowerCase(Locale.ROOT);
+    warnOfSubscribers(database, scripts, schema);
     try {
       SchemaMigrator.Result result = SchemaMigrator.migrate(database, scripts, schema);
       if (result.from() != result.to()) {
@@ -216,7 +266,7 @@ public final class Migrations implements InitializingBean {
       }
       String hint =
           isNameTaken(e)
-              ? "for a new installation, choose another schema with " + schemaProperty
+              ? "for a new installation, choose another schema, as with outbox.schema=outbox_connect"
               : "the role must be able to create tables and functions, and the database must be PostgreSQL 14 or later, or one in docs/guides/other-sql-databases.md";
       throw new IllegalStateException(
           "Cannot migrate the %s. %s [Hint: %s; or set outbox.migrations.%s=false]"

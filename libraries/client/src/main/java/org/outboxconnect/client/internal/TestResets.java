@@ -1,0 +1,19 @@
+package org.outboxconnect.client.internal;
+
+/** Hints for failures that a test causes when it resets the schema that has our tables. */
+public final class TestResets {
+
+  private static final String OWN_SCHEMA =
+      "install into a separate schema, with the starter's outbox.schema=outbox_connect or outboxctl install --schema outbox_connect";
+
+  /** For a missing table or function. */
+  public static final String AFTER_DROP =
+      "If a test cleans the schema, as Flyway's clean does, " + OWN_SCHEMA;
+
+  /** For an inbox that has lost its rows. */
+  public static final String AFTER_TRUNCATE =
+      "If a test has truncated all tables, exclude inbox, inbox_*, outbox and outbox_* from that, or "
+          + OWN_SCHEMA;
+
+  private TestResets() {}
+}

@@ -1,0 +1,100 @@
+package org.outboxconnect.spring.internal.migrations;
+
+import static java.util.Objects.requireNonNull;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.postgresql.Installations;
+import org.outboxconnect.schema.SchemaMigrator;
+import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.schema.internal.SchemaPart;
+import org.springframework.jdbc.core.ConnectionCallback;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/**
+ * Decides which schema has the outbox or the inbox, if no property names it exactly. One that is in
+ * use must stay: a second outbox has no relay, and in a second inbox every event looks new.
+ *
+ * @param homes the schemas in which that part is installed
+ * @param path the connection's search path
+ */
+record Placement(SchemaPart part, Set<String> homes, List<String> path) {
+
+  private static final Log LOG = LogFactory.getLog(Placement.class);
+
+  static Placement read(JdbcTemplate jdbc, SchemaScripts scripts) {
+    ConnectionCallback<Set<String>> find =
+        connection -> SchemaMigrator.versions(connection, scripts).keySet();
+    return new Placement(
+        SchemaPart.of(scripts),
+        requireNonNull(jdbc.execute(find)),
+        jdbc.queryForList("SELECT unnest(current_schemas(false))::text", String.class));
+  }
+
+  /**
+   * Returns the schema, or nothing if the search path decides.
+   *
+   * @param preferred the value of {@code outbox.schema}
+   */
+  Optional<String> choose(@Nullable String preferred) {
+    Optional<String> found = found();
+    if (found.isEmpty()) {
+      warnOfOthers(preferred);
+      return Optional.ofNullable(preferred);
+    }
+    String home = found.get();
+    if (preferred != null && !preferred.equals(home)) {
+      requireNoRival(home, preferred);
+      LOG.info(
+          "The %s stays in schema %s, because outbox.schema places only one that is not installed yet"
+              .formatted(part, home));
+    } else if (!path.contains(home)) {
+      LOG.info("Using the %s in schema %s".formatted(part, home));
+    } else if (preferred == null && hasUnusedOwnSchema()) {
+      warnOfOthers(null);
+    }
+    return path.contains(home) ? Optional.empty() : found;
+  }
+
+  /** The installation that is used without any property. Any other may be another service's. */
+  Optional<String> found() {
+    return path.stream()
+        .filter(homes::contains)
+        .findFirst()
+        .or(() -> Optional.of(Installations.OWN_SCHEMA).filter(homes::contains));
+  }
+
+  private boolean hasUnusedOwnSchema() {
+    return part == SchemaPart.OUTBOX
+        && homes.contains(Installations.OWN_SCHEMA)
+        && !path.contains(Installations.OWN_SCHEMA);
+  }
+
+  private void requireNoRival(String home, String preferred) {
+    if (homes.contains(preferred)) {
+      throw new IllegalStateException(
+          "The database has an %s in both schema %s and schema %s, and nothing shows which one this application has been using. [Hint: name it with %s]"
+              .formatted(part, home, preferred, exactProperty()));
+    }
+  }
+
+  private void warnOfOthers(@Nullable String preferred) {
+    if (!homes.isEmpty() && (preferred == null || !homes.contains(preferred))) {
+      LOG.warn(
+          "This application uses the %s %s, but the database has installations in %s. [Hint: if it should use one of those, set %s]"
+              .formatted(
+                  part,
+                  preferred == null ? "on its search path " + path : "in schema " + preferred,
+                  homes,
+                  exactProperty()));
+    }
+  }
+
+  private String exactProperty() {
+    return part == SchemaPart.OUTBOX ? "outbox.table=SCHEMA.outbox" : "outbox.inbox.schema";
+  }
+}
