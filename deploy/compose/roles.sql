@@ -7,6 +7,12 @@ CREATE ROLE outbox_housekeeper;
 
 CREATE ROLE monitor LOGIN PASSWORD 'monitor' IN ROLE pg_monitor, outbox_monitor;
 
--- The service creates its tables and its inbox in its own schema.
+-- The service creates its tables in its own schema.
 CREATE ROLE orders LOGIN PASSWORD 'orders' IN ROLE outbox_housekeeper;
 CREATE SCHEMA AUTHORIZATION orders;
+
+-- "outboxctl install" uses the first schema of its search path, and the service adds its inbox there.
+-- With --schema instead, a volume that already has an outbox in public would get a second one.
+CREATE SCHEMA outbox_connect;
+GRANT USAGE, CREATE ON SCHEMA outbox_connect TO orders;
+ALTER ROLE postgres SET search_path = outbox_connect, public;

@@ -8,7 +8,7 @@ async function placeOrder(prisma, orderId, total, traceparent) {
   const headers = JSON.stringify({ traceparent });
   await prisma.$transaction(async (tx) => {
     await tx.order.create({ data: { id: orderId, version: 1 } });
-    await tx.$executeRaw`SELECT outbox_write('order', ${orderId}, 'OrderPlaced', ${payload}::jsonb, ${headers}::jsonb)`;
+    await tx.$executeRaw`SELECT outbox_connect.outbox_write('order', ${orderId}, 'OrderPlaced', ${payload}::jsonb, ${headers}::jsonb)`;
   });
 }
 // sample: end

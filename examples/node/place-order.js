@@ -7,7 +7,7 @@ async function placeOrder(pool, orderId, total, traceparent) {
   try {
     await client.query("BEGIN");
     await client.query("INSERT INTO orders (id, version) VALUES ($1, 1)", [orderId]);
-    await client.query("SELECT outbox_write($1, $2, $3, $4, $5)", [
+    await client.query("SELECT outbox_connect.outbox_write($1, $2, $3, $4, $5)", [
       "order",
       orderId,
       "OrderPlaced",

@@ -14,7 +14,7 @@ async function ship({ message }) {
   const client = await pool.connect();
   try {
     await client.query("BEGIN");
-    const { rows } = await client.query("SELECT inbox_first_time($1, $2) AS first", [name, eventId]);
+    const { rows } = await client.query("SELECT outbox_connect.inbox_first_time($1, $2) AS first", [name, eventId]);
     if (rows[0].first) {
       await client.query("INSERT INTO shipments (event_id, order_id) VALUES ($1, $2)", [eventId, orderId]);
     }

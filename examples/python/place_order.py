@@ -14,7 +14,7 @@ def place_order(connection, order_id, total, traceparent):
     with connection.transaction():  # the order and its event, or neither
         connection.execute("INSERT INTO orders (id, version) VALUES (%s, 1)", [order_id])
         connection.execute(
-            "SELECT outbox_write('order', %s, 'OrderPlaced', %s, %s)",
+            "SELECT outbox_connect.outbox_write('order', %s, 'OrderPlaced', %s, %s)",
             [order_id, payload, headers],
         )
 # sample: end

@@ -34,7 +34,7 @@ def ship(connection, record):
     event_id = headers["eventId"].decode()
     order_id = record.key().decode()
     with connection.transaction():
-        (first,) = connection.execute("SELECT inbox_first_time(%s, %s)", [NAME, event_id]).fetchone()
+        (first,) = connection.execute("SELECT outbox_connect.inbox_first_time(%s, %s)", [NAME, event_id]).fetchone()
         if first:
             connection.execute("INSERT INTO shipments (event_id, order_id) VALUES (%s, %s)", [event_id, order_id])
     print("Shipped" if first else "Duplicate", order_id, headers.get("traceparent", b"").decode(), flush=True)

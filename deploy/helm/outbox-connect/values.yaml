@@ -106,7 +106,7 @@ relay:
 # The CronJob that runs "outboxctl cleanup" for this outbox, and for the inbox if the database has one.
 cleanup:
   enabled: true
-  # Required if enabled. A Secret with the username and password of a member of the role that SELECT outbox_role('housekeeper') returns.
+  # Required if enabled. A Secret with the username and password of a member of the role that `SET search_path = outbox_connect, public; SELECT outbox_role('housekeeper')` returns.
   # See docs/operations/housekeeping.md for the privileges that partitions and the inbox need.
   secret: ""
   # Instead of secret: a role that logs in without a password.

@@ -17,7 +17,7 @@ def place_order(order_id, total):
     Order.objects.create(id=order_id)
     with connection.cursor() as cursor:
         cursor.execute(
-            "SELECT outbox_write('order', %s, 'OrderPlaced', %s::jsonb)",
+            "SELECT outbox_connect.outbox_write('order', %s, 'OrderPlaced', %s::jsonb)",
             [order_id, json.dumps({"total": total})],
         )
 # sample: end

@@ -7,7 +7,7 @@ from shop.models import place_order
 # sample: test
 def event_types(order_id):
     with connection.cursor() as cursor:
-        cursor.execute("SELECT event_type FROM outbox WHERE aggregate_id = %s ORDER BY position", [order_id])
+        cursor.execute("SELECT event_type FROM outbox_connect.outbox WHERE aggregate_id = %s ORDER BY position", [order_id])
         return [row[0] for row in cursor.fetchall()]
 
 

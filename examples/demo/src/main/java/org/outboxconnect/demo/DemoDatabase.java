@@ -101,7 +101,7 @@ abstract class DemoDatabase extends Shop {
 
   @Override
   long outboxRows() {
-    return query("SELECT count(*) FROM outbox");
+    return query("SELECT count(*) FROM " + outboxTable());
   }
 
   long query(String sql) {

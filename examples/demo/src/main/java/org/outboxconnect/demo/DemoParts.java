@@ -1,5 +1,6 @@
 package org.outboxconnect.demo;
 
+import java.util.function.Function;
 import org.outboxconnect.client.Inbox;
 
 /**
@@ -8,10 +9,10 @@ import org.outboxconnect.client.Inbox;
  * @param transaction how the writer makes order and event one act
  * @param deduplication how the consumer tells repeats
  */
-record DemoParts(OrderTransaction transaction, Deduplication deduplication) {
+record DemoParts(OrderTransaction transaction, Function<Inbox, Deduplication> deduplication) {
 
   /** As a service should have them. */
   static DemoParts sound() {
-    return new DemoParts(new OutboxTransaction(), Inbox.forConsumer(OrderConsumer.NAME)::record);
+    return new DemoParts(new OutboxTransaction(), inbox -> inbox::record);
   }
 }

@@ -90,7 +90,7 @@ final class DemoRun {
             ? new EmbeddedRelay(stack, database)
             : new ConnectRelay(stack, database, options.relay(), options.mode());
     try (OrderTopic topic = new OrderTopic(bootstrapServers);
-        OrderWriter writer = new OrderWriter(database, outbox(), parts, counters);
+        OrderWriter writer = new OrderWriter(database, outbox(database), parts, counters);
         OrderConsumer consumer =
             new OrderConsumer(database, parts, counters, bootstrapServers, batch)) {
       writeBeforeTheConnectorExists(writer);
@@ -113,8 +113,8 @@ final class DemoRun {
     }
   }
 
-  private OutboxWriter outbox() {
-    return OutboxWriter.builder().mode(options.mode()).build();
+  private OutboxWriter outbox(Shop database) {
+    return OutboxWriter.builder().table(database.outboxTable()).mode(options.mode()).build();
   }
 
   private void writeBeforeTheConnectorExists(OrderWriter writer) {

@@ -22,7 +22,7 @@ final class KeepRunning {
         Connect     %s
 
       In another terminal, write an event:
-        %6$s sql "SELECT %7$s('order', '42', 'OrderPlaced', '{\\"total\\": 7}')"
+        %6$s sql "SELECT outbox_connect.%7$s('order', '42', 'OrderPlaced', '{\\"total\\": 7}')"
       Then read the events of order 42 from topic order.events:
         %6$s read 42
 

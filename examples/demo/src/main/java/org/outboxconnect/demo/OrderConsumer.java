@@ -42,7 +42,7 @@ final class OrderConsumer implements AutoCloseable {
   OrderConsumer(
       Shop database, DemoParts parts, Counters counters, String bootstrapServers, int batch) {
     this.database = database;
-    this.deduplication = parts.deduplication();
+    this.deduplication = parts.deduplication().apply(database.inbox());
     this.progress = counters.progress();
     this.latencies = counters.latencies();
     this.consumer = new KafkaConsumer<>(settings(bootstrapServers, batch));

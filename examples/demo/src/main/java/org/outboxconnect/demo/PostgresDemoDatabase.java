@@ -5,6 +5,7 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.connect.ConnectorFile;
@@ -24,8 +25,9 @@ final class PostgresDemoDatabase extends DemoDatabase {
           "GRANT SELECT, INSERT, UPDATE ON orders TO " + SERVICE,
           "GRANT INSERT ON written TO " + SERVICE,
           "GRANT INSERT ON shipments TO " + CONSUMER,
-          "GRANT SELECT, INSERT ON inbox TO " + CONSUMER,
-          "GRANT SELECT, INSERT, UPDATE, DELETE ON inbox_progress, inbox_attempt, inbox_parked TO "
+          "GRANT USAGE ON SCHEMA outbox_connect TO " + CONSUMER,
+          "GRANT SELECT, INSERT ON outbox_connect.inbox TO " + CONSUMER,
+          "GRANT SELECT, INSERT, UPDATE, DELETE ON outbox_connect.inbox_progress, outbox_connect.inbox_attempt, outbox_connect.inbox_parked TO "
               + CONSUMER);
 
   private final PostgresServer server;
@@ -52,6 +54,7 @@ final class PostgresDemoDatabase extends DemoDatabase {
       execute(superuser, "CREATE DATABASE " + NAME + " OWNER " + OWNER);
     }
     try (Connection owner = database.connect(OWNER)) {
+      execute(owner, "CREATE SCHEMA outbox_connect; SET search_path = outbox_connect");
       SchemaScripts.OUTBOX.apply(owner);
       SchemaScripts.INBOX.apply(owner);
     }
@@ -59,7 +62,7 @@ final class PostgresDemoDatabase extends DemoDatabase {
       relay.admin().apply(superuser);
       if (mode == OutboxMode.WAL_MESSAGE) {
         // The connector declares this too, but the first events are written before it exists.
-        execute(superuser, "SELECT outbox_set_relay('unknown', messages => true)");
+        execute(superuser, "SELECT outbox_connect.outbox_set_relay('unknown', messages => true)");
       }
       database.createLogin(superuser, SERVICE, "IN ROLE outbox_writer");
       database.createLogin(superuser, CONSUMER, "");
@@ -109,6 +112,16 @@ final class PostgresDemoDatabase extends DemoDatabase {
   }
 
   @Override
+  String outboxTable() {
+    return "outbox_connect.outbox";
+  }
+
+  @Override
+  Inbox inbox() {
+    return super.inbox().inSchema("outbox_connect");
+  }
+
+  @Override
   String url() {
     return server.jdbcUrl(NAME);
   }
@@ -130,7 +143,7 @@ final class PostgresDemoDatabase extends DemoDatabase {
 
   @Override
   long insertedRows() {
-    return query("SELECT pg_stat_get_tuples_inserted('outbox'::regclass)");
+    return query("SELECT pg_stat_get_tuples_inserted('outbox_connect.outbox'::regclass)");
   }
 
   private void createLogin(Connection superuser, String role, String attributes)

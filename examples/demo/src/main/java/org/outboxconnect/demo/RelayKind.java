@@ -16,7 +16,7 @@ enum RelayKind {
       "outbox-polling.json",
       SchemaScripts.ROLES,
       "IN ROLE outbox_poller",
-      "SELECT (count(*) = 0)::integer FROM outbox WHERE published_at IS NULL",
+      "SELECT (count(*) = 0)::integer FROM outbox_connect.outbox WHERE published_at IS NULL",
       "SELECT count(*) FROM pg_stat_activity WHERE application_name ~ '^outbox-polling( |$)'"),
   EMBEDDED(POLLING);
 

@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.stack.connect.ConnectorFile;
@@ -31,6 +32,14 @@ abstract class Shop {
       throws SQLException;
 
   abstract String url();
+
+  String outboxTable() {
+    return "outbox";
+  }
+
+  Inbox inbox() {
+    return Inbox.forConsumer(OrderConsumer.NAME);
+  }
 
   /** The log position behind everything that has committed so far; empty without CDC. */
   String logPosition() {

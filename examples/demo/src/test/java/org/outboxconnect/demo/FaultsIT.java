@@ -28,7 +28,8 @@ class FaultsIT {
   @Test
   void should_report_lost_uncommitted_and_duplicated_events() {
     DemoParts faulty =
-        new DemoParts(FaultsIT::writeNonAtomically, (connection, event) -> InboxOutcome.FIRST_TIME);
+        new DemoParts(
+            FaultsIT::writeNonAtomically, inbox -> (connection, event) -> InboxOutcome.FIRST_TIME);
 
     RunDemo run = RunDemo.with(faulty, "--events", "2000", "--rate", "1000", "--mode", "retained");
 

@@ -26,7 +26,7 @@ import org.testcontainers.postgresql.PostgreSQLContainer;
 @DirtiesContext // stops the listeners before the containers
 class PipelineTest {
 
-  @Container static OutboxContainers containers = new OutboxContainers();
+  @Container static OutboxContainers containers = new OutboxContainers().withOwnSchema();
   @ServiceConnection static PostgreSQLContainer postgres = containers.postgres();
   @ServiceConnection static KafkaContainer kafka = containers.kafka();
 

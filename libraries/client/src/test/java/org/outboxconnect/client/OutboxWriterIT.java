@@ -28,12 +28,12 @@ class OutboxWriterIT {
 
   @RegisterExtension
   static final TestDatabase database =
-      TestDatabase.named("writer").with(SchemaScripts.OUTBOX, SchemaScripts.ADMIN);
+      TestDatabase.named("writer").with(SchemaScripts.OUTBOX, SchemaScripts.ADMIN).inOwnSchema();
 
   private static final String DROP_SLOT = "SELECT pg_drop_replication_slot('outbox')";
   private static final String EVENT_TYPES = "SELECT event_type FROM outbox ORDER BY position";
 
-  private final OutboxWriter writer = OutboxWriter.builder().build();
+  private final OutboxWriter writer = OutboxWriter.builder().table("outbox_connect.outbox").build();
 
   @BeforeAll
   static void migrate() throws SQLException {

@@ -21,7 +21,8 @@ final class ReadmeExamples {
   private ReadmeExamples() {}
 
   // sample: writer
-  private static final OutboxWriter OUTBOX = OutboxWriter.builder().build();
+  private static final OutboxWriter OUTBOX =
+      OutboxWriter.builder().table("outbox_connect.outbox").build();
 
   // sample: end
 
@@ -59,7 +60,7 @@ final class ReadmeExamples {
     return event;
   }
 
-  private static final Inbox INBOX = Inbox.forConsumer("shipping");
+  private static final Inbox INBOX = Inbox.forConsumer("shipping").inSchema("outbox_connect");
 
   static void ship(DataSource dataSource, UUID eventId, String orderId) throws SQLException {
     INBOX.apply(
@@ -105,6 +106,7 @@ final class ReadmeExamples {
             .kafka(Map.of("bootstrap.servers", bootstrapServers, "group.id", "shipping"))
             .topics("order.events")
             .dataSource(dataSource)
+            .schema("outbox_connect")
             .handler((connection, message) -> ship(connection, message))
             .build();
     Runtime.getRuntime().addShutdownHook(new Thread(consumer::close));
@@ -131,6 +133,7 @@ final class ReadmeExamples {
     InboxPruner pruner =
         InboxPruner.builder()
             .dataSource(inboxDatabase)
+            .schema("outbox_connect")
             .kafka(kafka)
             .source(InboxSource.of("shipping", kafka, "order.events"))
             .keep(Duration.ofDays(30))

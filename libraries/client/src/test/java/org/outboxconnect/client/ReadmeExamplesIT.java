@@ -23,7 +23,7 @@ class ReadmeExamplesIT {
 
   @RegisterExtension
   static final TestDatabase database =
-      TestDatabase.named("readme").with(SchemaScripts.OUTBOX, SchemaScripts.INBOX);
+      TestDatabase.named("readme").with(SchemaScripts.OUTBOX, SchemaScripts.INBOX).inOwnSchema();
 
   @BeforeAll
   static void migrate() throws SQLException {

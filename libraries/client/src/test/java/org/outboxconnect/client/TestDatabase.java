@@ -22,6 +22,8 @@ final class TestDatabase implements BeforeAllCallback {
   private final String name;
   private final List<SchemaScripts> migrations;
 
+  private boolean hasOwnSchema;
+
   private TestDatabase(String name, List<SchemaScripts> migrations) {
     this.name = name;
     this.migrations = migrations;
@@ -37,15 +39,27 @@ final class TestDatabase implements BeforeAllCallback {
     return new TestDatabase(name, List.of(scripts));
   }
 
+  /** Runs the migrations in outbox_connect, which is last on the search path. */
+  TestDatabase inOwnSchema() {
+    hasOwnSchema = true;
+    return this;
+  }
+
   @Override
   public void beforeAll(ExtensionContext context) throws SQLException {
-    boolean startsWithOutbox = migrations.indexOf(SchemaScripts.OUTBOX) == 0;
+    boolean startsWithOutbox = migrations.indexOf(SchemaScripts.OUTBOX) == 0 && !hasOwnSchema;
     if (startsWithOutbox) {
       Shared.SERVER.createDatabase(name, "migrated", SchemaScripts.OUTBOX::apply);
     } else {
       Shared.SERVER.createDatabase(name);
     }
     try (Connection connection = connect()) {
+      if (hasOwnSchema) {
+        execute(connection, "CREATE SCHEMA outbox_connect; SET search_path = outbox_connect");
+        execute(
+            connection,
+            "ALTER DATABASE %s SET search_path = public, outbox_connect".formatted(name));
+      }
       for (SchemaScripts scripts :
           migrations.subList(startsWithOutbox ? 1 : 0, migrations.size())) {
         scripts.apply(connection);

@@ -14,7 +14,7 @@ import org.outboxconnect.relay.OutboxRelay;
 /** Compiles samples of the README and the guide to the embedded relay. */
 abstract class ReadmeSnippets {
 
-  private final OutboxWriter writer = OutboxWriter.builder().build();
+  private final OutboxWriter writer = OutboxWriter.builder().table("outbox_connect.outbox").build();
   private final Inbox inbox = Inbox.forConsumer("shipping");
 
   void write(Connection connection) throws SQLException {

@@ -14,6 +14,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
+import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -26,11 +27,27 @@ final class ConsumerStack implements BeforeAllCallback, AfterAllCallback {
   private static Servers servers;
 
   private Connection session;
+  private boolean hasOwnSchema;
+
+  /** Uses a second inbox, in outbox_connect. Only the test's own queries have it on their path. */
+  ConsumerStack inOwnSchema() {
+    hasOwnSchema = true;
+    return this;
+  }
+
+  InboxConsumer.Builder builder() {
+    return hasOwnSchema
+        ? InboxConsumer.builder().schema("outbox_connect")
+        : InboxConsumer.builder();
+  }
 
   @Override
   public void beforeAll(ExtensionContext context) throws SQLException {
     if (servers == null) {
       servers = new Servers();
+    }
+    if (hasOwnSchema) {
+      SchemaMigrator.migrate(dataSource(), SchemaScripts.INBOX, "outbox_connect");
     }
   }
 
@@ -94,7 +111,9 @@ final class ConsumerStack implements BeforeAllCallback, AfterAllCallback {
   /** A test may have killed the server since the last query. */
   private Connection session() throws SQLException {
     if (session == null || !session.isValid(0)) {
-      session = dataSource().getConnection();
+      PGSimpleDataSource source = dataSource();
+      source.setCurrentSchema(hasOwnSchema ? "outbox_connect,public" : null);
+      session = source.getConnection();
     }
     return session;
   }

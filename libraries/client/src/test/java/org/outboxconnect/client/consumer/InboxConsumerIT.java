@@ -33,7 +33,7 @@ import org.postgresql.jdbc.PreferQueryMode;
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class InboxConsumerIT {
 
-  @RegisterExtension static final ConsumerStack stack = new ConsumerStack();
+  @RegisterExtension static final ConsumerStack stack = new ConsumerStack().inOwnSchema();
 
   @AutoClose private final Scene scene = new Scene(stack, 3);
 

@@ -125,7 +125,8 @@ final class Scene implements AutoCloseable {
 
   /** A consumer with short pauses whose handler writes a row for each message. */
   InboxConsumer.Builder builder() {
-    return InboxConsumer.builder()
+    return stack
+        .builder()
         .kafka(kafka())
         .topics(topic())
         .dataSource(stack.quickDataSource())

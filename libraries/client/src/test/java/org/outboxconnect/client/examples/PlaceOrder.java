@@ -12,7 +12,7 @@ class PlaceOrder {
 
   public static void main(String[] args) throws SQLException {
     String orderId = args[0];
-    OutboxWriter writer = OutboxWriter.builder().build();
+    OutboxWriter writer = OutboxWriter.builder().table("outbox_connect.outbox").build();
     OutboxEvent event = OutboxEvent.of("order", orderId, "OrderPlaced", "{\"total\": 12.5}");
 
     try (Connection connection =

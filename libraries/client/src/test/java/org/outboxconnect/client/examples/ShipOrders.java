@@ -18,7 +18,7 @@ import org.outboxconnect.client.InboxOutcome;
 
 class ShipOrders {
 
-  private static final Inbox INBOX = Inbox.forConsumer("shipping");
+  private static final Inbox INBOX = Inbox.forConsumer("shipping").inSchema("outbox_connect");
 
   public static void main(String[] args) throws SQLException {
     Properties settings = new Properties();

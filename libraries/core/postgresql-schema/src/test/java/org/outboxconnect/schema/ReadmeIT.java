@@ -35,14 +35,16 @@ class ReadmeIT {
         PostgresServer server = PostgresServer.builder().start(folder)) {
       server.createDatabase("shop");
       for (Block block : blocks) {
-        run(new Shell(server, "shop"), block);
+        run(
+            new Shell(server, "shop").with("PGOPTIONS", "-c search_path=outbox_connect,public"),
+            block);
       }
 
       try (Connection superuser = login(server, server.user(), server.password())) {
         assertThat(DecodedInserts.next(superuser))
             .extracting(row -> row.get("event_type") + row.get("headers"))
             .containsExactly("OrderPlaced{}", "OrderPlaced{\"schema\": \"2\"}", "OrderPaid{}");
-        assertThat(Sql.texts(superuser, "SELECT id FROM outbox")).isEmpty();
+        assertThat(Sql.texts(superuser, "SELECT id FROM outbox_connect.outbox")).isEmpty();
       }
       assertRoles(server);
     }
@@ -57,11 +59,11 @@ class ReadmeIT {
   }
 
   private static void assertRoles(PostgresServer server) throws SQLException {
-    String emit = "SELECT pg_logical_emit_message(true, 'outbox.public.outbox', '{}')";
+    String emit = "SELECT pg_logical_emit_message(true, 'outbox.outbox_connect.outbox', '{}')";
     try (Connection service = login(server, "my_service", "change-me");
         Connection connector = login(server, "outbox_connector", "change-me");
         Connection watcher = login(server, "outbox_watcher", "change-me")) {
-      Event.call(service, "outbox_emit", anEvent());
+      Event.call(service, "outbox_connect.outbox_emit", anEvent());
       Event.call(service, "my_schema.my_table_write", anEvent());
       assertThatThrownBy(() -> Sql.run(service, emit)).hasMessageContaining("permission denied");
       assertThatThrownBy(() -> Sql.run(service, emit.replace("'{}'", "'{}'::bytea")))

@@ -26,7 +26,7 @@ class CdcPathIT {
 
   private static final int EARLY_EVENTS = 5;
 
-  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline().inOwnSchema();
 
   @BeforeAll
   static void writeSomeEventsBeforeTheConnectorExists() throws Exception {

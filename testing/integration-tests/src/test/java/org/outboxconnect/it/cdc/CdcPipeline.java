@@ -54,6 +54,9 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
   static final String DATABASE = "shop";
   static final String PASSWORD = "secret";
 
+  /** The schema of the shop's own tables, and by default also of the installation. */
+  private static final String SALES = "sales";
+
   private static final int POSTGRES = Integer.getInteger("cdc.postgres", 18);
 
   private final EmbeddedStackBuilder builder;
@@ -62,6 +65,7 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
   private final OutboxWriter writer = OutboxWriter.builder().build();
   private final AdminSession watcher = new AdminSession(this);
   private boolean isDirect = "direct".equals(System.getProperty("cdc.reader"));
+  private String home = System.getProperty("cdc.schema", SALES);
   private SharedStack shared;
   private EmbeddedStack stack;
 
@@ -88,6 +92,20 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
   public CdcPipeline withDirectReader() {
     isDirect = true;
     return this;
+  }
+
+  /**
+   * Installs in outbox_connect, as {@code -Dcdc.schema=outbox_connect} does everywhere. The relay
+   * has to find it without a search path.
+   */
+  public CdcPipeline inOwnSchema() {
+    home = "outbox_connect";
+    return this;
+  }
+
+  /** A table's name with its schema, as outbox_status has it. */
+  public String qualified(String table) {
+    return (table.equals("outbox") ? home : SALES) + "." + table;
   }
 
   /** A worker with the packaged archive and properties. */
@@ -137,14 +155,13 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
 
   private void installSchema() throws SQLException {
     stack().postgres().createDatabase(DATABASE);
-    // Not the schema public: the demo shows that one.
+    run(
+        "CREATE SCHEMA " + SALES,
+        "CREATE SCHEMA IF NOT EXISTS " + home,
+        "ALTER DATABASE %s SET search_path = %s".formatted(DATABASE, SALES));
     try (Connection superuser = superuser();
         Statement statement = superuser.createStatement()) {
-      statement.execute("CREATE SCHEMA sales");
-      statement.execute("ALTER DATABASE " + DATABASE + " SET search_path = sales");
-    }
-    try (Connection superuser = superuser();
-        Statement statement = superuser.createStatement()) {
+      statement.execute("SET search_path = " + home);
       SchemaScripts.OUTBOX.apply(superuser);
       SchemaScripts.INBOX.apply(superuser);
       SchemaScripts.ADMIN.apply(superuser);
@@ -153,6 +170,12 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
       statement.execute(
           "CREATE ROLE %s LOGIN REPLICATION PASSWORD '%s' IN ROLE outbox_relay"
               .formatted(RELAY, PASSWORD));
+      for (String role :
+          home.equals(SALES) ? List.<String>of() : List.of("CURRENT_USER", SERVICE)) {
+        statement.execute(
+            "ALTER ROLE %s IN DATABASE %s SET search_path = %s, %s"
+                .formatted(role, DATABASE, SALES, home));
+      }
     }
   }
 
@@ -191,7 +214,7 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
         .named(IDLE)
         .with("topic.prefix", IDLE)
         .with("slot.name", IDLE)
-        .with("table.include.list", "sales.inbox");
+        .with("table.include.list", home + ".inbox");
   }
 
   /** Creates a connector and waits until it runs. */
@@ -228,7 +251,8 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
 
   /** Waits until the row of the default outbox in outbox_status meets an SQL condition. */
   public void awaitStatus(String condition) {
-    String query = "SELECT 1 FROM outbox_status WHERE outbox_table = 'sales.outbox' AND ";
+    String query =
+        "SELECT 1 FROM outbox_status WHERE outbox_table = '%s' AND ".formatted(qualified("outbox"));
     Wait.require(condition, GENEROUS, () -> !watch(query + condition).isEmpty());
   }
 

@@ -30,7 +30,7 @@ class OtherLanguagesIT {
   private static final String TRACEPARENT =
       "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
 
-  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline().inOwnSchema();
 
   @TempDir Path folder;
 
@@ -129,9 +129,7 @@ class OtherLanguagesIT {
     assertThat(output()).contains("Ran 2 tests");
     run(test + " --keepdb");
     run(test);
-    run(
-        "sed -i 's/= \"public\"/= \"own\"/; s/SELECT outbox_write/SELECT own.outbox_write/; s/FROM outbox/FROM own.outbox/' shop/*.py && "
-            + test);
+    run("sed -i 's/outbox_connect/public/' shop/*.py && " + test);
   }
 
   /** Each order's event is sent again with its ID, as after a relay's crash. */

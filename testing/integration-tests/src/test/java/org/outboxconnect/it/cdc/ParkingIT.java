@@ -15,7 +15,7 @@ import org.outboxconnect.client.OutboxEvent;
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class ParkingIT {
 
-  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline().inOwnSchema();
 
   @Test
   void should_hold_only_the_aggregate_of_an_invalid_event_until_it_is_corrected() throws Exception {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class SpillIT {
 
-  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline().inOwnSchema();
 
   @Test
   void should_send_spilled_events_first_and_once_when_the_connector_returns() throws Exception {

@@ -215,8 +215,8 @@ final class Operator implements AutoCloseable {
   String status(String column, String table) throws SQLException {
     return session
         .texts(
-            "SELECT concat(%s) FROM outbox_status WHERE outbox_table = 'sales.%s'"
-                .formatted(column, table))
+            "SELECT concat(%s) FROM outbox_status WHERE outbox_table = '%s'"
+                .formatted(column, pipeline.qualified(table)))
         .get(0);
   }
 

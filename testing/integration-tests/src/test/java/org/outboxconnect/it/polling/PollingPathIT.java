@@ -29,7 +29,7 @@ class PollingPathIT {
   private static final String FILE = "outbox-polling.json";
   private static final int EVENTS = 5_000;
 
-  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
+  @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline().inOwnSchema();
 
   @BeforeAll
   static void createConnector() throws Exception {
