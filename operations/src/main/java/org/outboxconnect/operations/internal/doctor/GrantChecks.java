@@ -6,6 +6,7 @@ import java.sql.SQLWarning;
 import java.util.List;
 import java.util.Optional;
 import org.outboxconnect.operations.internal.server.Outbox;
+import org.outboxconnect.operations.internal.server.OwnersGrant;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Roles;
 import org.postgresql.util.PSQLWarning;
@@ -68,6 +69,14 @@ final class GrantChecks {
             "run `outboxctl install`");
       }
       report.ifPermitted("Grants to other roles", () -> unrelatedRoles(state.table()));
+    }
+    if (OwnersGrant.exists(database) && OwnersGrant.hasOtherWriters(database, List.of(roles))) {
+      report.warn(
+          "grants-unrelated",
+          database.url().database(),
+          "The database's owner may read the outbox for its dumps, but is no longer its only writer",
+          "It can read the payloads of another service",
+          "run `outboxctl install`, which ends that grant and prints how to keep it");
     }
     new StrayGrants(database, report, roles).run();
     new AccessChecks(database, report, roles).run();

@@ -263,10 +263,10 @@ public final class InstallCommand extends Subcommand {
     } else if (isNewForCdcSource(target)) {
       setup.planCopiesOfNewOutbox(adoption);
     }
+    backups.planOutbox(migrations, roles, union(writers, inserters, List.of()));
     planGrants(plan, writers, "write", roles.name("writer"));
     planGrants(plan, housekeepers, "clean up", roles.name("housekeeper"));
     planGrants(plan, inserters, "insert", roles.name("inserter"));
-    backups.planOutbox(migrations, roles, union(writers, inserters, List.of()));
     Deployment deployment =
         context.hasConnect() && !printSql ? new Deployment(context, options, target) : null;
     boolean creates = deployment != null && deployment.createsConnector();

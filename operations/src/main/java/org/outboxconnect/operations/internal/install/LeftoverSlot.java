@@ -16,13 +16,16 @@ import org.outboxconnect.schema.SchemaScripts;
  */
 public final class LeftoverSlot {
 
-  /** The publication is as admin/2_publication.sql creates it, and has lost all its tables. */
-  private static final String PAIRS =
+  /**
+   * The publication is as admin/2_publication.sql creates it, and has lost all its tables. A slot
+   * does not record its publication, so only their common name connects the two.
+   */
+  private static final String SLOTS =
       """
-      SELECT slot_name FROM pg_replication_slots, pg_publication AS publication
+      SELECT slot_name FROM pg_replication_slots JOIN pg_publication ON pubname = slot_name
       WHERE database = current_database() AND plugin = 'pgoutput' AND NOT temporary
         AND pubinsert AND pubviaroot AND NOT (pubupdate OR pubdelete OR pubtruncate OR puballtables)
-        AND publication.pubname NOT IN (SELECT pubname FROM pg_publication_tables) AND
+        AND pubname NOT IN (SELECT pubname FROM pg_publication_tables)
       """;
 
   private static final Pattern SHARD = Pattern.compile("(.+)_(\\d+)_\\d+");
@@ -31,25 +34,21 @@ public final class LeftoverSlot {
 
   /** Whether every slot of an outbox is such a one, with the outbox's publication. */
   static boolean fits(PostgresDatabase database, Outbox outbox) throws SQLException {
+    if (!outbox.slot().equals(outbox.publication())
+        || !slots(database).containsAll(outbox.slots())) {
+      return false;
+    }
     for (String slot : outbox.slots()) {
-      if (!database.holds(
-              "SELECT EXISTS (%s slot_name = ? AND pubname = ?)".formatted(PAIRS),
-              slot,
-              outbox.publicationOf(slot))
-          || isRegistered(database, slot)) {
+      if (isRegistered(database, slot)) {
         return false;
       }
     }
     return true;
   }
 
-  /** The hint for a database with exactly one such slot, whose publication has the same name. */
+  /** The hint for a database with exactly one such slot. */
   public static Optional<String> remedy(PostgresDatabase database) throws SQLException {
-    List<Outbox> found =
-        database.query(PAIRS + " slot_name = pubname", row -> row.getString(1)).stream()
-            .map(LeftoverSlot::outboxOf)
-            .distinct()
-            .toList();
+    List<Outbox> found = slots(database).stream().map(LeftoverSlot::outboxOf).distinct().toList();
     return found.size() == 1 && fits(database, found.get(0))
         ? Optional.of(remedy(found.get(0)))
         : Optional.empty();
@@ -61,6 +60,10 @@ public final class LeftoverSlot {
             outbox.slot(),
             outbox.publication(),
             outbox.shards() > 1 ? " --shards " + outbox.shards() : "");
+  }
+
+  private static List<String> slots(PostgresDatabase database) throws SQLException {
+    return database.query(SLOTS, row -> row.getString(1));
   }
 
   private static Outbox outboxOf(String slot) {

@@ -77,9 +77,9 @@ public record DumpRole(String name, boolean ownsDatabase, List<Relation> unreada
         .formatted(name, hint(String.join("; ", grants)));
   }
 
-  /** The same before an installation in a schema. */
+  /** The same before a plan that leaves it without access to a schema. */
   public String warningOfNew(String part, String schema) {
-    return "Role %s can dump this database, but its pg_dump will fail at the new tables of the %s, until it gets a grant on them. %s"
+    return "Role %s can dump this database, but its pg_dump will fail at the tables of the %s, until it gets a grant on them. %s"
         .formatted(name, part, hint(grantOnAllIn(schema)));
   }
 

@@ -120,11 +120,35 @@ class BackupsIT {
 
   @Test
   @Tag("extended")
-  void should_warn_when_a_second_writer_joins_an_outbox_that_the_owner_reads() throws Exception {
+  void should_end_the_owners_grant_when_a_second_writer_joins() throws Exception {
+    install("--relay polling --schema outbox_connect --writer " + shop.name());
+    String billing = login("billing");
+    String reads =
+        "SELECT has_table_privilege('%s', 'outbox_connect.billing', 'SELECT')"
+            .formatted(shop.name());
+
+    String warning =
+        install("--relay polling --outbox outbox_connect.billing --writer " + billing).err();
+
+    assertThat(shop.texts(reads)).containsExactly("f");
+    shop.run(command(warning, "GRANT USAGE"));
+    install("--writer " + billing);
+    assertThat(shop.texts(reads)).as("the user's own grant stays").containsExactly("t");
+    shop.dumpAs(shop.name()).exits(0);
+  }
+
+  @Test
+  @Tag("extended")
+  void should_report_a_second_writer_that_was_granted_by_hand() throws Exception {
     install("--relay polling --writer " + shop.name());
 
-    assertThat(install("--writer " + login("billing")).err())
-        .contains("payloads of the new writer");
+    shop.run(
+        "GRANT %s TO %s"
+            .formatted(shop.texts("SELECT outbox_role('writer')").get(0), login("billing")));
+
+    assertThat(shop.ctl().run("doctor").exits(1).out()).contains("no longer its only writer");
+    install("");
+    shop.dumpAs(shop.name()).exits(1);
   }
 
   @Test

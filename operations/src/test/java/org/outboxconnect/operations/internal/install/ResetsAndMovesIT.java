@@ -95,6 +95,16 @@ class ResetsAndMovesIT {
     };
     assertThat(shop.ctl().withoutConnect().run(take).exits(1).err()).contains("does not belong");
 
+    shop.run(
+        "CREATE PUBLICATION emptied WITH (publish = 'insert', publish_via_partition_root = true)");
+    assertThat(
+            shop.ctl()
+                .withoutConnect()
+                .run("install", "--yes", "--slot=theirs", "--publication=emptied")
+                .exits(1)
+                .err())
+        .contains("does not belong");
+
     shop.run("DROP PUBLICATION theirs", "SELECT pg_drop_replication_slot('theirs')");
     shop.installSchema("theirs");
     shop.run("ALTER PUBLICATION theirs DROP TABLE outbox, outbox_heartbeat");
@@ -193,9 +203,7 @@ class ResetsAndMovesIT {
         PostgresServer second = UserDatabase.startServer(folder)) {
       UserDatabase blue = UserDatabase.create(first, shop.name()).withOrders();
       UserDatabase green = new UserDatabase(second, shop.name());
-      String addresses =
-          "export BLUE=%s GREEN=%s PGOPTIONS='-c search_path=outbox_connect,public'\n"
-              .formatted(blue.url(), green.url());
+      String addresses = "export BLUE=%s GREEN=%s\n".formatted(blue.url(), green.url());
       for (int segment = 0; segment < 8; segment++) {
         blue.run("INSERT INTO orders DEFAULT VALUES", "SELECT pg_switch_wal()");
       }

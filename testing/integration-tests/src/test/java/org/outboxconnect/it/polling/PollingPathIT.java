@@ -1,6 +1,7 @@
 package org.outboxconnect.it.polling;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -62,6 +64,21 @@ class PollingPathIT {
         "all rows to be marked",
         CdcPipeline.GENEROUS,
         () -> PIPELINE.texts("SELECT id FROM outbox WHERE published_at IS NULL").isEmpty());
+  }
+
+  @Test
+  @Tag("extended")
+  void should_look_in_our_own_schema_only_for_the_only_installation() throws Exception {
+    PIPELINE.rest().stop("outbox-polling");
+    PIPELINE.run("CREATE SCHEMA neighbour CREATE TABLE outbox_marks ()");
+    try {
+      assertThatThrownBy(
+              () -> PIPELINE.rest().create(PIPELINE.packagedConnector(FILE).named("second")))
+          .hasMessageContaining("The table does not exist");
+    } finally {
+      PIPELINE.run("DROP SCHEMA neighbour CASCADE");
+      PIPELINE.rest().resume("outbox-polling");
+    }
   }
 
   /** Runs last, because it deletes the connector. */

@@ -78,8 +78,7 @@ public final class Slot {
       advanceTo(stored);
     } else if (stored.isFromDebezium()
         && stored.commitLsn() > 0
-        && stored.commitLsn() < confirmed
-        && !store.precedesRetirement(stored)) {
+        && stored.commitLsn() < confirmed) {
       // For this connector's own offsets, the database's record of confirmations shows the same.
       store.reportGap(
           "slot \"%s\" is at %s, beyond the stored offset %s"

@@ -30,13 +30,19 @@ record OutboxTable(long oid, String name, @Nullable String sequence, String park
         FROM to_regclass(?) AS named LEFT JOIN pg_trigger ON tgrelid = named AND tgname = 'outbox_forward' AND tgfoid::regproc::text ~ 'outbox_forward_[0-9a-f]{8}$')
       """;
 
-  /** Without the privilege on that schema, {@code to_regclass} would fail. */
+  /**
+   * Beside another installation, it could be another service's. Without the privilege on that
+   * schema, {@code to_regclass} would fail.
+   */
   private static final String MAY_USE_OWN_SCHEMA =
-      "SELECT nspname FROM pg_namespace WHERE nspname = ?::name AND has_schema_privilege(oid, 'USAGE')";
+      """
+      SELECT min(nspname::text) FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE relname = 'outbox_marks'
+      HAVING bool_and(nspname = ?::name AND has_schema_privilege(relnamespace, 'USAGE'))
+      """;
 
   /**
    * Empty if there is no such table. An adopted table stands for the outbox that it feeds. The
-   * default name also finds the outbox in our own schema, unless the search path has one.
+   * default name also finds the outbox in our own schema, if that is the only installation.
    */
   static Optional<OutboxTable> find(Connection connection, String configured) throws SQLException {
     Optional<OutboxTable> named = read(connection, configured);

@@ -156,6 +156,19 @@ class OwnSchemaIT {
   }
 
   @Test
+  void should_keep_its_schema_when_a_neighbour_installs_in_outbox_connect() throws Exception {
+    properties.put("outbox.schema", "billing");
+    Servers.start(Plain.class, properties).close();
+    SchemaMigrator.migrate(database.dataSource(), SchemaScripts.OUTBOX, "outbox_connect");
+
+    try (ConfigurableApplicationContext app = Servers.start(Plain.class, properties)) {
+      publish(app, "Placed");
+    }
+
+    assertThat(jdbc.queryForList("SELECT FROM billing.outbox")).hasSize(1);
+  }
+
+  @Test
   void should_refuse_to_choose_between_two_inboxes() throws Exception {
     SchemaMigrator.migrate(database.dataSource(), SchemaScripts.INBOX, "public");
     SchemaMigrator.migrate(database.dataSource(), SchemaScripts.INBOX, "outbox_connect");

@@ -41,31 +41,48 @@ record Placement(SchemaPart part, Set<String> homes, List<String> path) {
    * @param preferred the value of {@code outbox.schema}
    */
   Optional<String> choose(@Nullable String preferred) {
-    Optional<String> found = found();
-    if (found.isEmpty()) {
-      warnOfOthers(preferred);
-      return Optional.ofNullable(preferred);
+    Optional<String> onPath = onPath();
+    if (onPath.isPresent()) {
+      keepOnPath(onPath.get(), preferred);
+      return Optional.empty();
+    } else if (preferred != null && homes.contains(preferred)) {
+      return Optional.of(preferred);
+    } else if (homes.contains(Installations.OWN_SCHEMA)) {
+      reportOwnSchema(preferred);
+      return Optional.of(Installations.OWN_SCHEMA);
     }
-    String home = found.get();
+    warnOfOthers(preferred);
+    return Optional.ofNullable(preferred);
+  }
+
+  private void keepOnPath(String home, @Nullable String preferred) {
     if (preferred != null && !preferred.equals(home)) {
       requireNoRival(home, preferred);
       LOG.info(
           "The %s stays in schema %s, because outbox.schema places only one that is not installed yet"
               .formatted(part, home));
-    } else if (!path.contains(home)) {
-      LOG.info("Using the %s in schema %s".formatted(part, home));
     } else if (preferred == null && hasUnusedOwnSchema()) {
       warnOfOthers(null);
     }
-    return path.contains(home) ? Optional.empty() : found;
+  }
+
+  private void reportOwnSchema(@Nullable String preferred) {
+    if (preferred == null) {
+      LOG.info("Using the %s in schema %s".formatted(part, Installations.OWN_SCHEMA));
+    } else {
+      LOG.warn(
+          "Using the %s in schema %s, because outbox.schema places only one that is not installed yet. [Hint: if that belongs to another service, set %s]"
+              .formatted(part, Installations.OWN_SCHEMA, exactProperty()));
+    }
+  }
+
+  private Optional<String> onPath() {
+    return path.stream().filter(homes::contains).findFirst();
   }
 
   /** The installation that is used without any property. Any other may be another service's. */
   Optional<String> found() {
-    return path.stream()
-        .filter(homes::contains)
-        .findFirst()
-        .or(() -> Optional.of(Installations.OWN_SCHEMA).filter(homes::contains));
+    return onPath().or(() -> Optional.of(Installations.OWN_SCHEMA).filter(homes::contains));
   }
 
   private boolean hasUnusedOwnSchema() {
@@ -83,7 +100,7 @@ record Placement(SchemaPart part, Set<String> homes, List<String> path) {
   }
 
   private void warnOfOthers(@Nullable String preferred) {
-    if (!homes.isEmpty() && (preferred == null || !homes.contains(preferred))) {
+    if (!homes.isEmpty()) {
       LOG.warn(
           "This application uses the %s %s, but the database has installations in %s. [Hint: if it should use one of those, set %s]"
               .formatted(

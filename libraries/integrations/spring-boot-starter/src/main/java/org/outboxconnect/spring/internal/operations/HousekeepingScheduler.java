@@ -15,6 +15,7 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.spring.internal.HousekeepingTask;
 import org.outboxconnect.sql.SqlMigrator;
 import org.springframework.context.SmartLifecycle;
@@ -139,11 +140,10 @@ final class HousekeepingScheduler implements SmartLifecycle {
       if (isRunning() && failing.add(task.name())) {
         LOG.warn(
             ("Housekeeping (%s) failed, so old rows will accumulate. [Hint: see the cause. The"
-                    + " application's role needs the role that SELECT outbox_role('housekeeper')"
-                    + " returns in this database, outbox_role('owner') for a partitioned"
+                    + " application's role needs %s in this database, the owner role for a partitioned"
                     + " outbox, and the privileges in docs/guides/consuming.md to prune the inbox;"
                     + " or set outbox.housekeeping.enabled=false and schedule it elsewhere]")
-                .formatted(task.name()),
+                .formatted(task.name(), Installations.role("housekeeper")),
             e);
       }
     }

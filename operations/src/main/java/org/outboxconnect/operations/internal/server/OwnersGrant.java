@@ -1,0 +1,95 @@
+package org.outboxconnect.operations.internal.server;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The {@code SELECT} that {@code install} gives the owner of a database for its dumps. It holds
+ * only while that role is the only writer, because it covers the payloads of all outboxes.
+ */
+public final class OwnersGrant {
+
+  /** The first argument lists the tables, and the second is the statement for each relation. */
+  private static final String FOR_EACH_RELATION =
+      """
+      DO $grant$
+      DECLARE
+        reader CONSTANT regrole := (SELECT datdba FROM pg_database WHERE datname = current_database());
+        object record;
+      BEGIN
+        FOR object IN
+          WITH parents (id) AS (%s),
+          ours (id) AS (TABLE parents UNION SELECT inhrelid FROM pg_inherits WHERE inhparent IN (TABLE parents))
+          SELECT oid::regclass AS name, relname, relnamespace::regnamespace AS schema FROM pg_class
+          WHERE oid IN (TABLE ours) OR relkind = 'S' AND oid IN (
+            SELECT objid FROM pg_depend WHERE classid = 'pg_class'::regclass AND refclassid = 'pg_class'::regclass AND refobjid IN (TABLE ours))
+        LOOP
+          %s
+        END LOOP;
+      END
+      $grant$;
+      """;
+
+  private static final String GRANT =
+      """
+      IF NOT has_schema_privilege(reader, object.schema, 'USAGE') THEN
+            EXECUTE format('GRANT USAGE ON SCHEMA %s TO %s', object.schema, reader);
+          END IF;
+          EXECUTE format('GRANT SELECT ON %s TO %s', object.name, reader);
+          IF object.relname = 'outbox_copies' THEN -- this adds nothing, but tells the grant from one of yours
+            EXECUTE format('GRANT SELECT (event) ON %s TO %s', object.name, reader);
+          END IF;""";
+
+  private static final String REVOKE =
+      "EXECUTE format('REVOKE SELECT ON %s FROM %s', object.name, reader);";
+
+  private static final String INBOX_TABLES =
+      "SELECT relation::oid FROM inbox_installed_objects() WHERE kind = 'table'";
+
+  private static final String OUTBOX_TABLES =
+      "SELECT relation::oid FROM outbox_installed_objects() WHERE kind = 'table' UNION SELECT outbox_table FROM outbox_registry UNION SELECT outbox_parked_table(outbox_table) FROM outbox_registry";
+
+  private static final String IS_MARKED =
+      """
+      SELECT true FROM pg_attribute, aclexplode(attacl), pg_database
+      WHERE attrelid = to_regclass('outbox_copies') AND attname = 'event' AND datname = current_database() AND grantee = datdba
+      """;
+
+  private static final String HAS_OTHER_MEMBERS =
+      """
+      SELECT true FROM pg_roles AS login, pg_roles AS writers, pg_database
+      WHERE writers.rolname = ANY (?::name[]) AND pg_has_role(login.oid, writers.oid, 'USAGE') AND datname = current_database()
+        AND login.rolcanlogin AND NOT login.rolsuper AND NOT login.rolcreaterole AND login.oid <> datdba
+      """;
+
+  private OwnersGrant() {}
+
+  /** For the outbox on the search path. */
+  public static String grantOutbox() {
+    return FOR_EACH_RELATION.formatted(OUTBOX_TABLES, GRANT);
+  }
+
+  /** For the inbox on the search path, which has no payloads. */
+  public static String grantInbox() {
+    return FOR_EACH_RELATION.formatted(INBOX_TABLES, GRANT);
+  }
+
+  /** Undoes {@link #grantOutbox}. */
+  public static String revokeOutbox() {
+    return FOR_EACH_RELATION.formatted(OUTBOX_TABLES, REVOKE);
+  }
+
+  /** Whether the outbox on the search path has this grant, and not one that the user has made. */
+  public static boolean exists(PostgresDatabase database) throws SQLException {
+    return database.holds(IS_MARKED);
+  }
+
+  /** Whether a service other than the database's owner can write through these roles. */
+  public static boolean hasOtherWriters(PostgresDatabase database, List<Roles> roles)
+      throws SQLException {
+    List<String> groups = new ArrayList<>();
+    roles.forEach(each -> groups.addAll(List.of(each.name("writer"), each.name("inserter"))));
+    return database.holds(HAS_OTHER_MEMBERS, (Object) groups.toArray(String[]::new));
+  }
+}
