@@ -84,7 +84,7 @@ BEGIN
       RAISE NOTICE 'Slot "%" does not exist.', slot.name;
     ELSE
       PERFORM pg_drop_replication_slot(slot.slot_name);
-      RAISE NOTICE 'Slot "%" is retired: dropped, after its undelivered events were copied to the outbox table.', slot.name;
+      RAISE NOTICE 'Slot "%" is retired and dropped. If it had undelivered events, they are in the outbox table.', slot.name;
     END IF;
   END LOOP;
 

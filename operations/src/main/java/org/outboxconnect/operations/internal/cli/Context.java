@@ -90,9 +90,9 @@ public final class Context implements AutoCloseable {
     }
   }
 
-  /** For a hint: the name of one of the installation's roles, or else how to find it. */
+  /** For a hint: the name of one of the installation's roles, or else a description. */
   public String role(String purpose) {
-    String unknown = "outbox_role('%s')".formatted(purpose);
+    String unknown = "the outbox's %s role".formatted(purpose);
     try {
       return database == null
           ? unknown

@@ -62,7 +62,7 @@ public final class Failures {
         message,
         switch (hint.isEmpty() ? state : "") {
           case "42501" ->
-              "status needs a member of %s, cleanup and parked, except show and corrections, one of %s, spill REPLICATION and one of %s, install a role with CREATEROLE and the ADMIN OPTION on existing outbox_* roles, and most others one of %s"
+              "connect as a role with the privileges for this command. For status, that is a member of %s. For cleanup and parked, except show and corrections, it is a member of %s. For spill, it is a member of %s with REPLICATION. For install, it has CREATEROLE and the ADMIN OPTION on the existing outbox_* roles. For most others, it is a member of %s"
                   .formatted(
                       context.role("monitor"),
                       context.role("housekeeper"),

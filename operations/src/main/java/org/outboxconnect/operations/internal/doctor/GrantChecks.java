@@ -47,6 +47,17 @@ final class GrantChecks {
   }
 
   void run(List<Outbox> outboxes) throws Exception {
+    if (hasRoles && roles.haveLostOwnership(database)) {
+      // The other checks would take the installation's own roles for strangers.
+      report.warn(
+          "grants-unrelated",
+          database.url().database(),
+          "The outbox does not belong to %s, as after a restore that could not set the owners"
+              .formatted(roles.name("owner")),
+          "Its functions run with the privileges of another role",
+          "run `outboxctl install`, which repairs the owners");
+      return;
+    }
     for (Outbox state : outboxes) {
       List<String> missing =
           database.query(

@@ -3,6 +3,7 @@ package org.outboxconnect.operations.internal.install;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.outboxconnect.operations.internal.cli.Plan;
@@ -26,10 +27,14 @@ final class Backups {
   private static final String IS_INSTALLER =
       "SELECT pg_has_role(?::regrole, current_user, 'USAGE')";
 
+  private static final String HAS_ROLE =
+      "SELECT pg_has_role(?, oid, 'USAGE') FROM pg_roles WHERE rolname = ?";
+
   private final Plan plan;
   private final PostgresDatabase database;
   private final String owner;
   private final List<DumpRole> dumpers = new ArrayList<>();
+  private final Set<String> warnings = new HashSet<>();
 
   /** Reads who can dump the database now, and reports those whom an earlier run has shut out. */
   Backups(Plan plan) throws SQLException {
@@ -60,14 +65,17 @@ final class Backups {
     boolean hasOtherWriters =
         !Set.of(owner).containsAll(writers) || OwnersGrant.hasOtherWriters(database, groups);
     if (isNew) {
-      plan(outbox, writers.contains(owner) && !hasOtherWriters, OwnersGrant.grantOutbox());
+      // The roles and their members outlive a schema that was dropped.
+      boolean writes =
+          writers.contains(owner) || database.holds(HAS_ROLE, owner, roles.name("writer"));
+      plan(outbox, writes && !hasOtherWriters, OwnersGrant.grantOutbox());
     } else if (hasOtherWriters && OwnersGrant.exists(database)) {
       plan.sql(
           "Stop %s from reading the outbox, which now has the payloads of another writer"
               .formatted(owner),
           List.of(OwnersGrant.revokeOutbox()));
       DumpRole role = new DumpRole(Sql.identifier(owner), true, List.of());
-      plan.context().output().warning(role.warningOfNew(outbox.name(), outbox.schema()));
+      warn(role, outbox);
     }
   }
 
@@ -91,8 +99,16 @@ final class Backups {
                 .formatted(role.name(), part.name()),
             List.of(grant));
       } else {
-        plan.context().output().warning(role.warningOfNew(part.name(), part.schema()));
+        warn(role, part);
       }
+    }
+  }
+
+  /** One grant covers the outbox and the inbox of a schema. */
+  private void warn(DumpRole role, Migrations part) {
+    String warning = role.warningOfNew(part.schema());
+    if (warnings.add(warning)) {
+      plan.context().output().warning(warning);
     }
   }
 }

@@ -279,11 +279,41 @@ final class Login {
                 || database.holds(HAS_ROLE, role, "rds_replication"));
     if (relay == Relay.CDC && !replicates) {
       boolean isAmazon = database.holds("SELECT to_regrole('rds_replication') IS NOT NULL");
+      if (isApplied && !isAmazon) {
+        requireMayGiveReplication(exists);
+      }
       plan.sql(
           "Allow %s to replicate".formatted(role),
           List.of(
               (isAmazon ? "GRANT rds_replication TO %s;" : "ALTER ROLE %s REPLICATION;")
                   .formatted(name)));
+    }
+  }
+
+  /**
+   * Before PostgreSQL 16, only a superuser may. Managed services allow it in different ways, so
+   * only an attempt can tell.
+   */
+  private void requireMayGiveReplication(boolean exists) throws SQLException {
+    if (database.holds("SELECT rolsuper FROM pg_roles WHERE rolname = current_user")) {
+      return;
+    }
+    String name = Sql.identifier(role);
+    String alter = "ALTER ROLE %s REPLICATION".formatted(name);
+    try {
+      database.executeScript("BEGIN; " + (exists ? "" : "CREATE ROLE " + name + "; ") + alter);
+    } catch (SQLException failure) {
+      if ("42501".equals(failure.getSQLState())) {
+        throw CommandException.refused(
+            "Role [%s] may not give REPLICATION to the connector's role. Nothing was changed"
+                .formatted(database.url().user()),
+            exists
+                ? "have a superuser run `%s`, or use --relay polling".formatted(alter)
+                : "have a superuser run `CREATE ROLE %s LOGIN REPLICATION` and set its password, and put that into %s; or use --relay polling"
+                    .formatted(name, VARIABLE));
+      } // the step itself reports any other failure
+    } finally {
+      database.executeScript("ROLLBACK");
     }
   }
 }

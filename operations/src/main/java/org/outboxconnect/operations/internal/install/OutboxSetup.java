@@ -26,6 +26,7 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.Sql;
+import org.outboxconnect.schema.internal.CreatedSchema;
 import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.schema.internal.WidePublications;
 
@@ -172,11 +173,26 @@ final class OutboxSetup {
       statements.set(block, statements.get(block) + roles.aliases(database));
       warnOfSharedRoles(roles);
     }
+    if (isSchemaTheInstallers()) {
+      // A dump sets the owners of tables before it grants CREATE on their schema. Only a superuser
+      // could restore it, unless the schema has the same owner.
+      statements.add(
+          "ALTER SCHEMA %s OWNER TO %s;"
+              .formatted(Sql.identifier(migrations.schema()), roles.name("owner")));
+    }
     prepare(
         "Create the roles %s, %s and the others if they are missing, and grant them their privileges"
             .formatted(roles.name("owner"), roles.name("writer")),
         statements);
     return roles;
+  }
+
+  /** Whether this run creates the schema, or an earlier one of the same role did. */
+  private boolean isSchemaTheInstallers() throws SQLException {
+    return !database.holds(
+        "SELECT NOT (obj_description(oid, 'pg_namespace') IS NOT DISTINCT FROM ? AND pg_get_userbyid(nspowner) = current_user AND has_database_privilege(current_database(), 'CREATE')) FROM pg_namespace WHERE nspname = ?",
+        CreatedSchema.COMMENT,
+        migrations.schema());
   }
 
   /** Not a warning of the plan, which --print-sql does not show. */

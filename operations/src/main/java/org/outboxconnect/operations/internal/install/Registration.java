@@ -43,6 +43,17 @@ public final class Registration {
     }
   }
 
+  /** Refuses after a restore that has left the installation with another owner. */
+  public static void requireOwners(PostgresDatabase database) throws SQLException {
+    Roles roles = Roles.find(database).orElse(null);
+    if (roles != null && roles.haveLostOwnership(database)) {
+      throw CommandException.refused(
+          "The outbox does not belong to %s, as after a restore that could not set the owners"
+              .formatted(roles.name("owner")),
+          "first run `outboxctl install`, which repairs the owners");
+    }
+  }
+
   /** Registers the outboxes again after all tables were truncated. */
   public static void planRestore(Plan plan) throws SQLException {
     List<Outbox> lost = Registry.lost(plan.context().database());

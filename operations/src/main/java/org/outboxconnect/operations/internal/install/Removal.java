@@ -104,6 +104,16 @@ final class Removal {
   private static final String SCHEMA_HAS_OBJECTS =
       "SELECT true FROM pg_depend JOIN pg_namespace ON pg_namespace.oid = refobjid WHERE refclassid = 'pg_namespace'::regclass AND nspname = ? LIMIT 1";
 
+  private static final String TAKE_SCHEMA =
+      """
+      SELECT format('ALTER SCHEMA %I OWNER TO %I', nspname, coalesce(
+        (SELECT pg_get_userbyid(relowner) FROM pg_class
+         WHERE relnamespace = pg_namespace.oid AND relname = 'inbox' AND relowner <> nspowner AND pg_has_role(relowner, 'USAGE')),
+        current_user))
+      FROM pg_namespace
+      WHERE nspname = ? AND pg_get_userbyid(nspowner) = ? AND has_database_privilege(current_database(), 'CREATE')
+      """;
+
   private final PostgresDatabase database;
   private final Migrations migrations;
 
@@ -210,6 +220,7 @@ final class Removal {
       return;
     }
     Roles roles = Roles.find(database).orElse(Roles.SHARED);
+    takeSchemaFrom(roles);
     database.executeScript(
         OUTBOX.formatted(OUTBOX_RELATIONS.formatted(inventory()), inventory(), arrayOf(roles)));
     // Only the shared roles are also created without a comment, as aliases.
@@ -218,6 +229,14 @@ final class Removal {
       String comment = Sql.literal(Login.COMMENT.formatted(database.url().database()));
       dropRoles("starts_with(shobj_description(oid, 'pg_authid'), " + comment + ")");
       dropRoles(groupsAmong(Roles.SHARED));
+    }
+  }
+
+  /** The schema can outlive the owner role. It goes to the inbox's owner, or else to this role. */
+  private void takeSchemaFrom(Roles roles) throws SQLException {
+    String statement = database.text(TAKE_SCHEMA, migrations.schema(), roles.name("owner"));
+    if (statement != null) {
+      database.executeScript(statement);
     }
   }
 

@@ -117,7 +117,7 @@ public final class UninstallCommand extends Subcommand {
                 "handle them with outboxctl dead-letters");
     check.run();
     Removal removal = new Removal(database, migrations);
-    plan.note(removal.describeRest());
+    plan.note(plan.context().output().advice(removal.describeRest()));
     plan.step(
         "Drop the inbox in schema %s, with its functions and these tables: %s"
             .formatted(migrations.schema(), String.join(", ", removal.relations())),
@@ -132,7 +132,7 @@ public final class UninstallCommand extends Subcommand {
     Set<String> connectors = connectors(plan, control.context(), outboxes);
     Undelivered undelivered = new Undelivered(database, outboxes, withSlots);
     Removal removal = new Removal(database, migrations);
-    plan.note(removal.describeRest());
+    plan.note(plan.context().output().advice(removal.describeRest()));
     plan.step("Check that none of your objects depends on the outbox", removal::rehearse);
     if (!discard) {
       planCatchUp(plan, control, undelivered, !connectors.isEmpty());

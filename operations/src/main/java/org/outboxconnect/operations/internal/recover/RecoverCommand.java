@@ -119,6 +119,7 @@ public final class RecoverCommand extends Subcommand {
     database.executeScript(END_WITH_CLIENT);
     Plan registration = new Plan(context);
     if (database.locate("outbox_registry").isPresent()) {
+      Registration.requireOwners(database);
       Registration.planRestore(registration);
     } else {
       refuseDroppedSchema(database);

@@ -74,18 +74,18 @@ public record DumpRole(String name, boolean ownsDatabase, List<Relation> unreada
       grants.add(tables.hasOnlyOurs(schema) ? grantOnAllIn(schema) : grantOnOursIn(schema));
     }
     return "Role %s can read all of your tables, but not all of ours, so its pg_dump fails. %s"
-        .formatted(name, hint(String.join("; ", grants)));
+        .formatted(name, hint(String.join("; ", grants), ""));
   }
 
   /** The same before a plan that leaves it without access to a schema. */
-  public String warningOfNew(String part, String schema) {
-    return "Role %s can dump this database, but its pg_dump will fail at the tables of the %s, until it gets a grant on them. %s"
-        .formatted(name, part, hint(grantOnAllIn(schema)));
+  public String warningOfNew(String schema) {
+    return "Role %s can dump this database, but its pg_dump will fail at our tables in schema %s, until it gets a grant on them. %s"
+        .formatted(name, schema, hint(grantOnAllIn(schema), " after this command"));
   }
 
-  private static String hint(String grant) {
-    return "[Hint: if it makes backups and may read the events' payloads, run `%s`; that also covers later tables and partitions]"
-        .formatted(grant);
+  private static String hint(String grant, String when) {
+    return "[Hint: if it makes backups and may read the events' payloads, run `%s`%s; that also covers later tables and partitions]"
+        .formatted(grant, when);
   }
 
   private String grantOnAllIn(String schema) {

@@ -132,6 +132,13 @@ public record Roles(String suffix) {
     return SHARED.areFree(database, "rolname <> 'outbox_monitor' AND " + IS_ALIAS);
   }
 
+  /** Whether the installation still has their grants, but another owner, as after some restores. */
+  public boolean haveLostOwnership(PostgresDatabase database) throws SQLException {
+    return database.holds(
+        "SELECT pg_get_userbyid(relowner) <> ? FROM pg_class WHERE oid = to_regclass('outbox_marks')",
+        name("owner"));
+  }
+
   /** Refuses if a role exists and the current one may not grant it. */
   public void requireAdmin(PostgresDatabase database, String purpose) throws SQLException {
     if (database.holds(

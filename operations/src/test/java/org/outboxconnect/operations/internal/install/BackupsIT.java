@@ -174,6 +174,80 @@ class BackupsIT {
         .contains("grants-unrelated", backup);
   }
 
+  @Test
+  @Tag("extended")
+  void should_let_the_owner_dump_again_after_its_schema_was_reset() throws Exception {
+    install("--relay polling --writer " + shop.name());
+    shop.run("DROP SCHEMA public CASCADE", "CREATE SCHEMA public AUTHORIZATION " + shop.name());
+
+    install("--relay polling");
+
+    shop.dumpAs(shop.name()).exits(0);
+  }
+
+  @Test
+  @Tag("extended")
+  void should_let_an_administrator_restore_without_a_superuser() throws Exception {
+    shop.run("ALTER ROLE %s CREATEROLE CREATEDB".formatted(shop.name()));
+    asOwner(shop)
+        .run("install", "--yes", "--relay=polling", "--schema=outbox_connect", "--inbox")
+        .exits(0);
+
+    UserDatabase copy = restore("");
+
+    assertThat(copy.schemaDump("")).isEqualTo(shop.schemaDump(""));
+    asOwner(shop).run("uninstall", "--yes").exits(0);
+    shop.run("SET ROLE " + shop.name(), "TABLE outbox_connect.inbox");
+  }
+
+  @Test
+  @Tag("extended")
+  void should_name_the_repair_after_a_restore_without_owners() throws Exception {
+    shop.run("ALTER ROLE %s CREATEROLE CREATEDB".formatted(shop.name()));
+    asOwner(shop).run("install", "--yes", "--relay=polling").exits(0);
+    Ctl copy = asOwner(restore("--no-owner"));
+
+    assertThat(copy.run("doctor").exits(1).out())
+        .contains("which repairs the owners")
+        .doesNotContain("REVOKE");
+    assertThat(copy.run("recover", "--yes").exits(1).err()).contains("which repairs the owners");
+
+    copy.run("install", "--yes").exits(0);
+    assertThat(copy.run("doctor").text()).doesNotContain("grants-");
+  }
+
+  @Test
+  @Tag("extended")
+  void should_refuse_at_once_an_administrator_who_cannot_give_replication() throws Exception {
+    shop.run("ALTER ROLE %s CREATEROLE REPLICATION".formatted(shop.name()));
+    String[] install = {"install", "--yes", "--name", shop.name(), "--schema=outbox_connect"};
+
+    String refusal = asOwner(shop).run(install).exits(1).err();
+
+    assertThat(shop.texts("SELECT nspname FROM pg_namespace")).doesNotContain("outbox_connect");
+    shop.run(command(refusal, "CREATE ROLE"));
+    asOwner(shop).run(install).exits(0);
+  }
+
+  private String ownersUrl(UserDatabase database) {
+    return "postgres://%s:%s@%s:%d/%s"
+        .formatted(
+            shop.name(), Installation.PASSWORD, server.host(), server.port(), database.name());
+  }
+
+  private Ctl asOwner(UserDatabase database) {
+    return Ctl.PLAIN.with("OUTBOXCTL_URL", ownersUrl(database));
+  }
+
+  private UserDatabase restore(String options) throws Exception {
+    UserDatabase copy = new UserDatabase(server, shop.name() + "_copy");
+    shop.run("CREATE DATABASE %s OWNER %s".formatted(copy.name(), shop.name()));
+    shop.shell(
+        "pg_dump -Fc %s | pg_restore --exit-on-error %s -d %s"
+            .formatted(ownersUrl(shop), options, ownersUrl(copy)));
+    return copy;
+  }
+
   private String login(String purpose) throws SQLException {
     String role = shop.name() + "_" + purpose;
     shop.run("CREATE ROLE %s LOGIN PASSWORD '%s'".formatted(role, Installation.PASSWORD));

@@ -136,7 +136,7 @@ class InstallDatabaseIT {
         .contains("1 event(s) are undelivered");
     ctl("uninstall", "--schema=Odd 's?", "--discard-undelivered").exits(0);
     ctl("uninstall", "--schema=Odd 's?", "--inbox-only").exits(0);
-    shop.run("DROP SCHEMA \"Odd 's?\"");
+    assertThat(shop.texts("SELECT nspname FROM pg_namespace")).doesNotContain("Odd 's?");
   }
 
   @Test

@@ -236,21 +236,22 @@ class ResetsAndMovesIT {
       blue.shell(addresses + steps.get(2));
       green.run(write.formatted(4));
       blue.shell(addresses + steps.get(3));
+      green.run(write.formatted(5)); // in the new slot, while older events wait in the table
       Ctl onGreen = shop.ctl().with("OUTBOXCTL_URL", green.url());
       blue.shell(
           "curl -fsS -X PATCH -H 'Content-Type: application/json' -d '{\"database.port\": \"%d\"}' %s/connectors/%s/config"
               .formatted(second.port(), Installation.connect().worker(0).restUrl(), shop.name()));
       assertThat(onGreen.run("recover", "--yes").exits(0).text()).doesNotContain("may have lost");
-      green.run(write.formatted(5));
+      green.run(write.formatted(6));
 
       Wait.require(
           "all events",
           Installation.DEADLINE,
           () ->
-              shop.records(shop.topic(), 5).stream()
-                  .anyMatch(record -> record.value().equals("5")));
-      assertThat(shop.records(shop.topic(), 5).stream().map(ConsumerRecord::value).distinct())
-          .containsExactly("1", "2", "3", "4", "5");
+              shop.records(shop.topic(), 6).stream()
+                  .anyMatch(record -> record.value().equals("6")));
+      assertThat(shop.records(shop.topic(), 6).stream().map(ConsumerRecord::value).distinct())
+          .containsExactly("1", "2", "3", "4", "5", "6");
       assertThat(
               green.texts(
                   "SELECT wal_end > pg_current_wal_lsn() FROM outbox_connect.outbox_retirements"))

@@ -170,6 +170,7 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
       statement.execute(
           "CREATE ROLE %s LOGIN REPLICATION PASSWORD '%s' IN ROLE outbox_relay"
               .formatted(RELAY, PASSWORD));
+      statement.execute("GRANT USAGE ON SCHEMA %s TO %s".formatted(SALES, SERVICE));
       for (String role :
           home.equals(SALES) ? List.<String>of() : List.of("CURRENT_USER", SERVICE)) {
         statement.execute(
