@@ -1856,6 +1856,7 @@ DECLARE
     SELECT bool_and(is_update) FROM (SELECT is_update FROM outbox_home.outbox_adoption_held WHERE adoption_id = adoption.id LIMIT 1000) AS held);
   reason text;
   arguments text := '';
+  choice text := '';
 BEGIN
   IF named <> source AND NOT EXISTS (SELECT FROM outbox_home.outbox_adoptions WHERE source_table = named) THEN
     SELECT 'adoption_table_replaced', 'the adopted table was replaced by another one', named INTO code, reason, source;
@@ -1897,8 +1898,14 @@ BEGIN
       arguments := ' with a corrected argument waiting, or without arguments if the condition is right';
     END IF;
   END IF;
+  -- As in outbox_plan_adoption: unless forwarded rows are tracked, nothing shows which ones were inserted without the trigger.
+  IF code IN ('adoption_table_replaced', 'adoption_trigger_missing') AND adoption.state = 'done'
+     AND (adoption.tracking = 'list' OR adoption.tracking = 'marker' AND adoption.backlog = 'table' AND adoption.columns ? 'published_at') IS NOT TRUE THEN
+    choice := ', send_unpublished => true';
+    arguments := ' to send all rows that the table has, or the same with false to send none of them';
+  END IF;
   message := 'Events of ' || source || CASE code WHEN 'adoption_unfinished' THEN ' are not being published' ELSE ' may not be published' END
-    || ', because ' || reason || format('. Run `CALL %s(%L)`%s (docs/guides/existing-tables.md).', $name$outbox_home.outbox_adopt$name$, source, arguments);
+    || ', because ' || reason || format('. Run `CALL %s(%L%s)`%s (docs/guides/existing-tables.md).', $name$outbox_home.outbox_adopt$name$, source, choice, arguments);
   code := CASE WHEN message IS NOT NULL THEN code END;
 END
 $function$;

@@ -55,6 +55,21 @@ class AdoptedTableChangesIT {
     app.run(call(argument), insert(1));
   }
 
+  /** As Hibernate's drop-and-create does, with a table that has no column for a marker. */
+  @Test
+  void should_print_a_call_that_works_after_the_table_was_recreated() throws SQLException {
+    app.run(
+        table(UUID),
+        call("send_unpublished => false"),
+        "DROP TABLE app.events",
+        table(UUID),
+        insert(1));
+
+    app.run(app.texts("SELECT substring(problem FROM '`(.*)`') FROM outbox_status").get(0));
+
+    assertThat(app.texts("SELECT payload FROM outbox")).containsExactly("1");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
