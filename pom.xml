@@ -110,6 +110,7 @@
     <!-- The line whose annotations are those of jackson.version. -->
     <jackson3.version>3.1.8</jackson3.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
+    <opentelemetry-javaagent.version>2.33.1</opentelemetry-javaagent.version>
     <aws-sdk.version>2.59.7</aws-sdk.version>
     <mongodb.version>5.15.0</mongodb.version>
     <google-cloud.version>26.76.0</google-cloud.version>
@@ -541,6 +542,12 @@
         <groupId>com.zaxxer</groupId>
         <artifactId>HikariCP</artifactId>
         <version>${hikaricp.version}</version>
+      </dependency>
+      <!-- Tests only copy it. This entry lets the weekly run find its newest version. -->
+      <dependency>
+        <groupId>io.opentelemetry.javaagent</groupId>
+        <artifactId>opentelemetry-javaagent</artifactId>
+        <version>${opentelemetry-javaagent.version}</version>
       </dependency>
       <dependency>
         <groupId>org.jooq</groupId>

@@ -16,7 +16,6 @@
     <!-- These tests mostly wait, and the modules that build beside them use one JVM each. -->
     <test.forks>3</test.forks>
     <other.debezium.version>3.6.1.Final</other.debezium.version>
-    <opentelemetry-javaagent.version>2.33.1</opentelemetry-javaagent.version>
   </properties>
 
   <dependencies>

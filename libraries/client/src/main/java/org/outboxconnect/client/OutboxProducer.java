@@ -82,6 +82,10 @@ public final class OutboxProducer<K, V> implements Producer<K, V> {
    */
   @Override
   public Future<RecordMetadata> send(ProducerRecord<K, V> given, @Nullable Callback callback) {
+    return AgentSend.run(given, traced -> write(traced, callback));
+  }
+
+  private Future<RecordMetadata> write(ProducerRecord<K, V> given, @Nullable Callback callback) {
     ProducerRecord<K, V> record = given;
     byte[] key;
     byte[] value;

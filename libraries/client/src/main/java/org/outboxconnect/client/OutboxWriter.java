@@ -40,8 +40,8 @@ import org.outboxconnect.contract.internal.ExplicitTopics;
  * what it writes is lost, or commits on its own.
  *
  * <p>The trace context of the calling thread, {@code traceparent}, {@code tracestate} and {@code
- * baggage}, is added to the headers of events that have none of the three, if OpenTelemetry's API
- * is on the class path and a span is current; see {@link Builder#traceContext}.
+ * baggage}, is added to the headers of events that have none of the three, if a span of
+ * OpenTelemetry's API or Java agent is current; see {@link Builder#traceContext}.
  */
 public final class OutboxWriter {
 

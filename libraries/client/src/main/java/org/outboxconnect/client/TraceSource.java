@@ -7,6 +7,8 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.outboxconnect.contract.internal.HeaderNames;
+import org.outboxconnect.contract.internal.tracing.Contexts;
+import org.outboxconnect.contract.internal.tracing.JavaAgent;
 
 /**
  * Where a writer's trace context comes from. Whatever goes wrong here, events are written: without
@@ -28,13 +30,26 @@ final class TraceSource {
     return new TraceSource(Map::of);
   }
 
-  /** OpenTelemetry's current span, if its API is on the class path. */
+  /** OpenTelemetry's current span: that of the application's API, or else of the Java agent. */
   static TraceSource openTelemetry() {
+    Supplier<Map<String, String>> api = ofApi();
+    Contexts agent = JavaAgent.running().map(JavaAgent::contexts).orElse(null);
+    if (agent == null) {
+      return new TraceSource(api);
+    }
+    return new TraceSource(
+        () -> {
+          Map<String, String> own = api.get();
+          return own.isEmpty() ? agent.currentHeaders() : own;
+        });
+  }
+
+  private static Supplier<Map<String, String>> ofApi() {
     try {
-      return new TraceSource(new OpenTelemetrySource());
+      return new OpenTelemetrySource();
     } catch (LinkageError e) {
-      LOG.log(Level.DEBUG, "OpenTelemetry is not on the class path: no trace context is captured");
-      return off();
+      LOG.log(Level.DEBUG, "OpenTelemetry's API is not on the class path");
+      return Map::of;
     }
   }
 

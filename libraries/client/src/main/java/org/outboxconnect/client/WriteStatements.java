@@ -40,10 +40,11 @@ final class WriteStatements {
     this.function = function;
     this.locksAggregates = locksAggregates;
     // One text for one event and for many, so that the driver prepares it once. The casts let
-    // PostgreSQL, not the driver, turn text into uuid and jsonb. The ids are known here: the
+    // PostgreSQL, not the driver, turn text into uuid and jsonb: Vert.x accepts strings only for
+    // a parameter whose type is text[]. The ids are known here: the
     // function sees to it that each event is written, and their number is enough of an answer.
     sql =
-        "SELECT pg_catalog.cardinality(%s(?::uuid[], ?::text[], ?::text[], ?::text[], ?::text[], ?::text[]))"
+        "SELECT pg_catalog.cardinality(%s(?::text[]::uuid[], ?::text[], ?::text[], ?::text[], ?::text[], ?::text[]))"
             .formatted(function);
   }
 

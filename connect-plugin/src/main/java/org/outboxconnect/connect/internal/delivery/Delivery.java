@@ -15,6 +15,8 @@ import org.outboxconnect.connect.internal.delivery.policy.Observation;
 import org.outboxconnect.connect.internal.delivery.policy.Policy;
 import org.outboxconnect.connect.internal.delivery.policy.Verdict;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.contract.internal.tracing.JavaAgent;
+import org.outboxconnect.contract.internal.tracing.Scope;
 import org.outboxconnect.relay.internal.engine.Refusal;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -191,8 +193,15 @@ public final class Delivery {
   }
 
   /** The records that Connect is to send next, which may be none. */
+  @SuppressWarnings("try") // the scope is only closed
   public List<SourceRecord> poll() throws InterruptedException {
     WriterTrace.leave(); // an interrupted batch has not
+    try (Scope untraced = JavaAgent.untraced()) {
+      return nextRecords();
+    }
+  }
+
+  private List<SourceRecord> nextRecords() throws InterruptedException {
     worker.pollBegins();
     // If an SMT drops all records of a transaction, Connect reports them only with the next one
     // that contains a record, which may never come.

@@ -1,8 +1,5 @@
 package org.outboxconnect.connect.internal.delivery;
 
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -11,6 +8,9 @@ import java.util.List;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.tracing.ApiCopy;
+import org.outboxconnect.contract.internal.tracing.Contexts;
+import org.outboxconnect.contract.internal.tracing.Scope;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,14 +26,10 @@ public final class WriterTrace {
 
   private static final Logger LOG = LoggerFactory.getLogger(WriterTrace.class);
 
-  /** The agent has its own copy of the API, under another name. */
-  private static final List<String> PACKAGES =
-      List.of("io.opentelemetry.", "io.opentelemetry.javaagent.shaded.io.opentelemetry.");
-
   private static final ThreadLocal<@Nullable WriterTrace> OF_TASK = new ThreadLocal<>();
 
-  private final List<Api> apis = new ArrayList<>();
-  private final Deque<AutoCloseable> scopes = new ArrayDeque<>();
+  private final List<Contexts> apis = new ArrayList<>();
+  private final Deque<Scope> scopes = new ArrayDeque<>();
 
   private WriterTrace() {}
 
@@ -41,12 +37,13 @@ public final class WriterTrace {
   static void start() {
     stop();
     WriterTrace trace = new WriterTrace();
-    for (String prefix : PACKAGES) {
+    ClassLoader worker = Headers.class.getClassLoader();
+    for (ApiCopy api : List.of(ApiCopy.plain(worker), ApiCopy.ofAgent(worker))) {
       try {
-        trace.apis.add(new Api(prefix));
+        trace.apis.add(new Contexts(api));
         OF_TASK.set(trace);
       } catch (ClassNotFoundException e) {
-        LOG.debug("The worker has no tracing API in [{}]", prefix);
+        LOG.debug("The worker has no tracing API in [{}]", api.prefix());
       } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
         warn(e);
       }
@@ -62,11 +59,11 @@ public final class WriterTrace {
     leave();
     try {
       if (headers.lastHeader("traceparent") != null) {
-        for (Api api : trace.apis) {
-          trace.scopes.push(api.makeCurrent(headers));
+        for (Contexts api : trace.apis) {
+          trace.scopes.push(api.enter(name -> text(headers, name)));
         }
       }
-    } catch (ReflectiveOperationException | RuntimeException e) {
+    } catch (RuntimeException e) {
       stop();
       warn(e);
     }
@@ -78,7 +75,7 @@ public final class WriterTrace {
     while (trace != null && !trace.scopes.isEmpty()) {
       try {
         trace.scopes.pop().close();
-      } catch (Exception e) {
+      } catch (RuntimeException e) {
         OF_TASK.remove();
         warn(e);
       }
@@ -97,41 +94,10 @@ public final class WriterTrace {
         cause);
   }
 
-  private static final class Api {
-
-    private final Object root;
-    private final Object propagator;
-    private final Object getter;
-    private final Method extract;
-    private final Method makeCurrent;
-
-    Api(String prefix) throws ReflectiveOperationException {
-      ClassLoader worker = Headers.class.getClassLoader();
-      Class<?> context = worker.loadClass(prefix + "context.Context");
-      Class<?> getterType = worker.loadClass(prefix + "context.propagation.TextMapGetter");
-      Class<?> w3c = worker.loadClass(prefix + "api.trace.propagation.W3CTraceContextPropagator");
-      // The propagator reads headers by name, and getAll defaults to get(carrier, name).
-      InvocationHandler get =
-          (proxy, method, arguments) ->
-              method.isDefault()
-                  ? InvocationHandler.invokeDefault(proxy, method, arguments)
-                  : text((Headers) arguments[0], (String) arguments[1]);
-      root = context.getMethod("root").invoke(null);
-      propagator = w3c.getMethod("getInstance").invoke(null);
-      getter = Proxy.newProxyInstance(worker, new Class<?>[] {getterType}, get);
-      extract = w3c.getMethod("extract", context, Object.class, getterType);
-      makeCurrent = context.getMethod("makeCurrent");
-    }
-
-    AutoCloseable makeCurrent(Headers headers) throws ReflectiveOperationException {
-      return (AutoCloseable) makeCurrent.invoke(extract.invoke(propagator, root, headers, getter));
-    }
-
-    private static @Nullable String text(Headers headers, String name) {
-      Header header = headers.lastHeader(name);
-      return header == null || header.value() == null
-          ? null
-          : new String(header.value(), StandardCharsets.UTF_8);
-    }
+  private static @Nullable String text(Headers headers, String name) {
+    Header header = headers.lastHeader(name);
+    return header == null || header.value() == null
+        ? null
+        : new String(header.value(), StandardCharsets.UTF_8);
   }
 }

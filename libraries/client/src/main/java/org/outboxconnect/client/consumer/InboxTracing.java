@@ -6,7 +6,9 @@ import io.opentelemetry.api.OpenTelemetry;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
+import org.outboxconnect.client.consumer.internal.processing.HandlerSpan;
 import org.outboxconnect.client.consumer.internal.processing.Tracing;
+import org.outboxconnect.contract.internal.tracing.JavaAgent;
 
 /**
  * Chooses the OpenTelemetry instance for the spans of a {@link MessageHandler}. Each call runs in a
@@ -16,31 +18,35 @@ import org.outboxconnect.client.consumer.internal.processing.Tracing;
 public final class InboxTracing {
 
   private final @Nullable Tracing tracing;
+  private final @Nullable JavaAgent agent;
 
-  private InboxTracing(@Nullable Tracing tracing) {
+  private InboxTracing(@Nullable Tracing tracing, @Nullable JavaAgent agent) {
     this.tracing = tracing;
+    this.agent = agent;
   }
 
   /**
    * The default: uses {@code GlobalOpenTelemetry} once it is set, if the API is on the class path.
+   * Otherwise it uses the Java agent, if that runs.
    */
   public static InboxTracing global() {
+    JavaAgent agent = JavaAgent.running().orElse(null);
     try {
-      return new InboxTracing(Tracing.global());
+      return new InboxTracing(Tracing.global(), agent);
     } catch (LinkageError noOpenTelemetry) {
-      return off();
+      return new InboxTracing(null, agent);
     }
   }
 
   /** Uses the given instance. */
   public static InboxTracing of(OpenTelemetry openTelemetry) {
     requireNonNull(openTelemetry, "openTelemetry");
-    return new InboxTracing(new Tracing(() -> openTelemetry));
+    return new InboxTracing(new Tracing(() -> openTelemetry), null);
   }
 
   /** Creates no spans, for applications that trace their handlers themselves. */
   public static InboxTracing off() {
-    return new InboxTracing(null);
+    return new InboxTracing(null, null);
   }
 
   Settings.Handler adapt(MessageHandler handler) {
@@ -50,6 +56,8 @@ public final class InboxTracing {
             handler.handle(connection, record.message());
           }
         };
-    return tracing == null ? untraced : tracing.wrap(handler, untraced);
+    Settings.Handler withoutApi =
+        agent == null ? untraced : HandlerSpan.around(handler, agent.spans());
+    return tracing == null ? withoutApi : tracing.wrap(handler, withoutApi);
   }
 }

@@ -1,18 +1,27 @@
 package org.outboxconnect.contract.internal;
 
 import java.util.concurrent.ThreadFactory;
+import org.outboxconnect.contract.internal.tracing.JavaAgent;
+import org.outboxconnect.contract.internal.tracing.Scope;
 
 /** Creates threads that do not keep the JVM alive. */
 public final class Daemons {
   private Daemons() {}
 
-  /** The threads are not started. */
+  /** The threads are not started. Their work starts no traces. */
   public static ThreadFactory named(String name) {
     return work -> {
-      Thread thread = new Thread(work, name);
+      Thread thread = new Thread(() -> runUntraced(work), name);
       thread.setDaemon(true);
       return thread;
     };
+  }
+
+  @SuppressWarnings("try") // the scope is only closed
+  private static void runUntraced(Runnable work) {
+    try (Scope untraced = JavaAgent.untraced()) {
+      work.run();
+    }
   }
 
   /** An executor would never run the task again after an {@link OutOfMemoryError}. */

@@ -20,6 +20,8 @@ import org.outboxconnect.client.internal.RunningStatement;
 import org.outboxconnect.client.internal.SqlStates;
 import org.outboxconnect.client.internal.TestResets;
 import org.outboxconnect.client.internal.Transactions;
+import org.outboxconnect.contract.internal.tracing.JavaAgent;
+import org.outboxconnect.contract.internal.tracing.Scope;
 
 /**
  * Runs transactions, and retries them after transient failures for as long as it takes. Only {@link
@@ -36,6 +38,9 @@ final class ConsumerDatabase {
   private volatile @Nullable Connection inUse;
   private @Nullable Exception workFailure;
   private boolean committing;
+
+  /** Open while a transaction runs our own statements, so that they start no traces. */
+  private Scope untraced = Scope.NONE;
 
   ConsumerDatabase(Settings settings, Stop stop) {
     this.settings = settings;
@@ -72,14 +77,32 @@ final class ConsumerDatabase {
     return retrying(work, true);
   }
 
+  /** Lets work that calls the handler do so with the tracing that the application has. */
+  Settings.Handler traced(Settings.Handler handler) {
+    return (connection, records) -> {
+      resumeTracing();
+      try {
+        handler.handle(connection, records);
+      } finally {
+        untraced = JavaAgent.untraced();
+      }
+    };
+  }
+
+  private void resumeTracing() {
+    untraced.close();
+    untraced = Scope.NONE;
+  }
+
   /** For work that calls the handler. */
   Tables tablesOn(Connection connection) throws SQLException {
     return tables.on(connection);
   }
 
   /** Commits the consumer's own bookkeeping. */
+  @SuppressWarnings("try") // the scope is only closed
   <T> T query(Query<T> work) {
-    try {
+    try (Scope includingCommit = JavaAgent.untraced()) {
       return retrying(connection -> work.on(tables.on(connection)), false);
     } catch (HandlerFailure impossible) {
       throw new IllegalStateException(impossible);
@@ -159,6 +182,7 @@ final class ConsumerDatabase {
     inUse = connection;
     workFailure = null;
     committing = false;
+    untraced = JavaAgent.untraced();
     try {
       if (connection.getAutoCommit()) {
         throw badRunner("supplied a connection in auto-commit mode");
@@ -169,6 +193,8 @@ final class ConsumerDatabase {
     } catch (Exception e) {
       workFailure = e;
       throw e;
+    } finally {
+      resumeTracing(); // the application's callbacks run at the commit
     }
   }
 

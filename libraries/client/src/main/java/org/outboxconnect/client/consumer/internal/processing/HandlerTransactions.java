@@ -55,7 +55,7 @@ final class HandlerTransactions {
             settings,
             (connection, records) -> {
               handled.addAll(records);
-              handler.handle(connection, records);
+              database.traced(handler).handle(connection, records);
             });
   }
 

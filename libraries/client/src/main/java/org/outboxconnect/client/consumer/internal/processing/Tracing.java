@@ -14,8 +14,6 @@ import io.opentelemetry.context.Context;
 import io.opentelemetry.context.Scope;
 import io.opentelemetry.context.propagation.TextMapGetter;
 import java.lang.reflect.Field;
-import java.time.Duration;
-import java.util.UUID;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.InboxMessage;
@@ -25,9 +23,6 @@ import org.outboxconnect.client.consumer.internal.Settings;
 
 /** Runs a message handler in CONSUMER spans. Only this class needs OpenTelemetry's API. */
 public final class Tracing {
-
-  /** Longer than tracing back ends wait for the rest of a trace before they sample it. */
-  private static final Duration MAX_TRACE_AGE = Duration.ofMinutes(1);
 
   private final Supplier<OpenTelemetry> source;
 
@@ -55,13 +50,13 @@ public final class Tracing {
     }
   }
 
-  /** Looks for a tracer once per transaction, and calls {@code untraced} if there is none. */
+  /** Looks for a tracer once per transaction, and calls {@code otherwise} if there is none. */
   @SuppressWarnings("try") // the scope is only closed
-  public Settings.Handler wrap(MessageHandler handler, Settings.Handler untraced) {
+  public Settings.Handler wrap(MessageHandler handler, Settings.Handler otherwise) {
     return (connection, records) -> {
       TracerProvider provider = source.get().getTracerProvider();
       if (provider.equals(TracerProvider.noop())) {
-        untraced.handle(connection, records);
+        otherwise.handle(connection, records);
         return;
       }
       Tracer tracer = provider.get("org.outboxconnect.client");
@@ -85,22 +80,19 @@ public final class Tracing {
     Headers headers = new Headers();
     Context writer =
         W3CTraceContextPropagator.getInstance().extract(Context.root(), message, headers);
-    SpanBuilder span =
-        tracer
-            .spanBuilder("process " + message.topic())
-            .setSpanKind(SpanKind.CONSUMER)
-            .setAttribute("messaging.system", "kafka")
-            .setAttribute("messaging.operation.type", "process")
-            .setAttribute("messaging.destination.name", message.topic())
-            .setAttribute(
-                "messaging.destination.partition.id", Integer.toString(message.partition()))
-            .setAttribute("messaging.kafka.offset", message.offset())
-            .setAttribute("messaging.message.id", message.id().toString());
-    // A UUIDv7 holds the time of the write; the record's timestamp is that of the relay.
-    UUID id = message.id();
-    long written =
-        id.version() == 7 ? id.getMostSignificantBits() >>> 16 : record.raw().timestamp();
-    if (System.currentTimeMillis() - written < MAX_TRACE_AGE.toMillis()) {
+    HandlerSpan planned = HandlerSpan.of(record);
+    SpanBuilder span = tracer.spanBuilder(planned.name()).setSpanKind(SpanKind.CONSUMER);
+    planned
+        .attributes()
+        .forEach(
+            (key, value) -> {
+              if (value instanceof Long number) {
+                span.setAttribute(key, number.longValue());
+              } else {
+                span.setAttribute(key, value.toString());
+              }
+            });
+    if (planned.continuesTrace()) {
       span.setParent(writer);
     } else {
       span.setNoParent().addLink(Span.fromContext(writer).getSpanContext());

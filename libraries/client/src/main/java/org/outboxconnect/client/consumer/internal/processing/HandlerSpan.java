@@ -1,0 +1,62 @@
+package org.outboxconnect.client.consumer.internal.processing;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.UUID;
+import org.outboxconnect.client.consumer.InboxMessage;
+import org.outboxconnect.client.consumer.MessageHandler;
+import org.outboxconnect.client.consumer.internal.Received;
+import org.outboxconnect.client.consumer.internal.Settings;
+import org.outboxconnect.contract.internal.tracing.AgentSpans;
+
+/**
+ * The CONSUMER span in which the handler gets one message, for any tracer.
+ *
+ * @param attributes each is a string or a long
+ * @param continuesTrace false if it only links to the writer's trace
+ */
+public record HandlerSpan(String name, Map<String, Object> attributes, boolean continuesTrace) {
+
+  /** Longer than tracing back ends wait for the rest of a trace before they sample it. */
+  private static final Duration MAX_TRACE_AGE = Duration.ofMinutes(1);
+
+  static HandlerSpan of(Received.WithMessage record) {
+    InboxMessage message = record.message();
+    // A UUIDv7 holds the time of the write; the record's timestamp is that of the relay.
+    UUID id = message.id();
+    long written =
+        id.version() == 7 ? id.getMostSignificantBits() >>> 16 : record.raw().timestamp();
+    return new HandlerSpan(
+        "process " + message.topic(),
+        Map.of(
+            "messaging.system", "kafka",
+            "messaging.operation.type", "process",
+            "messaging.destination.name", message.topic(),
+            "messaging.destination.partition.id", Integer.toString(message.partition()),
+            "messaging.kafka.offset", message.offset(),
+            "messaging.message.id", id.toString()),
+        System.currentTimeMillis() - written < MAX_TRACE_AGE.toMillis());
+  }
+
+  /** Runs a handler in such spans of the Java agent. */
+  public static Settings.Handler around(MessageHandler handler, AgentSpans agent) {
+    return (connection, records) -> {
+      for (Received.WithMessage record : records) {
+        HandlerSpan planned = of(record);
+        try (AgentSpans.Span span =
+            agent.consumer(
+                planned.name,
+                planned.attributes,
+                record.message().headers()::get,
+                planned.continuesTrace)) {
+          try {
+            handler.handle(connection, record.message());
+          } catch (Throwable failure) {
+            span.fail(failure);
+            throw failure;
+          }
+        }
+      }
+    };
+  }
+}

@@ -1,0 +1,44 @@
+package org.outboxconnect.contract.internal.tracing;
+
+import static java.util.Objects.requireNonNull;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The classes of one copy of OpenTelemetry's API.
+ *
+ * @param prefix what precedes {@code api.} and {@code context.} in their names
+ */
+public record ApiCopy(ClassLoader loader, String prefix) {
+
+  private static final String USUAL = "io.opentelemetry.";
+
+  /** The one that applications compile against. */
+  public static ApiCopy plain(ClassLoader loader) {
+    return new ApiCopy(loader, USUAL);
+  }
+
+  /** The Java agent's own, which it puts on the bootstrap class path under another name. */
+  public static ApiCopy ofAgent(ClassLoader loader) {
+    return new ApiCopy(loader, USUAL + "javaagent.shaded." + USUAL);
+  }
+
+  Class<?> type(String name) throws ClassNotFoundException {
+    return loader.loadClass(prefix + name);
+  }
+
+  /** Calls a method that has a result. */
+  static Object call(Method method, @Nullable Object target, Object... arguments) {
+    return requireNonNull(run(method, target, arguments));
+  }
+
+  static @Nullable Object run(Method method, @Nullable Object target, Object... arguments) {
+    try {
+      return method.invoke(target, arguments);
+    } catch (IllegalAccessException | InvocationTargetException e) {
+      throw new IllegalStateException("OpenTelemetry failed in " + method.getName(), e);
+    }
+  }
+}

@@ -1,0 +1,120 @@
+package org.outboxconnect.contract.internal.tracing;
+
+import static org.outboxconnect.contract.internal.tracing.ApiCopy.call;
+import static org.outboxconnect.contract.internal.tracing.ApiCopy.run;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts between headers and the contexts of one copy of OpenTelemetry's API. Thread-safe. Its
+ * methods throw {@link IllegalStateException} if that API fails.
+ */
+public final class Contexts {
+
+  /** The headers of a record. */
+  @FunctionalInterface
+  public interface Headers {
+    /** Null if there is none with this name. */
+    @Nullable String get(String name);
+  }
+
+  /** A class of our own, because a proxy gets its arguments without their generic types. */
+  private record Collected(Map<String, String> headers) {}
+
+  private final Object root;
+  private final Object trace;
+  private final Object baggage;
+  private final Object getter;
+  private final Object setter;
+  private final Method current;
+  private final Method makeCurrent;
+  private final Method close;
+  private final Method extract;
+  private final Method inject;
+
+  /**
+   * Looks up everything that it will call.
+   *
+   * @throws ClassNotFoundException if there is no such copy
+   */
+  public Contexts(ApiCopy api) throws ReflectiveOperationException {
+    Class<?> context = api.type("context.Context");
+    Class<?> propagator = api.type("context.propagation.TextMapPropagator");
+    Class<?> getterType = api.type("context.propagation.TextMapGetter");
+    Class<?> setterType = api.type("context.propagation.TextMapSetter");
+    root = context.getMethod("root").invoke(null);
+    trace = instanceOf(api.type("api.trace.propagation.W3CTraceContextPropagator"));
+    baggage = instanceOf(api.type("api.baggage.propagation.W3CBaggagePropagator"));
+    getter = Proxy.newProxyInstance(api.loader(), new Class<?>[] {getterType}, Contexts::get);
+    setter = Proxy.newProxyInstance(api.loader(), new Class<?>[] {setterType}, Contexts::set);
+    current = context.getMethod("current");
+    makeCurrent = context.getMethod("makeCurrent");
+    close = api.type("context.Scope").getMethod("close");
+    extract = propagator.getMethod("extract", context, Object.class, getterType);
+    inject = propagator.getMethod("inject", context, Object.class, setterType);
+  }
+
+  private static Object instanceOf(Class<?> propagator) throws ReflectiveOperationException {
+    return propagator.getMethod("getInstance").invoke(null);
+  }
+
+  /** The W3C propagators read headers by name, and getAll defaults to get(carrier, name). */
+  private static @Nullable Object get(Object proxy, Method method, Object[] arguments)
+      throws Throwable {
+    return method.isDefault()
+        ? InvocationHandler.invokeDefault(proxy, method, arguments)
+        : ((Headers) arguments[0]).get((String) arguments[1]);
+  }
+
+  private static @Nullable Object set(Object proxy, Method method, Object[] arguments) {
+    ((Collected) arguments[0]).headers.put((String) arguments[1], (String) arguments[2]);
+    return null;
+  }
+
+  /** Makes the span of {@code traceparent} current, without baggage. */
+  public Scope enter(Headers headers) {
+    return makeCurrent(withTrace(root, headers));
+  }
+
+  /** The current span and its baggage as W3C headers; empty if no span is current. */
+  public Map<String, String> currentHeaders() {
+    Object context = current();
+    Map<String, String> headers = headersOf(context, trace);
+    if (!headers.isEmpty()) {
+      headers.putAll(headersOf(context, baggage));
+    }
+    return headers;
+  }
+
+  Object root() {
+    return root;
+  }
+
+  Object current() {
+    return call(current, null);
+  }
+
+  Object withTrace(Object context, Headers headers) {
+    return call(extract, trace, context, headers, getter);
+  }
+
+  Object withBaggage(Object context, Headers headers) {
+    return call(extract, baggage, context, headers, getter);
+  }
+
+  Map<String, String> headersOf(Object context, Object propagator) {
+    Collected collected = new Collected(new LinkedHashMap<>());
+    run(inject, propagator, context, collected, setter);
+    return collected.headers;
+  }
+
+  Scope makeCurrent(Object context) {
+    Object scope = call(makeCurrent, context);
+    return () -> run(close, scope);
+  }
+}

@@ -1,0 +1,107 @@
+package org.outboxconnect.contract.internal.tracing;
+
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
+
+/**
+ * OpenTelemetry's Java agent. An application under it needs no tracing dependency, so the agent's
+ * own copy of the API is the only one that has the context. Thread-safe.
+ */
+public final class JavaAgent {
+
+  private static final String MAIN_CLASS = "io.opentelemetry.javaagent.OpenTelemetryAgent";
+  private static final Optional<JavaAgent> RUNNING =
+      find(ClassLoader.getPlatformClassLoader(), JavaAgent::warn);
+
+  private final Contexts contexts;
+  private final AgentSpans spans;
+  private final boolean propagatesThroughKafka;
+
+  /** The agent starts no spans in this context. */
+  private final Object untraced;
+
+  private JavaAgent(ApiCopy api, Object global) throws ReflectiveOperationException {
+    contexts = new Contexts(api);
+    spans = new AgentSpans(api, contexts, global);
+    propagatesThroughKafka = new AgentSettings(api, global).propagatesThroughKafka();
+    untraced = suppressing(api, contexts);
+  }
+
+  /** The agent of this JVM; empty if there is none, or if it is turned off or cannot be read. */
+  public static Optional<JavaAgent> running() {
+    return RUNNING;
+  }
+
+  /**
+   * Keeps the agent from starting a trace for each statement of our own background work. Do not
+   * call the application's code in it, whose spans would be lost.
+   */
+  public static Scope untraced() {
+    return RUNNING.map(agent -> agent.contexts.makeCurrent(agent.untraced)).orElse(Scope.NONE);
+  }
+
+  static Optional<JavaAgent> find(ClassLoader loader, BiConsumer<String, Throwable> warnings) {
+    try {
+      loader.loadClass(MAIN_CLASS);
+    } catch (ClassNotFoundException noAgent) {
+      return Optional.empty();
+    }
+    try {
+      ApiCopy api = ApiCopy.ofAgent(loader);
+      Object global = api.type("api.GlobalOpenTelemetry").getMethod("get").invoke(null);
+      return hasTracer(api, global) ? Optional.of(new JavaAgent(api, global)) : Optional.empty();
+    } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
+      warnings.accept(
+          "OpenTelemetry's Java agent is running, but this version of it cannot be read, so events may lose their trace context. [Hint: add io.opentelemetry:opentelemetry-api 1.57 or later to the application, or use an agent that docs/compatibility.md lists]",
+          e);
+      return Optional.empty();
+    }
+  }
+
+  /** With {@code otel.javaagent.enabled=false}, its classes are there too. */
+  private static boolean hasTracer(ApiCopy api, Object global) throws ReflectiveOperationException {
+    Object provider = api.type("api.OpenTelemetry").getMethod("getTracerProvider").invoke(global);
+    return !provider.equals(api.type("api.trace.TracerProvider").getMethod("noop").invoke(null));
+  }
+
+  @SuppressWarnings("try") // the scope is only closed
+  private static Object suppressing(ApiCopy api, Contexts contexts)
+      throws ReflectiveOperationException {
+    Class<?> switches;
+    try {
+      switches = api.type("api.impl.InstrumentationUtil");
+    } catch (ClassNotFoundException olderAgent) {
+      switches = api.type("api.internal.InstrumentationUtil");
+    }
+    AtomicReference<Object> context = new AtomicReference<>();
+    Runnable capture = () -> context.set(contexts.current());
+    try (Scope outsideAnySpan = contexts.makeCurrent(contexts.root())) {
+      switches.getMethod("suppressInstrumentation", Runnable.class).invoke(null, capture);
+    }
+    return Objects.requireNonNull(context.get());
+  }
+
+  private static void warn(String message, Throwable cause) {
+    Logger log = System.getLogger(JavaAgent.class.getName());
+    log.log(Level.WARNING, message, cause);
+  }
+
+  /** Its current context, as headers. */
+  public Contexts contexts() {
+    return contexts;
+  }
+
+  /** Its tracer. */
+  public AgentSpans spans() {
+    return spans;
+  }
+
+  /** Whether it adds headers to the records of a {@code KafkaProducer}. */
+  public boolean propagatesThroughKafka() {
+    return propagatesThroughKafka;
+  }
+}
